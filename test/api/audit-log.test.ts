@@ -18,7 +18,7 @@ import { adminToken, newClient, startApi } from "./support/running-api.ts";
 
 type Line = Readonly<Record<string, unknown>>;
 
-/** An open log, and the lines of a file, once all that was noted is written. */
+/** Opens an audit log. `lines` flushes it and returns the lines of its file. */
 function openLog(t: TestContext, file = join(temporaryFolder(t), "audit.log")) {
   const metrics = createMetrics();
   const node = nodeId("n1");
@@ -37,19 +37,19 @@ function linesOf(file: string): readonly Line[] {
   return texts.map((text) => JSON.parse(text) as Line);
 }
 
-/** What a line says, without the time, the ids and the address. */
+/** The fields of a line, without the time, the ids and the address. */
 function told({ client, operator, method, route, name, status, outcome }: Line): readonly unknown[] {
   return [operator === true ? "operator" : client, method, route, name, status, outcome];
 }
 
-test("Audit log: its file may be renamed at any time under load, and no line is lost or cut", async (t) => {
+test("Audit log: renaming the file under load loses and truncates no line", async (t) => {
   const { log, file, metrics } = openLog(t);
   const all = 20_000;
   for (let count = 0; count < all; count++) {
     log.append({ count });
     if (count % 500 === 0) await new Promise((resolve) => setImmediate(resolve));
     if (count % 2000 === 1999) {
-      await log.close(); // the file is there
+      await log.close(); // makes sure that the file exists
       log.append({ count: "while it is renamed" });
       renameSync(file, `${file}.${String(count).padStart(5, "0")}`);
     }
@@ -67,7 +67,7 @@ test("Audit log: its file may be renamed at any time under load, and no line is 
   assert.match(await metrics.metrics(), /deposito_audit_lines_total\{result="written"\} 20010\n/);
 });
 
-test("Audit log: what cannot be written is counted, and lines are whole again once there is a way", async (t) => {
+test("Audit log: lines that cannot be written are counted as lost, and later lines are complete", async (t) => {
   const folder = join(temporaryFolder(t), "later");
   const { log, file, metrics } = openLog(t, join(folder, "audit.log"));
   log.append({ count: 1 });
@@ -77,12 +77,12 @@ test("Audit log: what cannot be written is counted, and lines are whole again on
   log.append({ count: 2 });
   await log.close();
   const [blank, ...texts] = readFileSync(file, "utf8").split("\n");
-  assert.deepEqual([blank, texts.length], ["", 2], "a line that was cut off has ended");
+  assert.deepEqual([blank, texts.length], ["", 2], "a newline ends any truncated line");
   assert.match(texts[0] ?? "", /"count":2\}$/);
   rmSync(folder, { recursive: true });
 });
 
-test("Audit log: a pipe without a reader holds nothing up", async (t) => {
+test("Audit log: a pipe without a reader does not block the log", async (t) => {
   const pipe = join(temporaryFolder(t), "pipe");
   execFileSync("mkfifo", [pipe]);
   const { log, metrics } = openLog(t, pipe);
@@ -91,7 +91,7 @@ test("Audit log: a pipe without a reader holds nothing up", async (t) => {
   assert.match(await metrics.metrics(), /deposito_audit_lines_total\{result="lost"\} 1\n/);
 });
 
-test("Audit log: has each change and each refusal, with who asked, and neither secrets nor reads", async (t) => {
+test("Audit log: records each change and each refusal with its requester, but no secrets and no reads", async (t) => {
   const { log, file, lines } = openLog(t);
   const { http, client, service } = await startApi({ audit: log });
   const other = await newClient(service);
@@ -124,7 +124,7 @@ test("Audit log: has each change and each refusal, with who asked, and neither s
     assert.ok(!text.includes(secret), secret);
 });
 
-test("Audit log: names the files of uploads in parts", async (t) => {
+test("Audit log: records the file name of a resumable upload", async (t) => {
   const { log, lines } = openLog(t);
   const { http, client } = await startApi({ audit: log });
   const fields = { Authorization: client.basic, "Tus-Resumable": "1.0.0" };
@@ -139,7 +139,7 @@ test("Audit log: names the files of uploads in parts", async (t) => {
   ]);
 });
 
-test("Audit log: names a file that was renamed by both names", async (t) => {
+test("Audit log: records both names of a renamed file", async (t) => {
   const { log, lines } = openLog(t);
   const { http, client } = await startApi({ audit: log });
   await http.put("/v1/files/draft").set("Authorization", client.basic).send("a letter").expect(201);
@@ -151,7 +151,7 @@ test("Audit log: names a file that was renamed by both names", async (t) => {
   ]);
 });
 
-test("Audit log: names objects of S3 like any file, and each that one request deletes", async (t) => {
+test("Audit log: records S3 objects like other files, including each object of a batch delete", async (t) => {
   const { log, lines } = openLog(t);
   const cluster = await startS3Nodes();
   const s3 = await S3Client.open(cluster, 0, {}, undefined, log);
@@ -196,7 +196,7 @@ async function audited(t: TestContext) {
   return { ...api, send, changes, clock };
 }
 
-test("Audit log: names each file of a revert, and both names of a move in a batch", async (t) => {
+test("Audit log: records each file of a revert, and both names of a move in a batch", async (t) => {
   const { http, client, send, changes, clock } = await audited(t);
   await send("put", "/v1/files/r/old", "sound");
   const to = new Date(clock.wallMs()).toISOString();
@@ -217,7 +217,7 @@ test("Audit log: names each file of a revert, and both names of a move in a batc
   ]);
 });
 
-test("Audit log: has the ids of keys, the folders of rules, and each version that is deleted", async (t) => {
+test("Audit log: records key ids, the folders of rules, and each deleted version", async (t) => {
   const { send, changes } = await audited(t);
   const { keyId } = (await send("post", "/v1/keys", { can: "read" })).body;
   await send("delete", `/v1/keys/${keyId}`);
@@ -237,7 +237,7 @@ test("Audit log: has the ids of keys, the folders of rules, and each version tha
   );
 });
 
-test("Audit log: has the version id that S3 deletes, and the version that takes its place", async (t) => {
+test("Audit log: records the version id that S3 deletes, and the version that becomes current", async (t) => {
   const { log, lines } = openLog(t);
   const s3 = await S3Client.open(await startS3Nodes(), 0, {}, undefined, log);
   await s3.request("PUT", "/photos");
@@ -259,7 +259,7 @@ test("Audit log: has the version id that S3 deletes, and the version that takes 
   );
 });
 
-test("Audit log: a change is written when it is applied, and one whose outcome is lost says so", async (t) => {
+test("Audit log: a change is logged when it is applied, and a change with an unknown outcome is marked as broken off", async (t) => {
   const { send, changes, cluster } = await audited(t);
   for (const name of ["a", "b"]) await send("put", `/v1/files/${name}`, name);
   await changes();
@@ -271,7 +271,7 @@ test("Audit log: a change is written when it is applied, and one whose outcome i
     order();
     throw new DepositoError("upload-aborted", "the client went away");
   };
-  // Two changes of one name are two entries of the log.
+  // Two changes to one name need two entries in the Raft log.
   const batch = [
     { name: "a", remove: true },
     { name: "b", edit: {} },
@@ -282,7 +282,7 @@ test("Audit log: a change is written when it is applied, and one whose outcome i
   assert.deepEqual((await changes())[0], { outcome: "broken-off", change: "delete", name: "b" });
 });
 
-test("Audit log: refused entries of an archive with huge names push out no other line", async (t) => {
+test("Audit log: refused archive entries with huge names do not displace other lines", async (t) => {
   const { http, client, changes } = await audited(t);
   const names = [...Array(18).fill("n".repeat(1_000_000)), "last"];
   const heads = names.map((name) => tarHead({ name, sizeBytes: 0, modifiedMs: 0, mode: 0o644, records: new Map() }));
@@ -297,7 +297,7 @@ test("Audit log: refused entries of an archive with huge names push out no other
   assert.ok(JSON.stringify(lines).length < 50_000);
 });
 
-test("Audit log: names the files of a client that an operator removes", async (t) => {
+test("Audit log: records the files of a client that an operator removes", async (t) => {
   const { http, send, changes, client } = await audited(t);
   await send("put", "/v1/files/a", "a");
   await changes();
@@ -308,7 +308,7 @@ test("Audit log: names the files of a client that an operator removes", async (t
   ]);
 });
 
-test("Audit log: a dry run is marked as one", async (t) => {
+test("Audit log: a dry run is marked as a dry run", async (t) => {
   const { log, lines } = openLog(t);
   const { http, client } = await startApi({ audit: log });
   for (const query of ["?dryRun=true", ""])

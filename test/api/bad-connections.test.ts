@@ -9,7 +9,7 @@ import { assertProblem } from "./support/problem-assertions.ts";
 import { head, RawConnection, rawRequest, waitForNoConnections } from "./support/raw-http.ts";
 import { adminToken, newClient, startApi } from "./support/running-api.ts";
 
-describe("connections that misbehave", async () => {
+describe("misbehaving connections", async () => {
   const api = await startApi({
     uploadIdleMs: 200,
     maxFileBytes: 1_000_000,
@@ -20,28 +20,28 @@ describe("connections that misbehave", async () => {
     head(`PUT /v1/files/${name} HTTP/1.1`, "Host: x", `Authorization: ${client.basic}`, ...lines);
 
   afterEach(async () => {
-    assert.equal((await rawRequest(port, head("GET /livez HTTP/1.1", "Host: x"))).status, 200, "the node lives");
+    assert.equal((await rawRequest(port, head("GET /livez HTTP/1.1", "Host: x"))).status, 200, "the node is alive");
     await waitForNoConnections(api.server);
-    while (service.depositsInFlight > 0) await delay(1); // no deposit is left behind
-    assert.equal(api.cluster.node(0).replication.totals().files, 0, "nothing is kept");
+    while (service.depositsInFlight > 0) await delay(1); // no deposit stays in flight
+    assert.equal(api.cluster.node(0).replication.totals().files, 0, "nothing is stored");
     assert.deepEqual(api.fatal, []);
   });
 
-  test("slow header fields: 408 and closed", async () => {
+  test("slow headers: 408, and the connection is closed", async () => {
     const connection = await RawConnection.open(port);
     connection.write("GET /livez HTTP/1.1\r\nHost: x\r\nX-Slow: ");
     assertProblem(await connection.reply(), "upload-timeout");
     assert.equal(await connection.closed(), "");
   });
 
-  test("a body that stops coming: 408 and closed", async () => {
+  test("a body that stalls: 408, and the connection is closed", async () => {
     const connection = await RawConnection.open(port);
     connection.write(`${put("slow", "Content-Length: 10")}abc`);
     assert.match(assertProblem(await connection.reply(), "upload-timeout"), /200 ms/);
     await connection.closed();
   });
 
-  test("a body that was asked for and never comes: 408", async () => {
+  test("a body that never arrives after 100 Continue: 408", async () => {
     const connection = await RawConnection.open(port);
     connection.write(put("slow", "Content-Length: 10", "Expect: 100-continue"));
     assert.equal((await connection.reply()).status, 100);
@@ -49,7 +49,7 @@ describe("connections that misbehave", async () => {
     connection.socket.destroy();
   });
 
-  test("a JSON body that stops coming: 408", async () => {
+  test("a JSON body that stalls: 408", async () => {
     const connection = await RawConnection.open(port);
     connection.write(
       head("POST /v1/clients HTTP/1.1", "Host: x", "Content-Type: application/json", "Content-Length: 10"),
@@ -58,7 +58,7 @@ describe("connections that misbehave", async () => {
     connection.socket.destroy();
   });
 
-  test("a body that keeps coming, slowly, is waited for", async () => {
+  test("a slow body that keeps arriving does not time out", async () => {
     const connection = await RawConnection.open(port);
     connection.write(put("dribble", "Content-Length: 6"));
     for (const byte of "dribbl") {
@@ -70,7 +70,7 @@ describe("connections that misbehave", async () => {
     await rawRequest(port, head("DELETE /v1/files/dribble HTTP/1.1", "Host: x", `Authorization: ${client.basic}`));
   });
 
-  test("a client that goes away in the middle: the deposit ends with upload-aborted", async () => {
+  test("a client that disconnects mid-body: the deposit fails with upload-aborted", async () => {
     for (const fields of [["Content-Length: 10"], ["Transfer-Encoding: chunked"]]) {
       const connection = await RawConnection.open(port);
       connection.write(`${put("aborted", ...fields)}${fields[0]?.startsWith("C") ? "abc" : "3\r\nabc\r\n"}`);
@@ -85,18 +85,18 @@ describe("connections that misbehave", async () => {
   test("a body shorter than declared: 400", async () => {
     const connection = await RawConnection.open(port, { allowHalfOpen: true });
     connection.socket.end(`${put("short", "Content-Length: 10")}abc`);
-    assert.match(assertProblem(await connection.reply(), "invalid-request"), /ended in the middle/);
+    assert.match(assertProblem(await connection.reply(), "invalid-request"), /closed in the middle/);
     await connection.closed();
   });
 
-  test("a broken chunk: 400", async () => {
+  test("a malformed chunk: 400", async () => {
     const connection = await RawConnection.open(port);
     connection.write(`${put("chunks", "Transfer-Encoding: chunked")}3\r\nabc\r\nnonsense\r\n`);
     assertProblem(await connection.reply(), "invalid-request");
     await connection.closed();
   });
 
-  test("a length over the limit is refused at once, and a client that sends on regardless sees the answer", async () => {
+  test("a length over the limit is refused at once, and a client that keeps sending receives the response", async () => {
     const connection = await RawConnection.open(port);
     connection.write(put("large", "Content-Length: 50000000"));
     const sending = sendUntilClosed(connection, Buffer.alloc(64 * 1024));
@@ -105,7 +105,7 @@ describe("connections that misbehave", async () => {
     await sending;
   });
 
-  test("a chunked body over the limit is refused when it is found out", async () => {
+  test("a chunked body is refused as soon as it exceeds the limit", async () => {
     const connection = await RawConnection.open(port);
     connection.write(put("large", "Transfer-Encoding: chunked"));
     const sending = sendUntilClosed(connection, Buffer.from(`10000\r\n${"x".repeat(65_536)}\r\n`));
@@ -115,11 +115,12 @@ describe("connections that misbehave", async () => {
     assert.ok(hasCode(service.depositErrors.at(-1), "file-too-large"));
   });
 
-  test("a client that reads only after it has sent a body that was not wanted still finds the answer", async () => {
+  test("a client that reads only after sending a refused body still receives the response", async () => {
     const connection = await RawConnection.open(port);
     connection.socket.pause();
     connection.write(put("a%00", "Content-Length: 300000"));
-    // Were the connection closed with the answer, the first part would be answered by a reset, and the second fail on it.
+    // If the node closed the connection after its response, the first part would cause a reset and the second would
+    // fail.
     for (let part = 0; part < 3; part++) {
       await delay(50);
       connection.write(Buffer.alloc(100_000));
@@ -130,7 +131,7 @@ describe("connections that misbehave", async () => {
     await connection.closed();
   });
 
-  test("a JSON body declared too long is refused before it is read", async () => {
+  test("a JSON body with a Content-Length over the limit is refused before it is read", async () => {
     const connection = await RawConnection.open(port);
     const fields = ["Host: x", "Content-Type: application/json", "Content-Length: 65537"];
     connection.write(head("POST /v1/clients HTTP/1.1", ...fields));
@@ -138,7 +139,7 @@ describe("connections that misbehave", async () => {
     connection.socket.destroy();
   });
 
-  test("a small body that was not wanted leaves the connection usable", async () => {
+  test("the connection stays usable after a small refused body", async () => {
     const connection = await RawConnection.open(port);
     connection.write(`${put("a%00", "Content-Length: 5")}bytes`);
     assertProblem(await connection.reply(), "invalid-name");
@@ -148,15 +149,15 @@ describe("connections that misbehave", async () => {
   });
 
   const nonsense: readonly (readonly [string, string])[] = [
-    ["no HTTP at all", "\x16\x03\x01\x02\x00\x01\x00"],
+    ["bytes that are not HTTP", "\x16\x03\x01\x02\x00\x01\x00"],
     ["an unknown method", head("DEPOSIT /v1/files/a HTTP/1.1", "Host: x")],
     ["an unknown version", head("GET / HTTP/9.9", "Host: x")],
     ["a path with a space", head("GET /v1/files/a b HTTP/1.1", "Host: x")],
     ["a bare line feed between fields", "GET / HTTP/1.1\r\nHost: x\r\nA: b\nC: d\r\n\r\n"],
-    ["a target that is no path", head("GET nonsense HTTP/1.1", "Host: x")],
+    ["a target that is not a path", head("GET nonsense HTTP/1.1", "Host: x")],
   ];
   for (const [title, text] of nonsense) {
-    test(`${title}: 400 invalid-request and closed`, async () => {
+    test(`${title}: 400 invalid-request, and the connection is closed`, async () => {
       const connection = await RawConnection.open(port);
       connection.write(Buffer.from(text, "latin1"));
       assertProblem(await connection.reply(), "invalid-request");
@@ -164,7 +165,7 @@ describe("connections that misbehave", async () => {
     });
   }
 
-  test("nonsense after an answered request: 400 invalid-request and closed", async () => {
+  test("garbage after a completed request: 400 invalid-request, and the connection is closed", async () => {
     const connection = await RawConnection.open(port);
     connection.write(head("GET /livez HTTP/1.1", "Host: x"));
     assert.equal((await connection.reply()).status, 200);
@@ -181,18 +182,18 @@ describe("connections that misbehave", async () => {
     }
   });
 
-  test("CONNECT is refused: this is no proxy", async () => {
+  test("CONNECT is refused, because a node is not a proxy", async () => {
     assertProblem(await rawRequest(port, head("CONNECT x:80 HTTP/1.1", "Host: x")), "no-such-route");
   });
 
-  test("header fields beyond 16 KiB: 431 and closed", async () => {
+  test("headers over 16 KiB: 431, and the connection is closed", async () => {
     const connection = await RawConnection.open(port);
     connection.write(head("GET /livez HTTP/1.1", "Host: x", `X-Filler: ${"x".repeat(20 * 1024)}`));
     assertProblem(await connection.reply(), "headers-too-large");
     await connection.closed();
   });
 
-  test("requests that are sent without waiting for answers take effect in their order", async () => {
+  test("pipelined requests take effect in order", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
@@ -210,7 +211,7 @@ describe("connections that misbehave", async () => {
     connection.socket.destroy();
   });
 
-  test("a removal that its client gave up before its credentials were checked is not done", async () => {
+  test("a DELETE is not executed if its client disconnects before authentication completes", async () => {
     const authorization = `Authorization: ${client.basic}`;
     const remove = head("DELETE /v1/files/kept HTTP/1.1", "Host: x", authorization);
     await rawRequest(port, `${put("kept", "Content-Length: 5")}bytes`);
@@ -223,10 +224,10 @@ describe("connections that misbehave", async () => {
     await waitForNoConnections(api.server);
     resolve();
     await delay(20);
-    assert.equal((await rawRequest(port, remove)).status, 204, "it was there still");
+    assert.equal((await rawRequest(port, remove)).status, 204, "the file still existed");
   });
 
-  test("garbage behind a whole request never overtakes its answer", async () => {
+  test("the error for garbage after a complete request is sent after the response to that request", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     service.beforeDecision = promise;
     const connection = await RawConnection.open(port);
@@ -242,7 +243,7 @@ describe("connections that misbehave", async () => {
   });
 });
 
-test("a JSON body that comes a byte now and then ends with the time that a client may be silent", async () => {
+test("a JSON body that trickles in must be complete within the idle timeout", async () => {
   const clock = new ManualClock();
   const { port, server } = await startApi({ clock, uploadIdleMs: 1000 });
   const accepted = once(server, "connection");
@@ -254,7 +255,7 @@ test("a JSON body that comes a byte now and then ends with the time that a clien
     sent += text;
     connection.write(text);
     while (socket.bytesRead < sent.length) await delay(1);
-    // The door lets connections in first: a request begins some turns after it came.
+    // The node accepts connections first, so a request starts a few ticks after it arrives.
     for (let turns = 0; turns < 10; turns++) await new Promise(setImmediate);
   };
   await send(head("POST /v1/clients HTTP/1.1", "Host: x", isJson, "Content-Length: 60000"));
@@ -267,10 +268,10 @@ test("a JSON body that comes a byte now and then ends with the time that a clien
   connection.socket.destroy();
 });
 
-describe("more requests under way than the node takes", async () => {
+describe("more requests in flight than the node allows", async () => {
   const api = await startApi({ limits: { requestsInFlight: 1 } });
 
-  test("are answered 429 with Retry-After, and taken again afterwards", async () => {
+  test("get 429 with Retry-After, and are accepted again once a slot is free", async () => {
     const connection = await RawConnection.open(api.port);
     connection.write(
       head("PUT /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 5"),
@@ -281,7 +282,7 @@ describe("more requests under way than the node takes", async () => {
     const refused = await ask("/v1/records");
     assertProblem(refused, "too-many-requests");
     assert.equal(refused.headers["retry-after"], "1");
-    // A supervisor would restart a healthy node, and who is to help could not.
+    // These are exempt. Otherwise a supervisor would restart a healthy node, and an operator could not intervene.
     for (const path of ["/livez", "/readyz", "/metrics"]) assert.equal((await ask(path)).status, 200, path);
     assert.equal((await ask("/v1/cluster", `Bearer ${adminToken}`)).status, 200);
     assertProblem(await ask("/v1/cluster", `Bearer ${adminToken}x`), "unauthenticated");
@@ -291,7 +292,7 @@ describe("more requests under way than the node takes", async () => {
     connection.socket.destroy();
   });
 
-  test("one address, and one client, has half of the places: others still find one", async () => {
+  test("one address or one client gets half of the slots, so others are still served", async () => {
     const { port, service, client } = await startApi({
       limits: { requestsInFlight: 4 },
       trustedProxies: ["loopback"],
@@ -323,7 +324,7 @@ describe("more requests under way than the node takes", async () => {
     for (const { socket } of held) socket.destroy();
   });
 
-  test("where a request came from is what trusted proxies say, and no other client", async () => {
+  test("X-Forwarded-For sets the client address only if it comes from a trusted proxy", async () => {
     for (const trustedProxies of [[], ["127.0.0.1"]]) {
       const { http } = await startApi({ limits: { registrationsPerMinute: 1 }, trustedProxies });
       const register = (address: string) => http.post("/v1/clients").set("X-Forwarded-For", address);
@@ -333,11 +334,11 @@ describe("more requests under way than the node takes", async () => {
     }
   });
 
-  test("who waits behind another request when the connection breaks is not counted for ever", async () => {
+  test("a pipelined request does not leak its slot when the connection breaks", async () => {
     const { port, service, client, server } = await startApi({ limits: { requestsInFlight: 3 } });
     const fields = ["Host: x", `Authorization: ${client.basic}`, "Content-Length: 5"];
     const page = head("GET /docs HTTP/1.1", "Host: x");
-    // Bytes that are there already would be answered without the log, and not wait.
+    // Use a new name each time: an unchanged file would be acknowledged without the log, and would not wait.
     for (const name of ["a", "b"]) {
       const put = head(`PUT /v1/files/${name} HTTP/1.1`, ...fields);
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -353,7 +354,7 @@ describe("more requests under way than the node takes", async () => {
     assert.equal((await rawRequest(port, page)).status, 200);
   });
 
-  test("a CONNECT behind others waits for its turn, and is not counted for ever", async () => {
+  test("a pipelined CONNECT waits for the earlier requests, and does not leak its slot", async () => {
     const page = head("GET /docs HTTP/1.1", "Host: x");
     const connection = await RawConnection.open(api.port);
     connection.write(page + page + head("CONNECT x:80 HTTP/1.1", "Host: x"));
@@ -364,7 +365,7 @@ describe("more requests under way than the node takes", async () => {
   });
 });
 
-/** Sends the chunk over and over until the other side ends the connection; answers how many bytes were handed over. */
+/** Sends the chunk repeatedly until the other side closes the connection. Returns the number of bytes written. */
 async function sendUntilClosed({ socket }: RawConnection, chunk: Uint8Array): Promise<number> {
   let sent = 0;
   while (!socket.destroyed && !socket.readableEnded && sent < 50_000_000) {

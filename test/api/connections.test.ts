@@ -10,9 +10,9 @@ after(() => {
   for (const socket of sockets) socket.destroy();
 });
 
-test("Door: one address opens half of the connections at most", async () => {
+test("Connections: one address can open at most half of the connections", async () => {
   const api = await startApi({ limits: { connections: 8 } });
-  /** What a health check over a new connection is answered with; the connection stays open. */
+  /** Returns the status of a health check on a new connection, and leaves the connection open. */
   const ask = async (): Promise<string> => {
     const socket = connect({ port: api.port, host: "127.0.0.1" });
     sockets.push(socket);
@@ -26,7 +26,7 @@ test("Door: one address opens half of the connections at most", async () => {
   assert.deepEqual(answers, ["200", "200", "200", "200", "closed", "closed"]);
 });
 
-test("Door: a program that sends a large file in vain learns why, though it sends on before it reads", async () => {
+test("Connections: a client that sends all of a large refused file before it reads still receives the error", async () => {
   const { port, client, http } = await startApi();
   await http.put("/v1/files/there").set("Authorization", client.basic).send("x");
   const socket = connect({ port, host: "127.0.0.1" });
@@ -38,7 +38,7 @@ test("Door: a program that sends a large file in vain learns why, though it send
   assert.match(await text(socket), /^HTTP\/1\.1 412 [^]*precondition-failed/);
 });
 
-test("Door: whoever reads a file may pause for ten minutes", async () => {
+test("Connections: a download may pause for ten minutes", async () => {
   const { server, port, client, service, http } = await startApi();
   const bytes = Buffer.alloc(32 * 1024 * 1024);
   await http.put("/v1/files/dump").set("Authorization", client.basic).send("x");

@@ -27,7 +27,7 @@ function casesOf(subjects: readonly RequestUnderTest[]): ReadonlyMap<RequestUnde
 test("Inputs: no bad value in any field, with any key, makes a node exit, fail or stall", async (t) => {
   const node = await WatchedNode.start(t);
 
-  await t.test("a stall is measured in processor time", async () => {
+  await t.test("a stall is measured in CPU time", async () => {
     const ms = maxStallMs + 100;
     assert.match((await node.check({ type: "compute", ms })).faults.join(), /^stalled for \d+ ms$/);
     assert.deepEqual((await node.check({ type: "sleep", ms })).faults, []);
@@ -35,7 +35,7 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
 
   const documented = await documentedRoutes(await Account.create(node));
   const subjects: RequestUnderTest[] = [];
-  await t.test("each valid request succeeds, and has a value for each header field that the node reads", async () => {
+  await t.test("each valid request succeeds, and there is a sample for each header that the node reads", async () => {
     const failures: string[] = [];
     for (const scenario of [...httpScenarios, ...bucketScenarios, ...objectScenarios])
       await RequestUnderTest.discover(node, scenario, documented).then(
@@ -53,16 +53,19 @@ test("Inputs: no bad value in any field, with any key, makes a node exit, fail o
     assert.deepEqual(missing, []);
   });
 
-  await t.test("each field of the OpenAPI document, and each that the source reads by name, is in a request", () => {
-    const ofBodies = [...documented].flatMap(([route, { bodyFields }]) => {
-      const sent = fieldsOf(ofRoute(route));
-      return bodyFields.filter((field) => !sent.has(field)).map((field) => `${route}: ${field}`);
-    });
-    const sent = new Set(Array.from(fieldsOf(subjects), (field) => field.toLowerCase()));
-    assert.deepEqual([...ofBodies, ...fieldsInSource().filter((field) => !sent.has(field.toLowerCase()))], []);
-  });
+  await t.test(
+    "the requests cover each field of the OpenAPI document, and each field that the source reads by name",
+    () => {
+      const ofBodies = [...documented].flatMap(([route, { bodyFields }]) => {
+        const sent = fieldsOf(ofRoute(route));
+        return bodyFields.filter((field) => !sent.has(field)).map((field) => `${route}: ${field}`);
+      });
+      const sent = new Set(Array.from(fieldsOf(subjects), (field) => field.toLowerCase()));
+      assert.deepEqual([...ofBodies, ...fieldsInSource().filter((field) => !sent.has(field.toLowerCase()))], []);
+    },
+  );
 
-  await t.test("each element that an XML document may have is in a request", () => {
+  await t.test("the requests cover each element that an XML document may have", () => {
     const sent = new Set(Array.from(fieldsOf(subjects), (field) => field.split(".").at(-1)));
     assert.ok(elementsInSource().includes("CORSRule"));
     assert.deepEqual(

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { describe, test } from "node:test";
 import { adminToken, startApi } from "../support/running-api.ts";
 
-describe("API: a client that has left before a node hears of the request gets nothing done", async () => {
+describe("API: a request has no effect if its client disconnected before the node read it", async () => {
   const api = await startApi();
   const done: string[] = [];
   for (const verb of ["registerClient", "editClient", "moveLeadership", "removeMember"] as const) {
@@ -15,7 +15,7 @@ describe("API: a client that has left before a node hears of the request gets no
     };
   }
 
-  /** As a paused process finds it: the request, and that its connection has ended. */
+  /** Delivers a request together with the close of its connection, as a paused process would find them. */
   async function sendAndLeave(head: string, body = ""): Promise<void> {
     const socket = connect(api.port, "127.0.0.1");
     await once(socket, "connect");
@@ -41,7 +41,7 @@ describe("API: a client that has left before a node hears of the request gets no
     assert.deepEqual(done, []);
   });
 
-  test("no node is removed, and none made the leader", async () => {
+  test("no node is removed, and leadership is not transferred", async () => {
     done.length = 0;
     await sendAndLeave("DELETE /v1/cluster/nodes/n2 HTTP/1.1");
     await sendAndLeave("POST /v1/cluster/leader HTTP/1.1", JSON.stringify({ to: "n2" }));

@@ -6,7 +6,7 @@ import { describe, test } from "node:test";
 import { EventLoopThrottle } from "../../../node/api/admission/event-loop-throttle.ts";
 import { startApi } from "../support/running-api.ts";
 
-/** A loop that turns when it is told to, and may bring a connection in each turn. */
+/** A simulated event loop that the test advances tick by tick. Each tick may accept a connection. */
 function loop(perTurn: number) {
   let due: (() => void)[] = [];
   const pace = new EventLoopThrottle({ defer: (task) => void due.push(task) }, perTurn);
@@ -31,10 +31,10 @@ async function settled(): Promise<void> {
   for (let turns = 0; turns < 5; turns++) await Promise.resolve();
 }
 
-describe("DoorPace", async () => {
+describe("EventLoopThrottle", async () => {
   const api = await startApi();
 
-  test("few pieces are done at once; of many, so many in each turn, first come, first served", async () => {
+  test("tasks run at once up to the limit per tick, and the rest run in later ticks in FIFO order", async () => {
     const { come, turn, done } = loop(2);
     await come(1, 2, 3, 4, 5);
     assert.deepEqual(done, [1, 2]);
@@ -48,7 +48,7 @@ describe("DoorPace", async () => {
     assert.deepEqual(done, [1, 2, 3, 4, 5, 6, 7]);
   });
 
-  test("while each turn brings a connection none is done, and then they go on", async () => {
+  test("no task runs while every tick accepts a connection, and tasks resume afterwards", async () => {
     const { come, turn, done } = loop(2);
     await turn({ connection: true });
     await come(1);
@@ -58,7 +58,7 @@ describe("DoorPace", async () => {
     assert.deepEqual(done, [1]);
   });
 
-  test("they go on all the same where connections never end", async () => {
+  test("tasks are not starved by an endless stream of connections", async () => {
     const { come, turn, done } = loop(1);
     await turn({ connection: true });
     await come(1, 2, 3);
@@ -66,7 +66,7 @@ describe("DoorPace", async () => {
     assert.deepEqual(done, [1, 2, 3]);
   });
 
-  test("a health check that comes behind many lists is answered before the first of them is made", async () => {
+  test("a health check that arrives after many list requests is handled before the first of them", async () => {
     const events: string[] = [];
     const list = api.service.list.bind(api.service);
     api.service.list = (request) => {

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { startApi } from "../support/running-api.ts";
 
-test("Admission: a deposit that lasts takes one place, also when its credentials are asked for again", async () => {
+test("Admission: a long deposit holds only one slot, even when it is authenticated again", async () => {
   const clock = new ManualClock();
   const api = await startApi({ clock, limits: { requestsInFlight: 2 } });
   const socket = connect(api.port, "127.0.0.1").setEncoding("latin1");

@@ -9,7 +9,7 @@ import { newClientId } from "../../../node/base/ids.ts";
 
 const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 
-/** Lets requests enter, and notes what became of them. */
+/** Creates a queue, and records the outcome of each request that is submitted to it. */
 function lineOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
   const line = new RequestQueue(options);
   const ends: string[] = [];
@@ -32,8 +32,8 @@ function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-describe("SharedPlaces", () => {
-  test("one owner takes half of them, and there is one left for the next, however many owners want all they can get", () => {
+describe("FairSharePool", () => {
+  test("each greedy owner gets half of the free slots, so a slot remains for the next owner", () => {
     const places = new FairSharePool(16);
     const takeAll = (owner: string): number => {
       let taken = 0;
@@ -47,8 +47,8 @@ describe("SharedPlaces", () => {
   });
 });
 
-describe("WaitingLine", () => {
-  test("so many are answered at once, and the next begins when an answer has left", async () => {
+describe("RequestQueue", () => {
+  test("concurrency is limited, and the next request starts when a response closes", async () => {
     const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
     const first = come("first");
     const second = come("second");
@@ -61,7 +61,7 @@ describe("WaitingLine", () => {
     assert.deepEqual(ends, ["first", "second", "third"]);
   });
 
-  test("a request that leaves the line is told so at once, and takes no other's turn", async () => {
+  test("a queued request that is aborted is rejected at once, and does not delay the others", async () => {
     const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
     const first = come("first");
     const second = come("second");
@@ -71,7 +71,7 @@ describe("WaitingLine", () => {
     assert.deepEqual(ends, ["first", "second: gone", "third"]);
   });
 
-  test("a client with its share waits, and others do not wait behind it", async () => {
+  test("a client that has used its share waits, and does not block other clients", async () => {
     const { come, ends } = lineOf({ concurrency: 4, maxQueued: 8 });
     const first = come("a1");
     for (const name of ["a2", "a3", "a4"]) come(name);
@@ -82,7 +82,7 @@ describe("WaitingLine", () => {
     assert.deepEqual(ends, ["a1", "a2", "b1", "a3"]);
   });
 
-  test("no client fills the line: it is refused while others may still wait", async () => {
+  test("one client cannot fill the queue: it is refused while other clients may still queue", async () => {
     const { come, ends } = lineOf({ concurrency: 1, maxQueued: 4 });
     for (const name of ["a1", "a2", "a3", "a4"]) come(name);
     const waiting = come("b1", ben);

@@ -7,7 +7,7 @@ import { startApi } from "../support/running-api.ts";
 const { http, client } = await startApi();
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");
 
-/** The header fields that state a digest of a text. */
+/** Builds each kind of digest header for a text. */
 const stating: Readonly<Record<string, (text: string) => Readonly<Record<string, string>>>> = {
   "Content-MD5": (text) => ({ "Content-MD5": hashed("md5", text) }),
   "Content-Digest with sha-512": (text) => ({ "Content-Digest": `sha-512=:${hashed("sha512", text)}:` }),
@@ -18,13 +18,13 @@ for (const [title, fieldsOf] of Object.entries(stating)) {
   const name = encodeURIComponent(title);
   const put = (stated: string) =>
     http.put(`/v1/files/${name}`).set("Authorization", client.basic).set(fieldsOf(stated)).send("bytes");
-  test(`API: ${title} is checked, and with a wrong one nothing is kept`, async () => {
+  test(`API: ${title} is verified, and nothing is stored on a mismatch`, async () => {
     assertProblem(await put("other"), "digest-mismatch");
     assertProblem(await http.get(`/v1/files/${name}`).set("Authorization", client.basic), "file-not-found");
     assert.equal((await put("bytes")).status, 201);
   });
 
-  test(`API: ${title} of a change is checked, too`, async () => {
+  test(`API: ${title} is also verified on PATCH`, async () => {
     const json = JSON.stringify({ replicas: 2 });
     const patch = (stated: string) =>
       http
@@ -36,7 +36,7 @@ for (const [title, fieldsOf] of Object.entries(stating)) {
   });
 }
 
-test("API: a digest that nothing would check is refused", async () => {
+test("API: a digest that would not be verified is refused", async () => {
   const put = (fields: Readonly<Record<string, string>>) =>
     http.put("/v1/files/unchecked").set("Authorization", client.basic).set(fields).send("bytes");
   assertProblem(await put({ "Content-MD5": "abc" }), "invalid-header");

@@ -8,11 +8,11 @@ import { parseWait } from "../../../node/api/http/wait-preference.ts";
 import { percentDecode } from "../../../node/api/request-target.ts";
 import { parseSha256 } from "../../../node/base/ids.ts";
 
-/** So many characters that anything but linear time would never end. */
+/** An input length at which only a linear-time parser finishes. */
 const million = 1_000_000;
 
 describe("preferences", () => {
-  test("wait is read among others, quoted or not; what cannot be understood is no preference (RFC 7240)", () => {
+  test("wait is parsed among other preferences, quoted or not, and an invalid value is ignored (RFC 7240)", () => {
     for (const [value, seconds] of [
       ["wait=10", 10],
       ["respond-async, Wait = 5 ; foo=1", 5],
@@ -28,25 +28,25 @@ describe("preferences", () => {
       assert.equal(parseWait(value), seconds, String(value));
   });
 
-  test("whatever is sent is read in linear time", () => {
+  test("any input is parsed in linear time", () => {
     for (const value of [`wait=${" ".repeat(million)}"`, ",wait".repeat(million), `,${" ".repeat(million)}x`])
       parseWait(value);
   });
 });
 
 describe("entity tags", () => {
-  test("tags keep their quotes, and count as what they were before a proxy compressed the answer", () => {
+  test("tags keep their quotes, and also match the original tag from before a proxy compressed the response", () => {
     const value = ' "a" ,, W/"b" ,"c,d","e-gzip",';
     const { ifMatch, ifNoneMatch } = parsePreconditions({ "if-match": value, "if-none-match": value });
     const tags = ['"a"', '"b"', '"c,d"', '"e-gzip"', '"e"'];
     assert.deepEqual([ifMatch, ifNoneMatch], Array(2).fill({ type: "tags", tags }));
   });
 
-  test("* is any, and nothing given is no precondition", () => {
+  test("* matches any tag, and a missing header is no precondition", () => {
     assert.deepEqual(parsePreconditions({ "if-match": " * " }), { ifMatch: { type: "any" }, ifNoneMatch: undefined });
   });
 
-  test("whatever is sent is parsed or refused in linear time", () => {
+  test("any input is parsed or refused in linear time", () => {
     for (const value of [
       '"'.repeat(million),
       "W/".repeat(million),
@@ -55,13 +55,13 @@ describe("entity tags", () => {
       ",".repeat(million),
     ])
       assert.throws(() => parsePreconditions({ "if-match": value }), { code: "invalid-header" });
-    // As many as a request for many changes may bring, each below the limit of its length.
+    // As many conditions as one batch request may contain, each below the length limit.
     const spaces = `${" ".repeat(16_000)}x`;
     for (let count = 0; count < 1000; count++)
       assert.throws(() => parsePreconditions({ "if-match": spaces }), { code: "invalid-header" });
   });
 
-  test("a condition has 16,384 characters at most, wherever it comes from", () => {
+  test("a condition has at most 16,384 characters, in either header", () => {
     const tag = (length: number) => `"${"a".repeat(length - 2)}"`;
     for (const field of ["if-match", "if-none-match"]) {
       assert.doesNotThrow(() => parsePreconditions({ [field]: tag(16_384) }));
@@ -72,7 +72,7 @@ describe("entity tags", () => {
 });
 
 describe("ranges", () => {
-  test("a part that is answered lies in the file and is never empty, whatever is asked", () => {
+  test("a satisfiable range is within the file and never empty, for any input", () => {
     const position = fc.oneof(fc.nat(30), fc.constant(""), fc.nat());
     fc.assert(
       fc.property(position, position, fc.nat(20), (first, last, size) => {
@@ -85,7 +85,7 @@ describe("ranges", () => {
 });
 
 describe("Repr-Digest", () => {
-  test("what is formatted is parsed back", () => {
+  test("a formatted digest round-trips", () => {
     const digest = parseSha256("ab".repeat(32));
     assert.ok(digest !== undefined);
     assert.equal(parseReprDigest(formatReprDigest(digest)), digest);
@@ -93,7 +93,7 @@ describe("Repr-Digest", () => {
 });
 
 describe("percent-decoding", () => {
-  test("whatever encodeURIComponent makes of a text is read back", () => {
+  test("any text round-trips through encodeURIComponent", () => {
     fc.assert(
       fc.property(fc.string({ unit: "binary" }), (text) => {
         assert.equal(percentDecode(encodeURIComponent(text), "invalid-name"), text);
@@ -101,7 +101,7 @@ describe("percent-decoding", () => {
     );
   });
 
-  test("any ASCII is decoded or refused with the code given, never anything else", () => {
+  test("any ASCII input is either decoded or refused with the given code", () => {
     fc.assert(
       fc.property(fc.string({ unit: "grapheme-ascii" }), (text) => {
         try {

@@ -4,26 +4,26 @@ import { parseHttpDate } from "../../../node/api/headers/http-date.ts";
 
 const now = Date.UTC(2026, 11, 20);
 
-test("HTTP dates: all three forms of RFC 9110 §5.6.7 are the same moment", () => {
+test("HTTP dates: all three formats of RFC 9110 §5.6.7 parse to the same time", () => {
   const moment = Date.UTC(1994, 10, 6, 8, 49, 37);
   for (const text of ["Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT", "Sun Nov  6 08:49:37 1994"])
     assert.equal(parseHttpDate(text, now), moment, text);
 });
 
-test("HTTP dates: other programs' words for GMT are taken, and times of other zones", () => {
+test("HTTP dates: UTC and numeric zone offsets are accepted", () => {
   const moment = Date.UTC(1994, 10, 6, 8, 49, 37);
   for (const time of ["08:49:37 UTC", "08:49:37 +0000", "10:49:37 +0200", "05:19:37 -0330"])
     assert.equal(parseHttpDate(`Sun, 06 Nov 1994 ${time}`, now), moment, time);
 });
 
-test("HTTP dates: a year of two digits lies at most 50 years ahead", () => {
+test("HTTP dates: a two-digit year is at most 50 years in the future", () => {
   const yearOf = (text: string) => new Date(parseHttpDate(text, now) ?? Number.NaN).getUTCFullYear();
   assert.equal(yearOf("Saturday, 19-Dec-76 00:00:00 GMT"), 2076);
   assert.equal(yearOf("Monday, 21-Dec-76 00:00:00 GMT"), 1976);
   assert.equal(yearOf("Sunday, 20-Dec-26 00:00:00 GMT"), 2026);
 });
 
-test("HTTP dates: everything else is none, and is refused in linear time", () => {
+test("HTTP dates: other formats are refused, in linear time", () => {
   for (const text of [
     "",
     "2026-12-20",

@@ -14,19 +14,19 @@ const good = {
   "every visible character": String.fromCharCode(...Array.from({ length: 94 }, (_, at) => 33 + at)),
 };
 for (const [at, [title, key]] of Object.entries(good).entries()) {
-  test(`Idempotency-Key: ${title} is a key, the same in quotes and bare`, async () => {
+  test(`Idempotency-Key: ${title} is a valid key, and is the same key with or without quotes`, async () => {
     const first = await put(`file-${at}`, `"${key}"`);
     const again = await put(`file-${at}`, key);
     assert.deepEqual([first.status, again.status, again.body.outcome], [201, 201, "created"]);
   });
 }
 
-test("Idempotency-Key: what is no key by the draft counts as one all the same", async () => {
+test("Idempotency-Key: values that the IETF draft does not allow are still accepted", async () => {
   for (const key of ["two words", '"left open', '"one", "two"', "caf\u00e9"])
     assert.equal((await put(`odd-${key.length}`, key)).status, 201);
 });
 
-test("Idempotency-Key: an upload in parts is begun with the field, too", async () => {
+test("Idempotency-Key: the header is accepted when a resumable upload is created", async () => {
   const reply = await http.post("/v1/uploads").set("Authorization", client.basic).set({
     "Idempotency-Key": "again",
     "Tus-Resumable": "1.0.0",

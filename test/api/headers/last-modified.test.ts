@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { startApi } from "../support/running-api.ts";
 
-test("Last-Modified tells when the bytes or their type changed, and stays when the replica count does", async () => {
+test("Last-Modified changes with the bytes or the content type, but not with the replica count", async () => {
   const clock = new ManualClock();
   const { http, client } = await startApi({ clock });
   const put = await http.put("/v1/files/a.txt").set("Authorization", client.basic).send("hello");

@@ -6,7 +6,7 @@ import type { Route } from "../../../node/api/http/route.ts";
 import { assertProblem } from "../support/problem-assertions.ts";
 import { adminToken, newClient, startApi } from "../support/running-api.ts";
 
-/** The contract's routes. */
+/** The routes of the API contract, with their authentication rules. */
 const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/files/{name}", "client"],
   ["head", "/v1/files/{name}", "client"],
@@ -74,7 +74,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/console/{file}", "none"],
 ];
 
-/** What the Express router really holds. */
+/** A layer of the Express router's internal stack. */
 interface RouterLayer {
   readonly handle: { readonly length: number };
   readonly route?: { readonly stack: readonly { readonly method?: string }[] };
@@ -85,13 +85,13 @@ describe("the router", async () => {
   const layers: readonly RouterLayer[] = (app as unknown as { router: { stack: RouterLayer[] } }).router.stack;
   const handlers = layers.flatMap((layer) => layer.route?.stack ?? []).filter(({ method }) => method !== undefined);
 
-  test("holds nothing but declared routes and the error handler", () => {
+  test("contains only the declared routes and the error handler", () => {
     assert.equal(handlers.length, routes.length, "a handler that no route declared");
     const middleware = layers.filter((layer) => layer.route === undefined);
     assert.deepEqual(
       middleware.map(({ handle }) => handle.length),
       [4],
-      "the error handler, and no middleware beside it",
+      "the error handler is the only middleware",
     );
   });
 
@@ -102,10 +102,10 @@ describe("the router", async () => {
   });
 
   for (const [method, path, auth] of contract) {
-    test(`${method.toUpperCase()} ${path} lets in whom its rule (${auth}) says, before it looks at anything else`, async () => {
+    test(`${method.toUpperCase()} ${path} enforces its authentication rule (${auth}) before any other check`, async () => {
       const agent: Record<string, (path: string) => ReturnType<typeof http.get>> = http as never;
       const concrete = path.replace("{name}", "a%00").replace("{code}", "forbidden").replace("{id}", "n9");
-      // A stream of events has no end; its header fields are enough.
+      // An event stream never ends, and its headers are enough here.
       const ask = agent[path.endsWith("/events") ? "head" : method];
       const replies = [
         await ask?.(concrete),
@@ -139,13 +139,13 @@ describe("/openapi.json", async () => {
     })),
   );
 
-  test("is OpenAPI 3.1 and has every mounted route, and no other", () => {
+  test("is OpenAPI 3.1 and documents exactly the mounted routes", () => {
     assert.match(document.openapi, /^3\.1\./);
     const documented = operations.map(({ method, path }) => `${method} ${path}`);
     assert.deepEqual(documented.sort(), contract.map(([method, path]) => `${method} ${path}`).sort());
   });
 
-  test("has patterns that their own examples match", () => {
+  test("has examples that match their patterns", () => {
     const pairs: (readonly [pattern: string, example: string])[] = [];
     JSON.stringify(document, (_, value) => {
       if (typeof value?.pattern === "string" && "example" in value) pairs.push([value.pattern, value.example]);
@@ -167,7 +167,7 @@ describe("/openapi.json", async () => {
     assert.deepEqual(missing, []);
   });
 
-  test("names the credentials of every route as its rule says", () => {
+  test("documents the credentials that each route's authentication rule requires", () => {
     const schemes = { none: [], client: ["client"], operator: ["operator"], either: ["client", "operator"] };
     for (const [method, path, auth] of contract) {
       const { operation } = operations.find((each) => each.method === method && each.path === path) ?? {};
@@ -180,17 +180,17 @@ describe("/openapi.json", async () => {
     }
   });
 
-  test("tells the media types of /metrics and /v1/cluster, and every key of the latter", async () => {
+  test("documents the media types of /metrics and /v1/cluster, and every key of /v1/cluster", async () => {
     const operator = { Authorization: `Bearer ${adminToken}` };
     for (const path of ["/metrics", "/v1/cluster"]) {
       const { type } = await http.get(path).set(operator);
       assert.deepEqual(Object.keys(document.paths[path].get.responses[200].content), [type]);
     }
     const { body } = await http.get("/v1/cluster").set(operator);
-    assert.deepEqual(clusterStatus.parse(body), body, "an undocumented key would be gone");
+    assert.deepEqual(clusterStatus.parse(body), body, "parsing would drop an undocumented key");
   });
 
-  test("tells every header field of a file, and none that is not there", async () => {
+  test("documents every response header of a file, and requires only headers that are sent", async () => {
     const auth = { Authorization: (await newClient(service)).basic };
     const fieldsOf = (path: string, method: string, status: number) =>
       Object.entries<{ required: boolean }>(document.paths[path][method].responses[status].headers);
@@ -212,7 +212,7 @@ describe("/openapi.json", async () => {
     }
   });
 
-  test("each operation has a name of its own, made of words", () => {
+  test("gives each operation a unique camelCase operationId", () => {
     const names = operations.map(({ operation }) => String(operation["operationId"]));
     assert.deepEqual(
       names.filter((name) => !/^[a-z]+([A-Z][a-z]+)+$/.test(name) || /v1/i.test(name)),
@@ -221,7 +221,7 @@ describe("/openapi.json", async () => {
     assert.equal(new Set(names).size, names.length);
   });
 
-  test("its media types are types, not ranges, which generators leave out or send as they are", () => {
+  test("has no media ranges, which code generators omit or send literally", () => {
     const bodies = operations.flatMap(({ operation }) => [
       operation["requestBody"] ?? {},
       ...Object.values<object>(operation["responses"] ?? {}),
@@ -234,11 +234,11 @@ describe("/openapi.json", async () => {
     );
   });
 
-  test("no truth value is an enumeration, which generated Java does not compile", () => {
+  test("has no boolean enum, for which generated Java does not compile", () => {
     assert.doesNotMatch(JSON.stringify(document), /"(?:enum|const)":\[?(?:true|false)/);
   });
 
-  test("no answer to HEAD has a body", () => {
+  test("documents no body for a response to HEAD", () => {
     for (const { method, path, operation } of operations) {
       if (method !== "head") continue;
       for (const [status, answer] of Object.entries<object>(operation["responses"] ?? {}))
@@ -246,13 +246,13 @@ describe("/openapi.json", async () => {
     }
   });
 
-  test("names the address at which it was asked for, which a proxy may have changed", async () => {
+  test("takes its server URL from the Host header, because a proxy may change the address", async () => {
     const serversAt = async (host: string) => (await http.get("/openapi.json").set("Host", host)).body.servers;
     assert.deepEqual(await serversAt("files.example.org:8080"), [{ url: "http://files.example.org:8080" }]);
     assert.deepEqual(await serversAt("no host"), [{ url: "/" }]);
   });
 
-  test("every reference in it resolves", () => {
+  test("has no unresolved references", () => {
     for (const [, path = ""] of JSON.stringify(document).matchAll(/"\$ref":"#\/([^"]+)"/g)) {
       let found: unknown = document;
       for (const key of path.split("/")) found = Object(found)[key];
@@ -260,7 +260,7 @@ describe("/openapi.json", async () => {
     }
   });
 
-  test("is compressed for those who accept it", async () => {
+  test("is compressed for clients that accept gzip", async () => {
     const reply = await http.get("/openapi.json").set("Accept-Encoding", "gzip");
     assert.equal(reply.headers["content-encoding"], "gzip");
     assert.deepEqual(reply.body, document);

@@ -31,7 +31,7 @@ describe("bad credentials", async () => {
     ["a long Bearer", `Bearer ${"x".repeat(10_000)}`],
   ];
   for (const [title, value] of fields) {
-    test(`${title}: 401 with WWW-Authenticate, on reads and writes alike, and nothing is kept`, async () => {
+    test(`${title}: 401 with WWW-Authenticate for reads and writes, and nothing is stored`, async () => {
       const with_ = value === undefined ? {} : { Authorization: value };
       for (const reply of [
         await http.get("/v1/files/a").set(with_),
@@ -45,7 +45,7 @@ describe("bad credentials", async () => {
     });
   }
 
-  test("a doubled field is 401, whichever of the two is right", async () => {
+  test("two Authorization headers get 401, whichever of them is valid", async () => {
     const wrong = basicOf(client.clientId, "wrong");
     for (const pair of [
       [client.basic, wrong],
@@ -60,7 +60,7 @@ describe("bad credentials", async () => {
     }
   });
 
-  test("an unknown client and a wrong secret get the same answer, byte for byte", async () => {
+  test("an unknown client and a wrong secret get byte-identical responses", async () => {
     const replies = [basicOf(unknownId, client.secret), basicOf(client.clientId, "wrong")].map((value) =>
       http.get("/v1/files/a").set({ Authorization: value, "X-Request-Id": "same" }),
     );
@@ -71,7 +71,7 @@ describe("bad credentials", async () => {
     assert.deepEqual(unknownHeaders, wrongHeaders);
   });
 
-  test("a client on an operators' route is 403, an operator is let in where either may", async () => {
+  test("a client gets 403 on an operator route, and both are accepted on a shared route", async () => {
     const closed = await startApi({ registration: "admin" });
     assertProblem(await closed.http.post("/v1/clients").set("Authorization", closed.client.basic), "forbidden");
     assert.equal((await http.get("/v1/cluster").set("Authorization", `Bearer ${adminToken}`)).status, 200);
@@ -90,19 +90,19 @@ describe("bad names", async () => {
     ["an encoded '..'", "%2e%2e%2fetc%2fpasswd"],
     ["half encoded '..'", "a/.%2e/b"],
     ["a NUL", "a%00b"],
-    ["the mark of hidden names", "%01a"],
+    ["the prefix of hidden names", "%01a"],
     ["a percent sign alone", "a%"],
     ["a percent sign and no digits", "a%zz"],
     ["a percent sign and one digit", "a%4"],
     ["bytes that are not UTF-8", "a%FF"],
     ["overlong UTF-8", "a%C0%AF"],
     ["an unpaired surrogate", "a%ED%A0%80"],
-    ["UTF-8 cut short", "a%E2%82"],
+    ["truncated UTF-8", "a%E2%82"],
     ["1,089 bytes", "x".repeat(1089)],
     ["1,089 bytes of two-byte letters", `${"%C3%A9".repeat(544)}x`],
   ];
   for (const [title, path] of paths) {
-    test(`${title}: 400 invalid-name on every verb`, async () => {
+    test(`${title}: 400 invalid-name for every method`, async () => {
       for (const line of [
         `GET /v1/files/${path}`,
         `HEAD /v1/files/${path}`,
@@ -120,15 +120,15 @@ describe("bad names", async () => {
 
   const good: readonly (readonly [string, string, string])[] = [
     ["1,088 bytes", "x".repeat(1088), "x".repeat(1088)],
-    ["a Mac's Icon, and control characters", "Icon%0D%0A%1B%7F", "Icon\r\n\u001b\u007f"],
+    ["the macOS Icon file name with control characters", "Icon%0D%0A%1B%7F", "Icon\r\n\u001b\u007f"],
     ["a trailing slash", "a/", "a/"],
     ["an empty segment", "a//b", "a//b"],
-    ["a plus sign, literally", "a+b", "a+b"],
-    ["an encoded slash, as a slash", "a%2Fb", "a/b"],
-    ["dots that are no segment", "..a/b../...", "..a/b../..."],
-    ["a byte order mark, kept", "%EF%BB%BFa", "\ufeffa"],
-    ["what frames use, as a name like any other", "__proto__/%3Cscript%3E", "__proto__/<script>"],
-    ["a doubly encoded percent, decoded once", "%252e%252e", "%2e%2e"],
+    ["a literal plus sign", "a+b", "a+b"],
+    ["an encoded slash, decoded to a slash,", "a%2Fb", "a/b"],
+    ["a name with dots that are not a dot segment", "..a/b../...", "..a/b../..."],
+    ["a byte order mark, which is preserved,", "%EF%BB%BFa", "\ufeffa"],
+    ["a name with __proto__ and a script tag", "__proto__/%3Cscript%3E", "__proto__/<script>"],
+    ["a double-encoded percent sign, decoded once,", "%252e%252e", "%2e%2e"],
   ];
   for (const [title, path, name] of good) {
     test(`${title} is accepted`, async () => {
@@ -138,11 +138,11 @@ describe("bad names", async () => {
     });
   }
 
-  test("a byte that is not ASCII, raw in the path: the parser refuses it, and the detail says what to do", async () => {
+  test("the parser refuses a raw non-ASCII byte in the path, and the detail says what to do", async () => {
     assert.match(assertProblem(await request(api, "GET /v1/files/\xc3\xa9"), "invalid-request"), /percent-encode/);
   });
 
-  test("the absolute form of proxies names the same file", async () => {
+  test("an absolute-form target, as proxies send it, names the same file", async () => {
     const reply = await request(api, "PUT http://else.example:99/v1/files/absolute", "bytes");
     assert.equal(reply.status, 201);
     assert.equal((await request(api, "GET /v1/files/absolute")).text, "bytes");
@@ -178,10 +178,10 @@ describe("bad header fields", async () => {
     ["two digests in two fields", [`Repr-Digest: ${right}`, `Repr-Digest: ${other}`], "invalid-header"],
     ["a wrong digest", [`Repr-Digest: ${right}`], "digest-mismatch"],
     ["an unquoted ETag", ["If-Match: abc"], "invalid-header"],
-    ["an ETag left open", ['If-Match: "abc'], "invalid-header"],
+    ["an ETag without a closing quote", ['If-Match: "abc'], "invalid-header"],
     ["an empty If-Match", ["If-Match:"], "invalid-header"],
     ["* among ETags", ['If-None-Match: *, "a"'], "invalid-header"],
-    ["a lower-case weak mark", ['If-None-Match: w/"a"'], "invalid-header"],
+    ["a lower-case weak prefix", ['If-None-Match: w/"a"'], "invalid-header"],
     ["1,000 ETags that do not match", [`If-Match: ${tags(1000)}`], "precondition-failed"],
     ["1,000 malformed ETags", [`If-Match: ${'"a" '.repeat(1000)}`], "invalid-header"],
     ["3,000 ETags", [`If-Match: ${tags(3000)}`], "headers-too-large"],
@@ -199,12 +199,16 @@ describe("bad header fields", async () => {
     ["a line feed in a field", ["X: a\nb"], "invalid-request"],
     ["two lengths", ["Content-Length: 5", "Content-Length: 6"], "invalid-request"],
     ["a negative length", ["-Content-Length", "Content-Length: -1"], "invalid-request"],
-    ["a length and chunks", ["Transfer-Encoding: chunked"], "invalid-request"],
+    ["both Content-Length and chunked encoding", ["Transfer-Encoding: chunked"], "invalid-request"],
     ["an unknown transfer coding", ["-Content-Length", "Transfer-Encoding: gzip"], "invalid-request"],
-    ["one under the chunks", ["-Content-Length", "Transfer-Encoding: gzip, chunked"], "invalid-request"],
+    [
+      "another transfer coding before chunked",
+      ["-Content-Length", "Transfer-Encoding: gzip, chunked"],
+      "invalid-request",
+    ],
   ];
   for (const [title, lines, code] of cases) {
-    test(`${title}: ${code}, and nothing is kept`, async () => {
+    test(`${title}: ${code}, and nothing is stored`, async () => {
       const reply = await request(api, "PUT /v1/files/kept", "bytes", ...lines);
       assertProblem(reply, code);
       assert.equal(reply.headers["etag"], undefined);
@@ -233,8 +237,8 @@ describe("bad queries", async () => {
     ["a bad percent", "/v1/records?after=%zz"],
     ["bad UTF-8", "/v1/records?prefix=%FF"],
     ["an unknown parameter on a file", "/v1/files/a?x=1"],
-    ["a download that is no yes", "/v1/files/a?download=no"],
-    ["a parameter where there is none", "/v1/clients/me?x"],
+    ["download=no", "/v1/files/a?download=no"],
+    ["a parameter on a route that takes none", "/v1/clients/me?x"],
   ];
   for (const [title, path] of cases) {
     test(`${title}: 400 invalid-query that names the parameter`, async () => {
@@ -245,7 +249,7 @@ describe("bad queries", async () => {
   }
 });
 
-test("every limit out of range is told the range", async () => {
+test("the error for an invalid limit states the valid range", async () => {
   const api = await startApi();
   for (const limit of ["0", "-1", "1001", "1e3", "05", ""])
     assert.match(
@@ -263,7 +267,7 @@ describe("bad JSON bodies", async () => {
   const deep = `${'{"a":'.repeat(10_000)}1${"}".repeat(10_000)}`;
 
   const cases: readonly (readonly [string, string, readonly string[], ProblemCode, RegExp])[] = [
-    ["no JSON", "{replicas: 2}", [json], "invalid-body", /JSON/],
+    ["invalid JSON", "{replicas: 2}", [json], "invalid-body", /JSON/],
     ["an empty body", "", [json], "invalid-body", /body/],
     ["bad UTF-8", "\xff", [json], "invalid-body", /UTF-8/],
     ["an array", "[1]", [json], "invalid-body", /object/],
@@ -274,7 +278,7 @@ describe("bad JSON bodies", async () => {
     ["depth 10,000", deep, [json], "invalid-body", /a|KiB|bytes/],
     ["65,000 open brackets", "[".repeat(65_000), [json], "invalid-body", /JSON/],
     [
-      "10,000 depth in a known key",
+      "depth 10,000 in a known key",
       `{"replicas":${"[".repeat(10_000)}${"]".repeat(10_000)}}`,
       [json],
       "invalid-body",
@@ -290,7 +294,7 @@ describe("bad JSON bodies", async () => {
     ["replicas 1e9", '{"replicas":1e9}', [json], "replicas-out-of-range", /1 to 3/],
     ["a content type with a line feed", '{"contentType":"a/b\\r\\nX: y"}', [json], "invalid-body", /contentType/],
     [
-      "no media type as content type",
+      "a content type that is not a media type",
       '{"contentType":"text"}',
       [json],
       "invalid-body",
@@ -316,7 +320,7 @@ describe("bad JSON bodies", async () => {
     });
   }
 
-  test("a member that is missing is named as missing", async () => {
+  test("a missing field is reported as missing", async () => {
     const reply = await api.http
       .post("/v1/cluster/leader")
       .set({ Authorization: `Bearer ${adminToken}`, "Content-Type": "application/json" })
@@ -330,7 +334,7 @@ describe("bad JSON bodies", async () => {
     }
   });
 
-  test("an array of bodies too long for its declaration is refused before it is read, a chunked one as it grows", async () => {
+  test("a chunked JSON body is refused as soon as it exceeds the limit", async () => {
     const chunk = "x".repeat(60_000);
     const chunked = `${(60_000).toString(16)}\r\n${chunk}\r\n`.repeat(2);
     const reply = await rawRequest(
@@ -348,7 +352,7 @@ describe("bad JSON bodies", async () => {
 });
 
 describe("limits per address", async () => {
-  test("too many failed authentications: 429 with Retry-After, and a client with the right secret gets in all the same", async () => {
+  test("too many failed authentications: 429 with Retry-After, but valid credentials are still accepted", async () => {
     const { http, client } = await startApi({ limits: { failedAuthenticationsPerMinute: 3 } });
     for (let at = 0; at < 3; at++)
       assertProblem(await http.get("/v1/records").set("Authorization", "x"), "unauthenticated");
@@ -364,7 +368,7 @@ describe("limits per address", async () => {
     assert.equal((await http.get("/livez")).status, 200);
   });
 
-  test("too many registrations: 429 with Retry-After, and clients go on", async () => {
+  test("too many registrations: 429 with Retry-After, but existing clients are still served", async () => {
     const { http, client } = await startApi({ limits: { registrationsPerMinute: 2 } });
     for (let at = 0; at < 2; at++) assert.equal((await http.post("/v1/clients")).status, 201);
     const reply = await http.post("/v1/clients");
@@ -374,7 +378,7 @@ describe("limits per address", async () => {
   });
 });
 
-/** Sends one request as it stands; `-Field` leaves out a field that would be sent otherwise. */
+/** Sends one raw request. A line `-Field` omits that default header. */
 function request(api: RunningApi, line: string, body = "", ...lines: readonly string[]) {
   const usual = [
     "Host: x",

@@ -7,13 +7,13 @@ import { startApi } from "../support/running-api.ts";
 const app = "https://app.example.org";
 const evil = "https://evil.example";
 
-describe("pages of other sites", async () => {
+describe("cross-origin pages", async () => {
   const api = await startApi();
   const { http, client } = api;
   const auth = { Authorization: client.basic };
   const own = `127.0.0.1:${api.port}`;
 
-  test("may change nothing, at any route that changes something", async () => {
+  test("are refused on every route that changes state", async () => {
     const changing = api.routes.filter(({ method }) => !/^(get|head|options)$/.test(method));
     assert.ok(changing.length > 10);
     for (const { method, path } of changing) {
@@ -22,26 +22,26 @@ describe("pages of other sites", async () => {
         assertProblem(await http[method as "put"](at).set({ ...auth, Origin: origin }), "forbidden");
       assertProblem(await http[method as "put"](at).set({ ...auth, "Sec-Fetch-Site": "cross-site" }), "forbidden");
     }
-    assert.equal((await http.get("/v1/clients/me").set(auth)).status, 200, "the secret is another one");
+    assert.equal((await http.get("/v1/clients/me").set(auth)).status, 200, "the secret was rotated");
   });
 
-  test("may ask, as far as a browser lets them read the answer: it does not", async () => {
+  test("may send reads, but get no CORS header that lets them see the response", async () => {
     const reply = await http.get("/v1/clients/me").set({ ...auth, Origin: evil });
     assert.equal(reply.status, 200);
     assert.equal(reply.headers["access-control-allow-origin"], undefined);
     assert.equal((await http.head("/v1/clients/me").set({ ...auth, Origin: evil })).status, 200);
   });
 
-  test("are told apart from the node's own behind a proxy too, and from programs that are no browser", async () => {
-    const asked: readonly Record<string, string>[] = [
+  test("are distinguished from the node's own pages, also behind a proxy, and from non-browser clients", async () => {
+    const variants: readonly Record<string, string>[] = [
       {},
       { Origin: `http://${own}` },
       { Origin: "https://files.example", "Sec-Fetch-Site": "same-origin" },
       { Origin: "https://files.example", "X-Forwarded-Host": "files.example:443, inner" },
-      // Over plain HTTP behind a proxy that names no client: what only a page that may can send.
+      // Plain HTTP behind a proxy that sets no forwarding headers: only an allowed page can send a custom header.
       { Origin: "http://files.example", "Idempotency-Key": `"${randomUUID()}"` },
     ];
-    for (const headers of asked)
+    for (const headers of variants)
       assert.ok(
         (
           await http
@@ -55,11 +55,11 @@ describe("pages of other sites", async () => {
   });
 });
 
-describe("pages of origins that the configuration allows", async () => {
+describe("pages from allowed origins", async () => {
   const { http, client } = await startApi({ corsOrigins: [app] });
   const auth = { Authorization: client.basic };
 
-  test("may change and read what their credentials open, and a cache keeps answers to them apart", async () => {
+  test("may read and write with their credentials, and responses have Vary: Origin", async () => {
     const reply = await http
       .put("/v1/files/a")
       .set({ ...auth, Origin: app })
@@ -77,29 +77,29 @@ describe("pages of origins that the configuration allows", async () => {
       );
     }
     const others = [http.get("/v1/records?prefix=a"), http.get("/v1/files/missing"), http.post("/v1/uploads")];
-    for (const asked of others)
-      assert.match((await asked.set({ ...auth, "Tus-Resumable": "1.0.0" })).headers["vary"] ?? "", /Origin/);
+    for (const pending of others)
+      assert.match((await pending.set({ ...auth, "Tus-Resumable": "1.0.0" })).headers["vary"] ?? "", /Origin/);
   });
 
-  test("learn beforehand that they may, at every route; others learn nothing", async () => {
-    const asked = { "Access-Control-Request-Method": "PUT", "Access-Control-Request-Headers": "authorization" };
+  test("pass the preflight on every route, and other origins do not", async () => {
+    const preflight = { "Access-Control-Request-Method": "PUT", "Access-Control-Request-Headers": "authorization" };
     for (const path of ["/v1/files/a", "/v1/uploads", "/v1/uploads/x", "/v1/clients/me/secret"]) {
-      const reply = await http.options(path).set({ ...asked, Origin: app });
+      const reply = await http.options(path).set({ ...preflight, Origin: app });
       assert.equal(reply.status, 204);
       assert.equal(reply.headers["access-control-allow-origin"], app);
       assert.match(reply.headers["access-control-allow-headers"] ?? "", /Authorization/);
-      const refused = await http.options(path).set({ ...asked, Origin: evil });
+      const refused = await http.options(path).set({ ...preflight, Origin: evil });
       assert.equal(refused.headers["access-control-allow-origin"], undefined);
     }
   });
 
-  test("are told of refusals as well", async () => {
+  test("can read error responses", async () => {
     const reply = await http.get("/v1/files/missing").set({ ...auth, Origin: app });
     assertProblem(reply, "file-not-found");
     assert.equal(reply.headers["access-control-allow-origin"], app);
   });
 
-  test("are the only ones: others may still change nothing", async () => {
+  test("are the only pages that may write: other origins are still refused", async () => {
     assertProblem(
       await http
         .put("/v1/files/a")
@@ -110,19 +110,23 @@ describe("pages of origins that the configuration allows", async () => {
   });
 });
 
-describe("pages of any origin, where the configuration allows all", async () => {
+describe("pages from any origin, if the configuration allows all origins", async () => {
   const { http, client } = await startApi({ corsOrigins: ["*"] });
 
-  test("may use credentials of their own, and never those that a browser adds to a form", async () => {
+  test("may use explicit credentials, but not those that a browser adds to a form", async () => {
     const auth = { Authorization: client.basic, Origin: evil };
     const reply = await http.put("/v1/files/a").set(auth).send("a");
     assert.deepEqual([reply.status, reply.headers["access-control-allow-origin"]], [201, "*"]);
     const kept = await http.get("/v1/files/a").set("Authorization", client.basic);
-    assert.equal(kept.headers["access-control-allow-origin"], "*", "a browser may give it to a page later");
+    assert.equal(
+      kept.headers["access-control-allow-origin"],
+      "*",
+      "a browser may later serve the cached response to a page",
+    );
     assert.equal((await http.post("/v1/clients").set("Origin", evil)).status, 201);
     assertProblem(await http.post("/v1/clients/me/secret").set(auth), "forbidden");
     assertProblem(await http.post("/v1/clients/me/secret").set(auth).type("form").send("a=b"), "forbidden");
-    const asked = { ...auth, "X-Requested-With": "app" };
-    assert.equal((await http.post("/v1/clients/me/secret").set(asked)).status, 200);
+    const fromScript = { ...auth, "X-Requested-With": "app" };
+    assert.equal((await http.post("/v1/clients/me/secret").set(fromScript)).status, 200);
   });
 });

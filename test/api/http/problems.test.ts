@@ -7,7 +7,7 @@ import { createLogger } from "../../../node/base/telemetry/logger.ts";
 import { assertProblem } from "../support/problem-assertions.ts";
 import { adminToken, startApi } from "../support/running-api.ts";
 
-/** The contract's table, slug by slug, and what changes of membership and uploads are refused with. */
+/** The problem codes of the API contract by status, including those of membership changes and uploads. */
 const contract: Readonly<Record<number, readonly ProblemCode[]>> = {
   400: ["invalid-name", "invalid-header", "invalid-query", "invalid-body", "invalid-request"],
   401: ["unauthenticated"],
@@ -43,7 +43,7 @@ describe("the status table", async () => {
   const { http, client, service } = api;
   const auth = { Authorization: client.basic };
 
-  test("has exactly the contract's slugs, each with the contract's status", () => {
+  test("has exactly the contract's problem codes, each with the contract's status", () => {
     const slugs = Object.entries(contract).flatMap(([status, codes]) =>
       codes.map((code) => [code, Number(status)] as const),
     );
@@ -51,7 +51,7 @@ describe("the status table", async () => {
   });
 
   for (const code of problemCodes.filter((each) => each !== "internal-error")) {
-    test(`${code} from the depot is answered ${problems[code].status} with its detail`, async () => {
+    test(`${code} from the service returns ${problems[code].status} with its detail`, async () => {
       service.failure = new DepositoError(code, "what happened", { cause: new Error("inner") });
       const reply = await http.get("/v1/records/a").set(auth);
       assert.equal(assertProblem(reply, code), "what happened");
@@ -63,12 +63,12 @@ describe("the status table", async () => {
       assert.match(page.headers["content-type"] ?? "", /^text\/html/);
       assert.match(page.headers["content-security-policy"] ?? "", /default-src 'none'/);
       assert.ok(page.text.includes(code) && page.text.includes(String(problems[code].status)));
-      assert.doesNotMatch(page.text, /(?:src|href)="(?!\/[a-z])/, "no outside resource");
+      assert.doesNotMatch(page.text, /(?:src|href)="(?!\/[a-z])/, "no external resource");
     });
   }
 
   for (const code of ["no-quorum", "not-enough-nodes", "node-unreachable"] as const) {
-    test(`${code} says when to try again`, async () => {
+    test(`${code} has Retry-After`, async () => {
       service.failure = new DepositoError(code, "gone");
       const reply = await http.put("/v1/files/a").set(auth).send("body");
       assertProblem(reply, code);
@@ -78,12 +78,12 @@ describe("the status table", async () => {
 
   const bugs: readonly (readonly [string, Error, boolean])[] = [
     ["an unexpected error", new TypeError("secret internals of /srv/deposito"), false],
-    ["a failure that should have stayed inside", new DepositoError("peer-unreachable", "10.0.0.7 refused"), false],
+    ["an internal error code", new DepositoError("peer-unreachable", "10.0.0.7 refused"), false],
     ["a broken invariant", new InvariantError("commit 5 after 6"), true],
     ["a failed sync", new DepositoError("storage-failed", "EIO on /data/log"), true],
   ];
   for (const [title, error, fatal] of bugs) {
-    test(`${title} is 500 with only the request id; the log has the rest${fatal ? ", and the process must end" : ""}`, async () => {
+    test(`${title} returns 500 with only the request id, and the details are logged${fatal ? "; the error is fatal" : ""}`, async () => {
       const before = api.fatal.length;
       service.failure = error;
       const reply = await http.get("/v1/records/a").set(auth).set("X-Request-Id", "bug-1");
@@ -93,7 +93,7 @@ describe("the status table", async () => {
     });
   }
 
-  test("no-such-route for what there is not", async () => {
+  test("unknown paths return no-such-route", async () => {
     const paths = [
       "/v1",
       "/v2/files/a",
@@ -119,7 +119,7 @@ describe("the status table", async () => {
     ["post", "/v1/cluster/events", "GET, HEAD, OPTIONS"],
   ];
   for (const [method, path, allow] of allowed) {
-    test(`${method.toUpperCase()} ${path} is 405 with Allow: ${allow}, and OPTIONS tells the same`, async () => {
+    test(`${method.toUpperCase()} ${path} returns 405 with Allow: ${allow}, and OPTIONS lists the same methods`, async () => {
       const agent: Record<string, (path: string) => ReturnType<typeof http.get>> = http as never;
       const reply = await agent[method]?.(path);
       assert.ok(reply !== undefined);
@@ -134,12 +134,12 @@ describe("the status table", async () => {
 describe("request ids", async () => {
   const { http } = await startApi();
 
-  test("a plain one from the client is kept, on good replies and bad ones", async () => {
+  test("a well-formed id from the client is echoed in success and error responses", async () => {
     assert.equal((await http.get("/livez").set("X-Request-Id", "job-17.a")).headers["x-request-id"], "job-17.a");
     assert.equal((await http.get("/nothing").set("X-Request-Id", "job-17.b")).headers["x-request-id"], "job-17.b");
   });
 
-  test("any other is replaced by a new one", async () => {
+  test("a malformed id is replaced with a new one", async () => {
     const ids = new Set<string | undefined>();
     for (const given of ["", "a b", "<script>", "x".repeat(129)]) {
       ids.add((await http.get("/livez").set("X-Request-Id", given)).headers["x-request-id"]);

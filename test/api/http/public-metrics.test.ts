@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { publicMetrics } from "../../../node/api/http/routes/system/metrics.ts";
 
-test("Metrics for everyone: bytes are rounded down, gauges to two digits, and nothing else changes", () => {
+test("Public metrics: byte counts are rounded down, gauges to two significant digits, and other values are unchanged", () => {
   const exact = `# HELP deposito_blob_bytes Plain bytes
 deposito_blob_bytes 123456789
 deposito_disk_free_bytes{folder="data"} 82433523712

@@ -15,7 +15,9 @@ import { healthViewOf } from "../../../node/service/health/file-health.ts";
 import { anyFile, anyMembers } from "../../catalog/support/arbitraries.ts";
 
 const anyTime = fc.integer({ min: 0, max: 4 });
-/** Few times and ids, so that files lie between the same marks, and on them. */
+/**
+ * There are few distinct times and ids, so that files often fall between the same scrub positions, or exactly on one.
+ */
 const anyId = fc.integer({ min: 0, max: 9 }).map((digit) => `${digit}0000000-0000-4000-8000-000000000000` as BlobId);
 const anyScrub = fc.record({
   cursor: fc.option(anyId, { nil: undefined }),
@@ -23,7 +25,7 @@ const anyScrub = fc.record({
   previousRoundStartedAt: fc.option(anyTime, { nil: undefined }),
 });
 
-test("Records: a list tells each file as it is told alone", () => {
+test("Records: a file has the same JSON in a list as in a single record", () => {
   const anyPlaced = fc.tuple(anyFile, anyId, anyTime, fc.nat(3));
   fc.assert(
     fc.property(
@@ -34,7 +36,7 @@ test("Records: a list tells each file as it is told alone", () => {
         const nodes = nodesOf(members, scrubs);
         const standings = healthViewOf(nodes);
         const files = some.map(([file, blobId, createdAt, place]): FileRecord => {
-          // Most on members, and many on the same.
+          // Put most holders on members, and many of them on the same members.
           const holders = file.holders.flatMap((holder, at) => {
             const node = members[at + place]?.id;
             return node === undefined ? [] : [{ ...holder, node }];
@@ -55,7 +57,7 @@ test("Records: a list tells each file as it is told alone", () => {
   );
 });
 
-test("Documents as bytes: numbers and times are written as everywhere else", () => {
+test("DocumentWriter: integers and times have the same format as elsewhere", () => {
   const anyMs = fc.oneof(fc.nat(), fc.integer({ min: 0, max: 8.64e15 }));
   fc.assert(
     fc.property(fc.maxSafeNat(), fc.array(anyMs), (number, times) => {
@@ -73,7 +75,7 @@ function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): 
   return { members, gossipOf, isSilent: () => false };
 }
 
-test("Records: a locked file says until when", () => {
+test("Records: a locked file reports when its lock expires", () => {
   const told = ([retentionEnds, isHeld]: readonly [number, boolean]) =>
     lockJson({ attributes: { retention: { mode: "compliance", until: retentionEnds }, isHeld } });
   assert.deepEqual(told([1000, false]), { lockedUntil: "1970-01-01T00:00:01.000Z" });

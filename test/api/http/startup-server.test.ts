@@ -14,7 +14,7 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { assertProblem } from "../support/problem-assertions.ts";
 import { adminToken } from "../support/running-api.ts";
 
-describe("the waiting room", async () => {
+describe("the startup server", async () => {
   const fatal: unknown[] = [];
   const server = createStartupServer({
     self: "n1" as NodeId,
@@ -30,25 +30,25 @@ describe("the waiting room", async () => {
   await listenOnFreePort(server);
   const http = supertest(server);
 
-  test("the node lives, is not ready, and says why", async () => {
+  test("reports that the node is live but not ready, with the reasons", async () => {
     assert.deepEqual((await http.get("/livez")).body, { live: true, node: "n1" });
     const ready = await http.get("/readyz");
     assert.equal(ready.status, 503);
     assert.deepEqual(ready.body, { ready: false, reasons: ["the catalog is damaged", "n2 has none either"] });
   });
 
-  test("metrics, for those who may read them, and the pages about problems are there", async () => {
+  test("serves the problem pages, and metrics to authorized requests", async () => {
     assertProblem(await http.get("/metrics"), "unauthenticated");
     assert.equal((await http.get("/metrics").set("Authorization", `Bearer ${adminToken}`)).status, 200);
     assert.match((await http.get("/problems/no-quorum")).text, /<h1>/);
   });
 
-  test("who asks how far an upload is shall ask again: a tus client would begin at its first byte at any other answer", async () => {
+  test("HEAD of an upload returns 423 with Retry-After, because other errors make a tus client restart the upload", async () => {
     const reply = await http.head("/v1/uploads/n1.0b6c2a3e-4a71-4a0e-9a53-0f6f4d1c2b7a").set("Tus-Resumable", "1.0.0");
     assert.deepEqual([reply.status, reply.headers["retry-after"]], [423, "2"]);
   });
 
-  test("everything else is answered with the reasons, with and without credentials", async () => {
+  test("all other requests get no-quorum with the reasons, with or without credentials", async () => {
     for (const asked of [
       http.get("/v1/cluster").set("Authorization", "Bearer whatever"),
       http.put("/v1/files/a").send("bytes"),
@@ -63,10 +63,10 @@ describe("the waiting room", async () => {
     assert.deepEqual(fatal, []);
   });
 
-  test("a client that waits for leave to send its body is answered at once", async () => {
+  test("a request with Expect: 100-continue is refused at once", async () => {
     const { port } = server.address() as AddressInfo;
     const sent = request({ port, method: "PUT", path: "/v1/files/a", headers: { Expect: "100-continue" } });
-    sent.on("continue", () => assert.fail("the body is not wanted"));
+    sent.on("continue", () => assert.fail("unexpected 100 Continue"));
     sent.flushHeaders();
     const [reply] = (await once(sent, "response")) as [IncomingMessage];
     assert.equal(reply.statusCode, 503);

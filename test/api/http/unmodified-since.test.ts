@@ -10,7 +10,7 @@ const file = (verb: "get" | "put" | "delete", name: string) =>
   http[verb](`/v1/files/${name}`).set("Authorization", client.basic);
 const patch = (name: string) => http.patch(`/v1/records/${name}`).set("Authorization", client.basic);
 
-/** Deposits, and answers the date that a reader is told some seconds later. */
+/** Deposits a file. Returns an `If-Unmodified-Since` header with the date that a reader gets a few seconds later. */
 async function dateOf(name: string): Promise<Record<string, string>> {
   await file("put", name).send("first");
   clock.advance(5000);
@@ -18,7 +18,7 @@ async function dateOf(name: string): Promise<Record<string, string>> {
   return { "If-Unmodified-Since": headers["last-modified"] ?? "" };
 }
 
-test("If-Unmodified-Since: what is no newer than was seen is replaced, edited and deleted (RFC 9110 §13.1.4)", async () => {
+test("If-Unmodified-Since: an unmodified file can be replaced, edited and deleted (RFC 9110 §13.1.4)", async () => {
   const seen = await dateOf("same");
   assert.equal((await patch("same").set(seen).send({ replicas: 3 })).status, 200);
   const again = await dateOf("other");
@@ -27,7 +27,7 @@ test("If-Unmodified-Since: what is no newer than was seen is replaced, edited an
   assert.equal((await file("delete", "last").set(last)).status, 204);
 });
 
-test("If-Unmodified-Since: the date that readers were told in the first second after a change holds later, too", async () => {
+test("If-Unmodified-Since: a Last-Modified date from the first second after a change stays valid", async () => {
   await file("put", "fresh").send("first");
   const { headers } = await file("get", "fresh");
   const seen = { "If-Unmodified-Since": headers["last-modified"] ?? "" };
@@ -45,7 +45,7 @@ test("If-Unmodified-Since: a newer file is neither replaced, edited nor deleted"
   assert.equal((await file("get", "newer").responseType("blob")).body.toString(), "second");
 });
 
-test("If-Unmodified-Since: what comes in between is seen in the log, a file where there was none too", async () => {
+test("If-Unmodified-Since: the log detects a concurrent write, also one that creates the file", async () => {
   const seen = await dateOf("between");
   const record = service.record.bind(service);
   service.record = async (clientId, name) => {
@@ -61,7 +61,7 @@ test("If-Unmodified-Since: what comes in between is seen in the log, a file wher
   assertProblem(await file("put", "nothing").set(seen).send("third"), "precondition-failed");
 });
 
-test("If-Unmodified-Since: a request sent again with its Idempotency-Key is answered as the first time", async () => {
+test("If-Unmodified-Since: a retry with the same Idempotency-Key returns the stored response", async () => {
   const seen = await dateOf("again");
   const key = { "Idempotency-Key": '"8e03978e-40d5-43e8-bc93-6894a57f9324"' };
   const put = () => file("put", "again").set(seen).set(key).send("second");
@@ -71,14 +71,14 @@ test("If-Unmodified-Since: a request sent again with its Idempotency-Key is answ
   assertProblem(await file("put", "again").set(seen).set(other).send("third"), "precondition-failed");
 });
 
-test("If-Unmodified-Since: the OpenAPI document has it wherever it is honoured", async () => {
+test("If-Unmodified-Since: the OpenAPI document lists the header wherever it is honoured", async () => {
   const { body } = await http.get("/openapi.json");
   const { "/v1/files/{name}": files, "/v1/records/{name}": records } = body.paths;
   for (const { parameters } of [files.put, files.delete, records.patch])
     assert.ok(parameters.some(({ name }: { name: string }) => name === "If-Unmodified-Since"));
 });
 
-test("Conditions: a change that cannot decide one refuses it, and does not go on without it", async () => {
+test("Conditions: a route that cannot evaluate a condition refuses the request instead of ignoring the condition", async () => {
   await file("put", "kept").send("first");
   const changes = [
     ["post", "/v1/changes", { changes: [{ name: "kept", remove: true }] }],
@@ -100,6 +100,6 @@ test("Conditions: a change that cannot decide one refuses it, and does not go on
   assert.equal((await file("get", "kept")).status, 200);
 });
 
-test("Conditions: a program that sends one with every request still registers", async () => {
+test("Conditions: a program that sends a condition with every request can still register", async () => {
   assert.equal((await http.post("/v1/clients").set("If-None-Match", "*").send({})).status, 201);
 });

@@ -1,3 +1,5 @@
+/** A minimal HTTP client on a raw socket, for malformed, partial and pipelined requests. */
+
 import { once } from "node:events";
 import type { Server } from "node:http";
 import { connect, type Socket } from "node:net";
@@ -20,7 +22,7 @@ export class RawConnection {
       this.#received += text;
       wake();
     });
-    // A reset is an end like any other here: the test looks at what came before it.
+    // A reset counts as a normal close, because tests only check what arrived before it.
     const ended = (): void => {
       this.#ended = true;
       wake();
@@ -28,7 +30,7 @@ export class RawConnection {
     socket.on("end", ended).on("error", ended).on("close", ended);
   }
 
-  /** Closed after the test, suite or file that called this. */
+  /** Opens a connection that is closed after the calling test, suite or file. */
   static async open(port: number, options: { readonly allowHalfOpen?: boolean } = {}): Promise<RawConnection> {
     const socket = connect({ port, host: "127.0.0.1", ...options });
     await once(socket, "connect");
@@ -40,13 +42,13 @@ export class RawConnection {
     this.socket.write(text);
   }
 
-  /** Takes what has been received once it contains `marker` or the connection ended. */
+  /** Returns everything received, once it contains `marker` or the connection has closed. */
   async until(marker: string): Promise<string> {
     while (!this.#received.includes(marker) && !this.#ended) await this.#waitForData();
     return this.#received;
   }
 
-  /** Takes the next complete reply out of what was received; its length must be declared. */
+  /** Consumes and returns the next complete response. A body must have a `Content-Length`. */
   async reply(request: { readonly method?: "HEAD" } = {}): Promise<ReceivedResponse> {
     for (;;) {
       const complete = takeResponse(this.#received, request.method !== "HEAD");
@@ -54,12 +56,12 @@ export class RawConnection {
         this.#received = this.#received.slice(complete.length);
         return complete.reply;
       }
-      if (this.#ended) throw new Error(`the connection ended after ${JSON.stringify(this.#received)}`);
+      if (this.#ended) throw new Error(`the connection closed after ${JSON.stringify(this.#received)}`);
       await this.#waitForData();
     }
   }
 
-  /** Resolves when the other side has closed; what came and was not taken. */
+  /** Waits until the other side closes the connection. Returns the data that was not consumed. */
   async closed(): Promise<string> {
     while (!this.#ended) await this.#waitForData();
     this.socket.destroy();
@@ -73,7 +75,7 @@ export class RawConnection {
   }
 }
 
-/** Sends one text and takes the first reply. */
+/** Sends raw data on a new connection and returns the first response. */
 export async function rawRequest(port: number, text: string | Uint8Array): Promise<ReceivedResponse> {
   const connection = await RawConnection.open(port);
   connection.write(text);
@@ -84,12 +86,12 @@ export async function rawRequest(port: number, text: string | Uint8Array): Promi
   }
 }
 
-/** A request head from its lines, ended by the empty line. */
+/** Joins lines into a request head, including the final empty line. */
 export function head(...lines: readonly string[]): string {
   return `${lines.join("\r\n")}\r\n\r\n`;
 }
 
-/** Resolves when no connection to the server is open any more. */
+/** Resolves when the server has no open connections. */
 export async function waitForNoConnections(server: Server): Promise<void> {
   for (;;) {
     const count = await new Promise<number>((resolve, reject) =>

@@ -1,3 +1,5 @@
+/** Starts the HTTP API on an in-process cluster, with hooks that let tests inject failures and delays. */
+
 import assert from "node:assert/strict";
 import type { Server } from "node:http";
 import { after } from "node:test";
@@ -22,12 +24,12 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { watchUndocumented } from "./undocumented-responses.ts";
 
-/** A phrase, as the configuration takes it. */
+/** Contains spaces and a colon, which the configuration allows. */
 export const adminToken = "an admin token: for tests";
-/** Good besides, as while the token is being changed. */
+/** A second valid token, as during a token rotation. */
 export const otherAdminToken = "another admin token: for tests";
 
-/** What a test may want otherwise than usual. */
+/** Overrides for the default settings. */
 export interface ApiSettings {
   readonly registration?: ApiConfig["registration"];
   readonly metrics?: ApiConfig["metrics"];
@@ -40,13 +42,13 @@ export interface ApiSettings {
   readonly logger?: Logger;
   readonly audit?: AuditLog | undefined;
   readonly clock?: Clock;
-  /** The door's memory for small files; left out: each retrieval reads a replica. */
+  /** The size of the coordinator's cache for small files. By default, every retrieval reads a replica. */
   readonly blobCacheBytes?: number;
-  /** The test lets routes fail as they never do. */
+  /** Skips the check for undocumented statuses, for tests that inject errors which a route never returns. */
   readonly allowsUndocumented?: boolean;
 }
 
-/** A listening API at the first of three nodes in this process, with one registered client. */
+/** A listening API on the first of three in-process nodes, with one registered client. */
 export interface RunningApi {
   readonly app: Express;
   readonly routes: readonly Route[];
@@ -56,7 +58,7 @@ export interface RunningApi {
   readonly cluster: InProcessCluster;
   readonly service: ScriptedService;
   readonly tally: RequestLatencies;
-  /** What the API asked the process to die of. */
+  /** The errors that the API reported as fatal. */
   readonly fatal: readonly unknown[];
   readonly http: ReturnType<typeof supertest>;
   readonly client: TestClient;
@@ -74,30 +76,32 @@ export interface TestClient {
   readonly basic: string;
 }
 
-/** What a test injects between a door and its depot, and what it sees there. */
+/** Hooks and counters between the API and the service. */
 interface Script {
-  /** Thrown by the next deposit, read of a record, registration or change of members, instead of doing anything. */
+  /** If set, the next deposit, record read, registration or membership change throws this error and does nothing. */
   failure: Error | undefined;
-  /** How the bytes of retrievals come, where a test wants it otherwise than as they are read. */
+  /** If set, produces the bytes of retrievals from the bytes that were read. */
   readScript: ((bytes: Buffer, signal: AbortSignal) => AsyncIterable<Uint8Array>) | undefined;
-  /** The size of what `readScript` brings, so that a test of a long answer need not deposit a long file. */
+  /** The file size to report with `readScript`, so that a test of a large response need not deposit a large file. */
   sizeScript: number | undefined;
-  /** What the status says instead of the truth. */
+  /** If set, transforms the cluster status. */
   statusScript: ((status: ClusterStatus) => ClusterStatus) | undefined;
-  /** Deposits reach the log only after this; for tests of what happens meanwhile. */
+  /** Deposits wait for this promise before they are proposed. */
   beforeDecision: Promise<void>;
-  /** Credentials are checked only after this. */
+  /** Authentication waits for this promise. */
   beforeCredentials: Promise<void>;
-  /** Deposits that were begun and have not ended. */
   depositsInFlight: number;
-  /** The errors that deposits ended with, in order. */
+  /** The errors of failed deposits, in order. */
   readonly depositErrors: unknown[];
 }
 
-/** A real depot, of which a test may also replace any verb. */
+/** A real service in which a test may replace any operation. */
 type ScriptedService = { -readonly [Verb in keyof Service]: Service[Verb] } & Script;
 
-/** Starts an API on a free port; closed after the tests of the file or suite that called this, which fails where it answered what is not documented. */
+/**
+ * Starts an API on a free port, and closes it after the calling file or suite. That file or suite fails if the API
+ * returned an undocumented status.
+ */
 export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> {
   const clock = settings.clock ?? new SteadyClock();
   const config = configOf(settings);
@@ -106,7 +110,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     limits: { maxFileBytes: config.limits.maxFileBytes },
     blobCacheBytes: settings.blobCacheBytes ?? 0,
     clock,
-    // No test waits for the syncs of a real disk, which take as long as the machine likes.
+    // Simulated storage, because syncs on a real disk take unpredictable time.
     newLocation: simulatedLocation,
   });
   const { id: self, replication } = cluster.node(0);
@@ -141,11 +145,11 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   });
   const undocumented = watchUndocumented(routes, server);
   const port = await listenOnFreePort(server);
-  // Commands try the addresses that they are told of, and must not reach another program there.
+  // CLI commands connect to the advertised endpoints, and must not reach an unrelated program there.
   running.endpoints = cluster.ids.map((id) => ({ id, api: { host: "127.0.0.1", port }, isSecure: false }));
   after(() => {
     if (settings.allowsUndocumented !== true)
-      assert.deepEqual([...undocumented], [], "answers that /openapi.json does not tell of");
+      assert.deepEqual([...undocumented], [], "responses that /openapi.json does not document");
   });
   const client = { clientId: cluster.client, secret: cluster.secret, basic: basicOf(cluster.client, cluster.secret) };
   return Object.assign(running, {
@@ -163,7 +167,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
   });
 }
 
-/** Registers one more client behind the API's back. */
+/** Registers another client directly with the service, bypassing the API. */
 export async function newClient(service: ScriptedService): Promise<TestClient> {
   const { client, secret } = await service.registerClient(undefined);
   return { clientId: client.clientId, secret, basic: basicOf(client.clientId, secret) };
@@ -173,7 +177,7 @@ export function basicOf(clientId: string, secret: string): string {
   return `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
 }
 
-/** The node's depot behind a script that decides nothing: until a test changes it, every answer is the depot's own. */
+/** Wraps the node's service with the `Script` hooks. It behaves like the real service until a test sets a hook. */
 function scriptedService({ service: real, replication }: InProcessNode): ScriptedService {
   const failing =
     <Args extends unknown[], Result>(operation: (...args: Args) => Promise<Result>) =>

@@ -1,9 +1,13 @@
+/** Detects responses whose status is missing from the OpenAPI document. */
+
 import type { Server, ServerResponse } from "node:http";
 import type { ApiResponse } from "../../../node/api/exchange.ts";
 import { openApiDocument } from "../../../node/api/http/openapi/openapi-document.ts";
 import type { Route } from "../../../node/api/http/route.ts";
 
-/** By the rules of the routes: making a document takes a while, and most tests start the same API. */
+/**
+ * Cached by the routes and their authentication rules: building a document is slow, and most tests start the same API.
+ */
 const documents = new Map<string, ReturnType<typeof openApiDocument>["paths"]>();
 
 function pathsOf(routes: readonly Route[]): ReturnType<typeof openApiDocument>["paths"] {
@@ -13,7 +17,7 @@ function pathsOf(routes: readonly Route[]): ReturnType<typeof openApiDocument>["
   return cached;
 }
 
-/** Gathers the answers whose status the OpenAPI document does not tell for their route, as long as the server runs. */
+/** Collects the responses whose status is not documented for their route, as long as the server runs. */
 export function watchUndocumented(routes: readonly Route[], server: Server): ReadonlySet<string> {
   const undocumented = new Set<string>();
   const watch = ({ method = "" }: { method?: string }, response: ServerResponse): void => {

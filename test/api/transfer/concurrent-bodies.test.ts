@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startApi } from "../support/running-api.ts";
 
-test("API: of many large bodies that come at once each gets through, and none is taken for silent", async () => {
+test("API: many concurrent large bodies all succeed, and none hits the idle timeout", async () => {
   const api = await startApi({ uploadIdleMs: 5000 });
   const body = Buffer.alloc(300_000, "large");
   const statuses = await Promise.all(

@@ -29,7 +29,7 @@ test("Move of an S3 version: a slow copy keeps the response alive with white spa
   assert.deepEqual([many.text[0], many.body.results[0].name], [" ", "b/é"]);
 });
 
-test("Move: where nothing is copied, a late refusal keeps its status", async (t) => {
+test("Move: if nothing is copied, a late refusal keeps its HTTP status", async (t) => {
   for (const name of ["plain", "taken"]) await put(name);
   const { edit } = service;
   t.mock.method(service, "edit", async (request: Parameters<typeof edit>[0]) => {

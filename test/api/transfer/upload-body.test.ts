@@ -9,7 +9,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { head, RawConnection } from "../support/raw-http.ts";
 
-/** A clock whose timers fire only when told to. */
+/** A clock whose timers fire only when the test calls them. */
 class ManualClock implements Clock {
   readonly armed = new Set<() => void>();
   nowMs = 0;
@@ -32,7 +32,7 @@ describe("an upload's body", async () => {
   const server = createServer();
   const port = await listenOnFreePort(server);
 
-  /** A request whose body is under way, as the server sees it. */
+  /** Starts a request and returns its server side, with the body still in flight. */
   async function receive(...lines: readonly string[]) {
     return receiveUpTo(1e9, ...lines);
   }
@@ -48,7 +48,7 @@ describe("an upload's body", async () => {
     return { connection, request, clock, body };
   }
 
-  test("what has arrived in full is one chunk, and no more is waited for", async () => {
+  test("a body that has fully arrived is returned as one chunk, without a timer", async () => {
     for (const maxBytes of [6, 5]) {
       const { connection, request, clock, body } = await receiveUpTo(maxBytes, "Content-Length: 6");
       connection.write("abc");
@@ -66,7 +66,7 @@ describe("an upload's body", async () => {
     }
   });
 
-  test("a body of several chunks that were there before the first read is whole", async () => {
+  test("a body that arrived in several chunks before the first read is complete", async () => {
     const { connection, request, body } = await receive("Content-Length: 6");
     connection.write("abc");
     while (request.readableLength < 3) await delay(1);
@@ -76,7 +76,7 @@ describe("an upload's body", async () => {
     assert.equal(Buffer.concat(chunks).toString(), "abcdef");
   });
 
-  test("a client that sent everything and went away before the first read is not waited for", async () => {
+  test("the first read fails at once if the client sent everything and then disconnected", async () => {
     const { connection, request, clock, body } = await receive("Content-Length: 6");
     connection.write("abcdef");
     while (!request.complete) await delay(1);
@@ -87,7 +87,7 @@ describe("an upload's body", async () => {
     await assert.rejects(first, { code: "upload-aborted" });
   });
 
-  test("a reader that gives up while it waits does not stop others from reading the rest", async () => {
+  test("a reader that cancels while it waits does not stop others from reading the rest", async () => {
     const { connection, request, body } = await receive("Content-Length: 6");
     const chunks = body[Symbol.asyncIterator]();
     const first = chunks.next();
@@ -101,7 +101,7 @@ describe("an upload's body", async () => {
     assert.deepEqual(rest, ["abc", "def"]);
   });
 
-  test("what came before a client went away is handed on first", async () => {
+  test("bytes that arrived before a disconnect are delivered before the error", async () => {
     const { connection, request, body } = await receive("Content-Length: 6");
     const chunks = body[Symbol.asyncIterator]();
     const first = chunks.next();
@@ -115,7 +115,7 @@ describe("an upload's body", async () => {
     await assert.rejects(chunks.next(), { code: "upload-aborted" });
   });
 
-  test("the client's silence counts only while a chunk is awaited: a slow disk is not the client's fault", async () => {
+  test("the idle timer runs only while a chunk is awaited, so a slow disk does not time out the client", async () => {
     const { connection, clock, body } = await receive("Content-Length: 6");
     const chunks = body[Symbol.asyncIterator]();
     assert.equal(clock.armed.size, 0);
@@ -129,7 +129,7 @@ describe("an upload's body", async () => {
     await assert.rejects(second, { code: "upload-timeout" });
   });
 
-  test("how long the client was awaited is told without the time that the reader took", async () => {
+  test("clientWaitMs excludes the time that the reader took", async () => {
     const { connection, clock, body } = await receive("Content-Length: 6");
     const chunks = body[Symbol.asyncIterator]();
     const first = chunks.next();
@@ -144,18 +144,18 @@ describe("an upload's body", async () => {
     assert.equal(body.clientWaitMs, 75);
   });
 
-  test("a reader that does not read stops the socket: only a bounded part is taken into memory", async () => {
+  test("a paused reader applies backpressure to the socket, so memory use is bounded", async () => {
     const { connection, request, body } = await receive("Content-Length: 100000000");
     const chunks = body[Symbol.asyncIterator]();
     const sending = Buffer.alloc(1024 * 1024);
     for (let megabyte = 0; megabyte < 64; megabyte++) connection.write(sending);
     await chunks.next();
-    // What was on its way still comes: then the socket rests, too.
+    // Data in flight still arrives before the socket pauses.
     while (request.readableLength === 0) await delay(1);
     const taken = request.socket.bytesRead;
     await delay(50);
-    assert.equal(request.socket.bytesRead, taken, "nothing is read while the reader rests");
-    assert.ok(taken < 2.5 * 64 * 1024, `${taken} bytes: one piece was taken, and one waits`);
+    assert.equal(request.socket.bytesRead, taken, "nothing is read while the reader is paused");
+    assert.ok(taken < 2.5 * 64 * 1024, `${taken} bytes: one chunk was consumed, and one is buffered`);
     while (body.receivedBytes < 32 * 1024 * 1024) await chunks.next();
     connection.socket.destroy();
     await assert.rejects(
@@ -166,7 +166,7 @@ describe("an upload's body", async () => {
     );
   });
 
-  test("nothing is read, and no 100 Continue sent, before the first chunk is asked for", async () => {
+  test("nothing is read, and no 100 Continue is sent, before the first chunk is requested", async () => {
     const { connection, request, body } = await receive("Content-Length: 3");
     connection.write("abc");
     await delay(20);

@@ -1,3 +1,5 @@
+/** Valid sample values for every header that a node reads, and constants that the requests share. */
+
 import { crc32 } from "node:zlib";
 import { content, digestOfContent } from "../support/account.ts";
 import { optional, type Pairs } from "../support/fields.ts";
@@ -13,7 +15,7 @@ const sha256 = digestOfContent("sha256", "base64");
 const md5 = digestOfContent("md5", "base64");
 export const contentCrc32 = Buffer.from(crc32(content).toString(16).padStart(8, "0"), "hex").toString("base64");
 
-/** A plausible value for each header field that a node reads, for the requests that do not need the field. */
+/** A plausible value for each header that a node reads, for requests in which the header is optional. */
 export const headerSamples: Readonly<Record<string, string>> = {
   accept: "text/html,image/*;q=0.8",
   "accept-encoding": "gzip;q=1, br",
@@ -116,7 +118,7 @@ export const headerSamples: Readonly<Record<string, string>> = {
   "x-minio-force-delete": "true",
 };
 
-/** The header fields of these names, as optional ones. @throws for a name that has no sample */
+/** Returns the samples of these headers as optional fields. @throws for a name that has no sample */
 export function optionalHeaders(names: Iterable<string>): Pairs {
   return Object.fromEntries(
     Array.from(names, (name) => {
@@ -127,7 +129,7 @@ export function optionalHeaders(names: Iterable<string>): Pairs {
   );
 }
 
-/** The same for all names that match. */
+/** Like `optionalHeaders`, for all headers whose names match. */
 export function headersLike(pattern: RegExp): Pairs {
   return optionalHeaders(Object.keys(headerSamples).filter((name) => pattern.test(name)));
 }

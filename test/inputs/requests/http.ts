@@ -1,4 +1,4 @@
-// A valid request for each operation of the OpenAPI document. Its query parameters and header fields are added from there.
+// A valid request for each operation of the OpenAPI document. Query parameters and headers are added from the document.
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import { type Account, content, digestOfContent } from "../support/account.ts";
 import { type Json, json, maxBytes, tar } from "../support/bodies.ts";
@@ -43,7 +43,7 @@ const metadata = {
 };
 const edit = (account: Account) => ({ ...metadata, name: optional(newName(account)), overwrite: optional(true) });
 
-/** The account's first version becomes a noncurrent one. */
+/** Replaces the account's file, which makes its first version noncurrent. */
 async function replaceFile(account: Account): Promise<void> {
   await account.setUp({ route: "PUT /v1/files/{name}", ...fileParams(account), body: "other content" });
 }
@@ -276,7 +276,7 @@ const clients = [
   }),
 ];
 
-// With one node, the changes of membership are refused by the last of their checks.
+// In a cluster of one node, membership changes are refused by their last check.
 const cluster = [
   route("GET /v1/cluster"),
   route("GET /v1/cluster/events"),
@@ -299,9 +299,9 @@ const cluster = [
 const pages = [
   ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/"].map((path) => route(`GET ${path}`)),
   route("GET /problems/{code}", () => ({ params: { code: "file-not-found" } })),
-  // Whether the console is built or not, it is a page, and has no such file.
+  // /console returns a page whether or not the console is built, and main.js never exists.
   route("GET /console", undefined, { refusal: "" }),
-  route("GET /console/{file}", () => ({ params: { file: "main.js" } }), { refusal: "no such part" }),
+  route("GET /console/{file}", () => ({ params: { file: "main.js" } }), { refusal: "no such file" }),
 ];
 
 export const httpScenarios: readonly Scenario[] = [files, batches, uploads, settings, clients, cluster, pages].flat();

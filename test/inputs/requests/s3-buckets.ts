@@ -1,3 +1,5 @@
+/** Valid S3 requests for the bucket operations: lists, configurations, creation and deletion. */
+
 import { type Account, content, objectKey } from "../support/account.ts";
 import { type Json, json, type Xml } from "../support/bodies.ts";
 import { allOptional, optional } from "../support/fields.ts";
@@ -76,7 +78,7 @@ function lock(period: Xml): Xml {
 
 const publicBlocks = ["BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"];
 
-/** The document of each subresource that can be put, read and deleted. */
+/** A document for each subresource that supports PUT, GET and DELETE. */
 const settings: Readonly<Record<string, Xml>> = {
   tagging,
   cors,
@@ -95,7 +97,7 @@ const settings: Readonly<Record<string, Xml>> = {
   ownershipControls: { OwnershipControls: { Rule: { ObjectOwnership: "ObjectWriter" } } },
 };
 
-/** The same of those that can be put and read. */
+/** A document for each subresource that supports only PUT and GET. */
 const switches: Readonly<Record<string, Xml>> = {
   versioning: {
     VersioningConfiguration: {

@@ -1,3 +1,5 @@
+/** Valid S3 requests for the object operations: reads, writes, subresources, multipart uploads and forms. */
+
 import { createHmac } from "node:crypto";
 import { signPolicy } from "../../../node/api/s3/auth/signature-v4.ts";
 import { type Account, content, digestOfContent, objectKey } from "../support/account.ts";
@@ -22,7 +24,7 @@ import {
   withXml,
 } from "./s3.ts";
 
-// The probe does not see header fields that are read from a copy of all, or found by the beginning of their names.
+// The probe misses headers that the node reads from a copy of the headers or finds by prefix, so they are listed here.
 const conditions = headersLike(/^if-/);
 const attributes = headersLike(
   /^(?:cache-control|content-(?:disposition|encoding|language|type)|expires|deposito-.*|x-amz-(?:acl|grant-.*|meta-.*|server-side-.*|storage-class|tagging))$/,
@@ -41,7 +43,7 @@ const overrides = allOptional(
 );
 const read = { headers: conditions, query: { ...overrides, partNumber: optional("1"), uniq: optional("unknown") } };
 
-/** The same request for a version that is named by its id, in a bucket with locks. */
+/** Addresses the request to a version id, in a bucket with Object Lock. */
 function withVersion(describe: (fields: Fields, account: Account) => Rest = () => ({})): Prepare {
   return async (account) => {
     await enableLocks(account);
@@ -201,7 +203,7 @@ const multipart = [
 
 const boundary = "boundary-of-the-form";
 
-/** A form whose policy allows each field that it has, and is signed after it was changed. */
+/** Builds a form whose policy allows all its fields. The policy is signed after bad values are inserted. */
 function form(fields: Fields, credentials: Credentials, { bucket }: Account, version: "v4" | "v2"): Rest {
   const { id, secret } = credentials.type === "key" ? credentials : { id: "nobody", secret: "" };
   const scope = { date: compactNow().slice(0, 8), region: "us-east-1" };

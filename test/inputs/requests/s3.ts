@@ -1,4 +1,4 @@
-// What the requests to buckets and to objects have in common.
+// Helpers that the bucket requests and the object requests share.
 import { type Account, content, objectKey } from "../support/account.ts";
 import { type Xml, xml } from "../support/bodies.ts";
 import { Fields, optional } from "../support/fields.ts";
@@ -10,7 +10,7 @@ export type Rest = Omit<RequestSpec, "route">;
 type Described = Rest | ((fields: Fields, credentials: Credentials) => Rest);
 export type Prepare = (account: Account) => Described | Promise<Described>;
 
-/** `operation` is a method, a path and perhaps a subresource: `PUT /{bucket}?cors`. */
+/** `operation` is a method, a path and an optional subresource: `PUT /{bucket}?cors`. */
 export function s3Request(account: Account, operation: string, { params, query, ...rest }: Rest = {}): RequestSpec {
   const [route = "", subresource] = operation.split("?");
   return {

@@ -1,3 +1,5 @@
+/** The client account, with its file and keys, on which the test requests operate. */
+
 import { createHash } from "node:crypto";
 import { Fields } from "./fields.ts";
 import { headerIn, headOf, type RawResponse } from "./raw-exchange.ts";
@@ -8,7 +10,7 @@ export const keyKinds = ["owner", "read", "add", "write", "folder", "operator", 
 export type KeyKind = (typeof keyKinds)[number];
 
 export const content = "the content of a file";
-/** In the account's bucket. The key for a folder reaches it. */
+/** The key of the file in the account's bucket. The `folder` key has access to it. */
 export const objectKey = "folder/file.txt";
 
 export function digestOfContent(algorithm: string, encoding: "hex" | "base64"): string {
@@ -17,15 +19,17 @@ export function digestOfContent(algorithm: string, encoding: "hex" | "base64"): 
 
 let accountCount = 0;
 
-/** A client with one file in a published bucket. A request that changes any of it gets a new account afterwards. */
+/**
+ * A client with one file in a published bucket. After a request changes any of this, the next one gets a new account.
+ */
 export class Account {
-  /** Public names are the same for all clients. */
+  /** Unique, because all clients share one namespace of public names. */
   readonly bucket = `bucket-${++accountCount}`;
   readonly fileName = `${this.bucket}/${objectKey}`;
   readonly node: WatchedNode;
   readonly #credentials = new Map<KeyKind, Credentials>();
   clientId = "";
-  /** Of the file. */
+  /** The version of the file. */
   version = "";
 
   private constructor(node: WatchedNode) {
@@ -69,7 +73,7 @@ export class Account {
   async setUp(spec: RequestSpec, kind: KeyKind = "owner"): Promise<RawResponse> {
     const { response, faults } = await this.send(spec, kind);
     if (response.status >= 200 && response.status < 300 && faults.length === 0) return response;
-    throw new Error(`${spec.route} answered ${response.status} ${response.body} ${faults.join("\n")}`);
+    throw new Error(`${spec.route} returned ${response.status} ${response.body} ${faults.join("\n")}`);
   }
 
   async setUpJson(route: string, body: unknown, params = {}): Promise<Readonly<Record<string, string>>> {
@@ -77,7 +81,7 @@ export class Account {
     return jsonIn(await this.setUp({ route, params, headers, body: JSON.stringify(body) }));
   }
 
-  /** The response header `name` of a request that must succeed. */
+  /** Sends a request that must succeed, and returns its response header `name`. */
   async setUpFor(name: string, spec: RequestSpec): Promise<string> {
     return headerIn(await this.setUp(spec), name) ?? "";
   }

@@ -1,3 +1,5 @@
+/** Reads the query parameters, headers and body fields of each route from the node's OpenAPI document. */
+
 import { optionalHeaders } from "../requests/headers.ts";
 import type { Account } from "./account.ts";
 import { optional, type Pairs } from "./fields.ts";
@@ -23,15 +25,15 @@ interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-/** What the OpenAPI document says that a route reads. */
+/** The inputs of a route according to the OpenAPI document. */
 export interface DocumentedRoute {
   readonly query: Pairs;
   readonly headers: Pairs;
-  /** As `Fields` names them. */
+  /** Named as in `Fields`. */
   readonly bodyFields: readonly string[];
 }
 
-/** By method and path. */
+/** Returns the routes, keyed by method and path. */
 export async function documentedRoutes(account: Account): Promise<ReadonlyMap<string, DocumentedRoute>> {
   const { paths, components } = JSON.parse((await account.setUp({ route: "GET /openapi.json" })).body) as Document;
   const fieldsOf = (name: string, schema: Schema | undefined): readonly string[] => {

@@ -1,8 +1,9 @@
-// What a field is changed to. Each value has a label, which names it in a failure, and is made only when it is sent.
+// The bad values that replace a valid field. Each has a label, which identifies it in a failure, and is built only when
+// it is sent.
 
 export type Values<T> = Readonly<Record<string, () => T>>;
 
-/** In a valid value: each of the "distinct" copies of its field has another number here. */
+/** A placeholder in a valid value. Each of the "distinct" copies of the field replaces it with a different number. */
 export const unique = "uniq";
 
 /** The limits of names, labels, tags and attributes, in the API and in the log. */
@@ -71,12 +72,15 @@ const times = [
 /** Long runs of these make a careless parser or regular expression take quadratic time. */
 const fillers = ["a", "9", " ", "/", "a/", "./", ",", '"', "*", "&", ";a=b", "€"];
 
-/** The sizes of long values where `maxBytes` fit: a second one passes limits that are lower than that of the body. */
+/**
+ * The sizes of long values for a field that allows `maxBytes`. A second, smaller size passes limits below that of the
+ * body.
+ */
 function longSizes(maxBytes: number): readonly number[] {
   return maxBytes > 100_000 ? [60_000, maxBytes] : [maxBytes];
 }
 
-/** Other texts for a field with room for `maxBytes`. */
+/** Bad replacements for a text field that allows `maxBytes`. */
 export function badTexts(valid: string, maxBytes: number): Values<string> {
   const half = Math.ceil(valid.length / 2);
   const inserted = (text: string) => valid.slice(0, half) + text + valid.slice(half);
@@ -105,12 +109,12 @@ export function badTexts(valid: string, maxBytes: number): Values<string> {
     values[`a list of ${size} bytes`] = () => distinctCopies(valid, size / (valid.length + 3)).join(",");
   }
   if (/\d{4}-\d\d-\d\d|\d{8}T|GMT/.test(valid)) for (const time of times) values[time] = () => time;
-  // The last number of a text is the one in `bytes=0-1`, `wait=1` and `REPLICAS_1`.
+  // Replace the last number in the text, as in `bytes=0-1`, `wait=1` and `REPLICAS_1`.
   else for (const number of numbers) values[number] = () => valid.replace(/\d+(?=\D*$)|^\D*$/, number);
   return values;
 }
 
-/** How often a field that is `written` so is sent instead of once. */
+/** Bad repetition counts for a field. Each value is the list of copies of `written` to send. */
 export function badCounts(written: string, maxBytes: number): Values<readonly string[]> {
   const values: Record<string, () => readonly string[]> = {
     "left out": () => [],
@@ -156,7 +160,7 @@ export function badJson(written: string, maxBytes: number): Values<string> {
   return values;
 }
 
-/** Other content for the element `name`. */
+/** Bad content for the element `name`. */
 export function badXml(name: string, content: string, maxBytes: number): Values<string> {
   const values: Record<string, () => string> = {};
   const markup = [

@@ -1,11 +1,11 @@
-// The formats of request bodies. Each returns one character for each byte.
+// Writers for the formats of request bodies. Each returns a string with one character per byte.
 import { blockBytes, checksumOf, paddingOf, fields as tarFields } from "../../../client/tar/format.ts";
 import { sha256Hex } from "../../../node/api/s3/auth/canonical-request.ts";
 import { type SigningKey, signChunk, signTrailer } from "../../../node/api/s3/auth/signature-v4.ts";
 import { badJson, badXml, unique } from "./bad-values.ts";
 import { bytesOf, type Fields, type Optional, optional, type Pairs } from "./fields.ts";
 
-/** A little less than the limits, which leaves room for the other fields. */
+/** Slightly below the node's limits, which leaves space for the other fields. */
 export const maxBytes = { head: 14_000, shortBody: 60_000, records: 1_000_000, longJson: 2_000_000, xml: 4_000_000 };
 
 export type Json = string | number | boolean | readonly Json[] | { readonly [name: string]: Json | Optional<Json> };
@@ -57,7 +57,7 @@ function xmlElements(fields: Fields, parent: string, elements: Xml, size: number
   return written.join("");
 }
 
-/** An archive of one file, with `records` in a pax header of the file or of the whole archive. */
+/** An archive of one file, with `records` in a per-file (`x`) or global (`g`) pax header. */
 export function tar(fields: Fields, content: string, records: Pairs, type: "x" | "g"): string {
   const text = fields.pairs("pax ", records, maxBytes.records, (keyword, value) => {
     const rest = bytesOf(` ${keyword}=${value}\n`);
@@ -69,7 +69,7 @@ export function tar(fields: Fields, content: string, records: Pairs, type: "x" |
   const longName = fields.included("tar long name", optionalName);
   const gnu = longName && tarEntry(plain, "L", bytesOf(fields.text("tar long name", longName, maxBytes.records)));
   const file = tarEntry((name, valid) => fields.text(`tar ${name}`, valid, 200), "0", content);
-  // The records of a whole archive apply to each of its files, so that their cost may multiply.
+  // Global records apply to every file of the archive, so more files may multiply their cost.
   const more = (_: unknown, at: number) => tarEntry(plain, "0", content, `more-${at}`);
   const files = Array.from({ length: type === "g" ? 40 : 0 }, more).join("");
   const paxes = fields.copies("pax header", pax, maxBytes.records).join("");

@@ -1,10 +1,12 @@
+/** Chooses, at random from a seed, which bad values are sent in which fields and with which keys. */
+
 import { pick, type Random, shuffled } from "../../support/seeded-random.ts";
 import { keyKinds } from "./account.ts";
 import type { Changes } from "./fields.ts";
 import type { Case, RequestUnderTest } from "./request-under-test.ts";
 
 export interface CaseCounts {
-  /** The most values for one field of one request; 0: only the fields that chance picks for `perKey`. */
+  /** The maximum number of values for one field of one request. With 0, only the random cases of `perKey` run. */
   readonly perField: number;
   /** Only the fields for which `<request>: <field>` matches get `perField` values. */
   readonly pattern: RegExp;
@@ -16,16 +18,16 @@ export interface CaseCounts {
 interface Field {
   readonly name: string;
   readonly labels: readonly string[];
-  /** The same for the fields that the same code reads. */
+  /** Fields that the same code reads have the same group. */
   readonly group: string;
 }
 
-/** Fields that are read in one place for all routes. */
+/** Fields that shared code reads for all routes. */
 const common = /^(?:header|signature|basic|path (?:bucket|key|name)$)/;
 
 /**
- * Chooses the cases of each request. The fields of a group share their values: each takes the next ones of a shuffled
- * list, and at least one.
+ * Chooses the cases of each request. The fields of a group divide their values among them: each takes the next values,
+ * at least one, from a shuffled list.
  */
 export function chooseCases(
   subjects: readonly RequestUnderTest[],
@@ -55,12 +57,12 @@ export function chooseCases(
         changes: change(field),
       })),
     );
-    // Every request has `Host`, and one has a CORS rule: a request's own fields are picked more often.
+    // Every request has `Host`, but only one has a CORS rule, so fields specific to a request are picked more often.
     const weighted = fields.flatMap((field) => times(shareOf(20, field), () => field));
     const any = (): Changes => {
       const field = pick(weighted, random);
       if (random() > 1 / 3) return change(field);
-      // A value that costs little once may cost too much in each of many copies of the field around it.
+      // A value that is cheap once may be expensive in each of many copies of the enclosing field.
       const copies = fields
         .filter(({ name }) => field.name.startsWith(`${name}.`))
         .flatMap(({ name, labels }) =>

@@ -1,9 +1,11 @@
+/** Lists the fields of a request, and substitutes bad values for chosen fields while the request is written. */
+
 import { badCounts, badTexts, unique, type Values } from "./bad-values.ts";
 
 /** The label of a bad value for each field that is changed. */
 export type Changes = Readonly<Record<string, string>>;
 
-/** A field that the valid request leaves out, with a value that it could have. */
+/** A field that the valid request omits, with a valid value for it. */
 export class Optional<T> {
   readonly value: T;
 
@@ -17,9 +19,9 @@ export function optional<T>(value: T): Optional<T> {
 }
 
 /**
- * Every part of a request passes through here while the request is written. So one description of a request gives the
- * valid one, the list of its fields, and each request with a bad value, which is signed and framed like the valid one.
- * The name of a field inside another one is that field's name, a dot, and its own.
+ * Every part of a request passes through this class while the request is written. One description therefore yields the
+ * valid request, the list of its fields, and each request with a bad value, which is signed and framed like the valid
+ * one. A nested field is named `parent.child`.
  */
 export class Fields {
   /** The labels of the bad values of each field; filled only by `Fields.listing()`. */
@@ -31,7 +33,7 @@ export class Fields {
     this.#changes = changes;
   }
 
-  /** Writes all fields, optional ones too, in order to find them. */
+  /** Returns an instance that writes all fields, including optional ones, and records them in `found`. */
   static listing(): Fields {
     const fields = new Fields();
     fields.#isListing = true;
@@ -59,12 +61,12 @@ export class Fields {
     return this.choose<readonly string[]>(name, [written], () => badCounts(written, maxBytes));
   }
 
-  /** Each named text as `write` makes it, as often as it is to be sent. */
+  /** Formats each pair with `write`, and returns as many copies of it as are to be sent. */
   pairs(prefix: string, pairs: Pairs, maxBytes: number, write: (name: string, text: string) => string): string[] {
     return Object.entries(pairs).flatMap(([name, value]) => {
       const valid = this.included(prefix + name, value);
       if (valid === undefined) return [];
-      // A name that its sender chooses is a field too.
+      // A name that the sender chooses is also a field.
       const [fixed = name] = name.split(unique);
       const sent = fixed === name ? name : fixed + this.text(`${prefix}${name}.name`, unique, maxBytes);
       return this.copies(prefix + name, write(sent, this.text(prefix + name, valid, maxBytes)), maxBytes);
@@ -78,7 +80,7 @@ export function allOptional(pairs: Readonly<Record<string, string>>): Pairs {
   return Object.fromEntries(Object.entries(pairs).map(([name, value]) => [name, optional(value)]));
 }
 
-/** UTF-8 with one character for each byte. A lone surrogate becomes the three bytes that no decoder accepts. */
+/** Encodes UTF-8 as one character per byte. A lone surrogate becomes three bytes that no decoder accepts. */
 export function bytesOf(text: string): string {
   if (text.isWellFormed()) return Buffer.from(text).toString("latin1");
   return text

@@ -6,24 +6,24 @@ import { connect, Socket } from "node:net";
 import { createInterface } from "node:readline";
 import { defaultApiLimits } from "../../../node/api/options.ts";
 
-/** `compute` and `sleep` block the event loop for `ms` of processor time, or of time without any. */
+/** `compute` blocks the event loop for `ms` of CPU time. `sleep` blocks it for `ms` without using the CPU. */
 export type ProbeCommand = { readonly type: "report" } | { readonly type: "compute" | "sleep"; readonly ms: number };
 
-/** What happened since the report before. */
+/** What happened since the previous report. */
 export interface ProbeReport {
-  /** The most processor time that the main thread used between two timers of the event loop. */
+  /** The longest CPU time that the main thread used between two timers of the event loop. */
   readonly longestStallMs: number;
-  /** In lower case, whether they were sent or not. */
+  /** The headers that the node looked up, in lower case, whether or not they were sent. */
   readonly headersRead: readonly string[];
 }
 
 const testAddress = { host: "127.0.0.1", port: Number(process.env["DEPOSITO_TEST_PROBE_PORT"]) };
 const control = connect({ ...testAddress, noDelay: true }).unref();
 
-// All requests come from one address, and a refusal for their rate would hide what becomes of their fields.
+// All requests come from one address, and rate limiting would keep their fields from being parsed.
 Object.assign(defaultApiLimits, { failedAuthenticationsPerMinute: 1e9, publicReadsPerMinute: 1e9 });
 
-// A request to add a node names a host. Whatever it is, the node connects to the test and to nothing else.
+// A request to add a node names a host. Redirect all connections to the test, so that the node reaches nothing else.
 type Connect = (this: Socket, ...args: unknown[]) => Socket;
 const connectSocket = Object.getOwnPropertyDescriptor(Socket.prototype, "connect")?.value as Connect;
 Socket.prototype.connect = function (this: Socket): Socket {

@@ -1,6 +1,8 @@
+/** Sends one request, however malformed, on a raw socket and reads its response. */
+
 import { connect } from "node:net";
 
-/** A request as it is sent. Every character of its strings is one byte. */
+/** A request as it is sent. Each character of its strings is one byte. */
 export interface RawRequest {
   readonly protocol: "http" | "s3";
   readonly method: string;
@@ -10,11 +12,11 @@ export interface RawRequest {
 }
 
 export interface RawResponse {
-  /** 0: the connection ended without a response. */
+  /** 0 if the connection closed without a response. */
   readonly status: number;
   readonly head: string;
   readonly body: string;
-  /** The node ended the connection before the end of its response, although it had the whole request. */
+  /** The node closed the connection before its response was complete, although it had the whole request. */
   readonly isTruncated: boolean;
 }
 
@@ -26,7 +28,7 @@ export function headerIn({ head }: Pick<RawResponse, "head">, name: string): str
   return new RegExp(`\r\n${name}: ([^\r]*)`, "i").exec(head)?.[1];
 }
 
-/** Sends a request on a connection of its own, since HTTP libraries refuse to send most of the malformed ones. */
+/** Sends a request on a new raw connection, because HTTP libraries refuse to send most malformed requests. */
 export function exchange(port: number, request: RawRequest): Promise<RawResponse> {
   const { promise, resolve } = Promise.withResolvers<RawResponse>();
   const socket = connect({ host: "127.0.0.1", port, noDelay: true }).setEncoding("latin1");
@@ -39,20 +41,20 @@ export function exchange(port: number, request: RawRequest): Promise<RawResponse
   socket.on("data", (text: string) => {
     if (!reader.add(text)) return;
     resolve({ ...reader.response, isTruncated: false });
-    // A reset leaves no port waiting, of which tens of thousands of requests would use up all.
+    // A reset avoids TIME_WAIT. Otherwise tens of thousands of requests would use up all ports.
     if (socket.writableEnded) socket.destroy();
     else socket.resetAndDestroy();
   });
   socket.on("close", () => resolve({ ...reader.response, isTruncated: isFullySent }));
   socket.write(headOf(request) + request.body, "latin1");
-  // Otherwise the node would wait for the rest of a body that is announced and never comes.
+  // Otherwise the node would wait for the rest of a declared body that never arrives.
   if (!isFullySent) socket.end();
   return promise;
 }
 
 const lastChunk = "0\r\n\r\n";
 
-/** Whether the body is as long as the header fields announce. */
+/** Whether the body is as long as the headers declare. */
 function isFramed({ headers, body }: RawRequest): boolean {
   if (headers.some(([name]) => name === "transfer-encoding")) return body.endsWith(lastChunk);
   return Number(headers.find(([name]) => name === "content-length")?.[1] ?? 0) <= body.length;

@@ -1,9 +1,11 @@
+/** Checks that data stored by a request with a bad value causes no fault when it is read later. */
+
 import { s3Request } from "../requests/s3.ts";
 import type { Account, KeyKind } from "./account.ts";
 import { allowedOrigin } from "./watched-node.ts";
 import type { RequestSpec } from "./write-request.ts";
 
-/** Reads what an accepted request may have stored, in every way that shows it, and returns the faults. */
+/** Reads what an accepted request may have stored, through every route that shows it. Returns the faults. */
 export async function readBack(account: Account, change: RequestSpec): Promise<readonly string[]> {
   const faults: string[] = [];
   const read = async (spec: RequestSpec, kind: KeyKind = "owner") => {
@@ -22,7 +24,7 @@ export async function readBack(account: Account, change: RequestSpec): Promise<r
   }
 
   const list = await read({ route: "GET /v1/records" });
-  if (list.status !== 200) return [...faults, `afterwards the list of files answered ${list.status}`];
+  if (list.status !== 200) return [...faults, `afterwards the list of files returned ${list.status}`];
   const { records } = JSON.parse(Buffer.from(list.body, "latin1").toString()) as { records: readonly Listed[] };
   const newest = records.filter(({ name }) => !name.endsWith("/")).toSorted((a, b) => b.version - a.version)[0];
   const name = (newest?.name ?? account.fileName).replaceAll("%", "%25");

@@ -1,3 +1,5 @@
+/** Discovers the fields of a valid request, sends the request with bad values, and reports the faults. */
+
 import assert from "node:assert/strict";
 import { optionalHeaders } from "../requests/headers.ts";
 import { Account, type KeyKind } from "./account.ts";
@@ -8,7 +10,7 @@ import type { Describe, Scenario } from "./scenario.ts";
 import type { WatchedNode } from "./watched-node.ts";
 import { type Credentials, type RequestSpec, writeRequest } from "./write-request.ts";
 
-/** One request of the test; a failure prints it, and `DEPOSITO_TEST_CASE` takes it. */
+/** One test case. A failure prints it, and `DEPOSITO_TEST_CASE` replays it. */
 export interface Case {
   readonly request: string;
   readonly key: KeyKind;
@@ -18,7 +20,7 @@ export interface Case {
 /** A scenario with all its fields: its own, those of the OpenAPI document, and the headers that the node was seen to read. */
 export class RequestUnderTest {
   readonly name: string;
-  /** The name without what tells the requests of one route apart. */
+  /** The name without the suffix that distinguishes the requests of one route. */
   readonly route: string;
   readonly key: KeyKind;
   /** The labels of the bad values of each field. */
@@ -38,7 +40,7 @@ export class RequestUnderTest {
     this.#documented = documented;
   }
 
-  /** Sends the valid request. @throws unless it succeeds: bad values would then meet only the first check. */
+  /** Sends the valid request. @throws unless it succeeds, because bad values would then reach only the first check. */
   static async discover(
     node: WatchedNode,
     scenario: Scenario,
@@ -54,7 +56,7 @@ export class RequestUnderTest {
     const isRefused = status >= 400 || (!isRead(spec) && /"outcome":"refused"|"problem":|<Error>/.test(body));
     assert.ok(refusal === undefined ? !isRefused : body.includes(refusal), `${scenario.name}: ${status} ${body}`);
     assert.deepEqual(faults, [], scenario.name);
-    // The id of a request is read before the probe sees the request.
+    // The node reads the request id before the probe sees the request.
     subject.#headersRead = [...headersRead, "x-request-id"];
     const listing = Fields.listing();
     writeRequest(listing, subject.#complete(describe, listing, credentials), credentials, 0);
@@ -66,7 +68,8 @@ export class RequestUnderTest {
   /** Returns a report if the request, or reading what it stored, shows a fault. */
   async failureOf(testCase: Case): Promise<string | undefined> {
     let { faults, sent } = await this.#send(testCase);
-    // A slow disk may cause one `no-quorum`, and the compiler or the garbage collector one long turn. Bad input does it again.
+    // Retry once: a slow disk may cause one `no-quorum`, and the JIT or the garbage collector one long tick. A fault
+    // caused by the input repeats.
     if (faults.length > 0 && faults.every((fault) => /(?:stalled for|answered 503) /.test(fault)))
       ({ faults, sent } = await this.#send(testCase));
     if (faults.length === 0) return undefined;

@@ -1,3 +1,5 @@
+/** The type that describes a valid request, from which the requests with bad values are derived. */
+
 import type { Account, KeyKind } from "./account.ts";
 import type { Fields } from "./fields.ts";
 import type { Credentials, RequestSpec } from "./write-request.ts";
@@ -7,9 +9,9 @@ export type Describe = (fields: Fields, credentials: Credentials) => RequestSpec
 /** One valid request, and the state that it needs. */
 export interface Scenario {
   readonly name: string;
-  /** The kind of key with which it succeeds; `owner` if left out. */
+  /** The kind of key with which the request succeeds. Default: `owner`. */
   readonly key?: KeyKind;
-  /** Where the valid request is refused all the same: what the refusal has in its body. */
+  /** If the valid request is expected to be refused: text that the response body must contain. */
   readonly refusal?: string;
   readonly prepare: (account: Account) => Describe | Promise<Describe>;
 }

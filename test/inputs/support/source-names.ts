@@ -1,4 +1,4 @@
-// What the source of the S3 API names, to be compared with what the test sends.
+// Extracts operation, field and element names from the API's source code, to check that the test covers them all.
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { S3Error } from "../../../node/api/s3/errors.ts";
@@ -15,7 +15,10 @@ function namesIn(source: string, pattern: RegExp): readonly string[] {
   return [...new Set(Array.from(source.matchAll(pattern), (match) => match.slice(1).join("")))];
 }
 
-/** Each operation that the router finds for some method and some word of the source, as metrics name it. */
+/**
+ * Every operation that the router finds for any method and any subresource named in the source, by its name in the
+ * metrics.
+ */
 export function s3Operations(): readonly string[] {
   const subresources = namesIn(s3Source, /([\w-]+)/g).filter(isSubresource);
   const routes = ["GET", "HEAD", "PUT", "POST", "DELETE"].flatMap((method) =>
@@ -46,7 +49,7 @@ export function fieldsInSource(): readonly string[] {
   ];
 }
 
-/** The elements in the shapes of XML documents. */
+/** The element names in the schemas of XML documents. */
 export function elementsInSource(): readonly string[] {
   return namesIn(s3Source, /\b([A-Z]\w+): (?:(?:text|group|list|unsupported)\(|flag\b)/g);
 }

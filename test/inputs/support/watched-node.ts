@@ -1,3 +1,8 @@
+/**
+ * Runs the node under test, and detects the faults that a request causes: exits, stalls, logged errors and 5xx
+ * responses.
+ */
+
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer, type Socket } from "node:net";
@@ -14,7 +19,7 @@ export const maxStallMs = 500;
 export const s3Domain = "s3.test";
 export const allowedOrigin = "https://app.test";
 
-/** Everything is turned on that makes a node read more of a request. */
+/** Enables every feature that makes a node read more of a request. */
 const config = {
   registration: "admin",
   defaultReplicas: 1,
@@ -28,11 +33,11 @@ const config = {
 export interface Observation {
   readonly response: RawResponse;
   readonly headersRead: readonly string[];
-  /** What no request may cause. */
+  /** Failures that no request may cause. */
   readonly faults: readonly string[];
 }
 
-/** A node in a process of its own with `probe.ts` in it. */
+/** A node in a separate process, with `probe.ts` preloaded. */
 export class WatchedNode {
   readonly #cluster: Cluster;
   readonly #log: number;
@@ -58,7 +63,7 @@ export class WatchedNode {
     });
     const node = new WatchedNode(cluster, port, probe);
     scope.after(async () => closeSync(node.#log));
-    await node.check({ type: "report" }); // loading the code is no stall of a request
+    await node.check({ type: "report" }); // discards the stall caused by loading the code
     return node;
   }
 
@@ -98,12 +103,13 @@ export class WatchedNode {
   }
 }
 
-/** The failures that a response with status 200 reports for one file of many. */
+/** Matches a server error for one file inside a batch response with status 200. */
 const failedPart = /"status":5(?!01)\d\d|<Code>(?:InternalError|ServiceUnavailable)</;
 
 function faultsOf({ method }: RawRequest, { status, body, isTruncated }: RawResponse): readonly string[] {
   if (isTruncated) return [`cut off its response (status ${status})`];
-  // These say what is not supported, that the test has not answered as a node does, and that the console is not built.
+  // These 5xx responses are expected: an unsupported feature, a peer that is only the test's socket, an unbuilt
+  // console.
   const isDeliberate = status === 501 || /\/problems\/node-unreachable|^<!doctype html>/i.test(body);
   const hasFailed = status >= 500 ? !isDeliberate : method === "POST" && failedPart.test(body);
   return hasFailed ? [`answered ${status} ${body.slice(0, 400)}`] : [];

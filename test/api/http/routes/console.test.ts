@@ -16,12 +16,12 @@ describe("/console", async () => {
   const script = "const text = 'as it was built';";
   const integrity = `sha256-${createHash("sha256").update(script).digest("base64")}`;
 
-  test("is where the address alone leads to", async () => {
+  test("is the redirect target of /", async () => {
     const reply = await http.get("/");
     assert.deepEqual([reply.status, reply.headers["location"]], [302, "/console"]);
   });
 
-  test("without a built page says what to do, and serves it as soon as it is there", async () => {
+  test("explains how to build a missing console, and serves the console once it is built", async () => {
     const page = createConsoleLoader(join(folder, "later"));
     assert.equal(await page(), undefined);
     const reply = await http.get("/console");
@@ -37,7 +37,7 @@ describe("/console", async () => {
     assert.deepEqual([...(api.page?.keys() ?? [])].toSorted(), ["index-4711.js", "index.html"]);
   });
 
-  test("is read again after it could not be read", async () => {
+  test("is loaded again after a failed load", async () => {
     const place = join(folder, "busy");
     writeFileSync(place, "no folder");
     const page = createConsoleLoader(place);
@@ -49,7 +49,7 @@ describe("/console", async () => {
     rmSync(place, { recursive: true });
   });
 
-  test("runs nothing but the scripts that it was built with, no other file of the node either, and no other site can frame it", async () => {
+  test("has a content security policy that allows only its own built scripts and forbids framing", async () => {
     const { status, headers, text } = await http.get("/console");
     assert.equal(status, 200);
     assert.equal(headers["content-type"], "text/html; charset=utf-8");
@@ -65,7 +65,7 @@ describe("/console", async () => {
       assert.ok(policy.split("; ").includes(rule), rule);
   });
 
-  test("may go on at the group's other nodes, under the name by which the browser knows this one; strangers behind a proxy learn of none", async () => {
+  test("may connect to the other nodes under the host name that the browser uses, but does not reveal them through a proxy", async () => {
     const { port } = api;
     const addresses = [
       { host: "127.0.0.1", port },
@@ -92,7 +92,7 @@ describe("/console", async () => {
     api.endpoints = [];
   });
 
-  test("is asked for anew each time and mostly not sent again; its parts are kept for ever", async () => {
+  test("is revalidated on every request, and its assets are cached as immutable", async () => {
     const page = await http.get("/console");
     assert.equal(page.headers["cache-control"], "no-cache");
     const again = await http.get("/console").set("If-None-Match", page.headers["etag"] ?? "");
@@ -102,7 +102,7 @@ describe("/console", async () => {
     assert.equal(part.headers["content-type"], "text/javascript; charset=utf-8");
   });
 
-  test("comes compressed to those who accept it, and the same to others", async () => {
+  test("is compressed only for clients that accept gzip, with the same content", async () => {
     for (const [accepted, coding] of [
       ["gzip", "gzip"],
       ["identity", undefined],
@@ -114,7 +114,7 @@ describe("/console", async () => {
     }
   });
 
-  test("has no parts beside its own", async () => {
+  test("serves only its own assets", async () => {
     for (const path of [
       "/console/",
       "/console/made-of",

@@ -4,13 +4,13 @@ import { describe, test } from "node:test";
 import { problemCodes } from "../../../../node/api/http/problems/problems.ts";
 import { startApi } from "../../support/running-api.ts";
 
-describe("pages to read", async () => {
+describe("documentation pages", async () => {
   const { http } = await startApi();
   const { body: document } = await http.get("/openapi.json");
   const { text: docs, headers } = await http.get("/docs");
   const ids = Array.from(docs.matchAll(/ id="([^"]+)"/g), ([, id]) => id);
 
-  test("/docs has every operation of the document, with all its parameters, answers and problems", () => {
+  test("/docs lists every operation of the OpenAPI document, with all its parameters, responses and problems", () => {
     assert.match(headers["content-type"] ?? "", /^text\/html/);
     for (const [path, methods] of Object.entries<Record<string, Record<string, never>>>(document.paths)) {
       for (const [method, operation] of Object.entries(methods)) {
@@ -28,7 +28,7 @@ describe("pages to read", async () => {
     }
   });
 
-  test("/docs has every schema of the document, with the members of objects within it", () => {
+  test("/docs lists every schema of the OpenAPI document, including nested fields", () => {
     for (const [name, schema] of Object.entries<{ properties: object }>(document.components.schemas)) {
       const entry = entryOf(docs, name);
       for (const member of Object.keys(schema.properties)) assert.ok(entry.includes(`<code>${member}</code>`), member);
@@ -36,8 +36,8 @@ describe("pages to read", async () => {
     assert.ok(entryOf(docs, "ClusterStatus").includes("<code>nodes[].api.port</code>"));
   });
 
-  test("every link on /docs leads somewhere, and none to another place than this node", async () => {
-    assert.equal(new Set(ids).size, ids.length, "an id stands twice");
+  test("every link on /docs resolves, and none leaves this node", async () => {
+    assert.equal(new Set(ids).size, ids.length, "an id occurs twice");
     for (const [, target = ""] of docs.matchAll(/(?:href|src|action)="([^"]*)"/g)) {
       if (target.startsWith("#")) assert.ok(ids.includes(target.slice(1)), target);
       else if (target.startsWith("/problems/"))
@@ -50,7 +50,7 @@ describe("pages to read", async () => {
   });
 
   for (const path of ["/docs", "/problems", "/problems/forbidden"]) {
-    test(`${path} has no script, and one style, which its policy names by its digest; nothing else is allowed`, async () => {
+    test(`${path} has no script and one style, and its content security policy allows only that style, by hash`, async () => {
       const page = await http.get(path);
       const [[, style = ""] = [], ...others] = page.text.matchAll(/<style>(.*?)<\/style>/gs);
       assert.deepEqual(others, []);
@@ -67,14 +67,14 @@ describe("pages to read", async () => {
     });
   }
 
-  test("/docs is compressed for those who accept it", async () => {
+  test("/docs is compressed for clients that accept gzip", async () => {
     const reply = await http.get("/docs").set("Accept-Encoding", "gzip");
     assert.equal(reply.headers["content-encoding"], "gzip");
     assert.equal(reply.text, docs);
   });
 });
 
-/** What stands on the page under an id. */
+/** Returns the section of the page that has this id. */
 function entryOf(page: string, id: string): string {
   const entry = page.split('<section class="entry" ').find((part) => part.startsWith(`id="${id}"`));
   assert.ok(entry !== undefined, `${id} is not on the page`);

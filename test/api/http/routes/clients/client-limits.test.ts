@@ -7,7 +7,7 @@ const { http, client } = await startApi();
 const publish = (name: string) =>
   http.put(`/v1/public-folders/${name}/`).set("Authorization", client.basic).send({ name });
 
-test("Limits: one public folder too many is refused, and no client is told to ask again", async () => {
+test("Limits: a public folder over the limit is refused without Retry-After", async () => {
   for (let at = 0; at < 100; at += 1) assert.equal((await publish(`folder-${at}`)).status, 200);
   const refused = await publish("one-more");
   assertProblem(refused, "limit-reached");

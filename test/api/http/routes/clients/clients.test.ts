@@ -20,7 +20,7 @@ import { adminToken, basicOf, newClient, startApi, type TestClient } from "../..
 describe("clients", async () => {
   const { http, client, service } = await startApi();
 
-  test("anyone may register where registration is open, with a label, an empty object or no body at all", async () => {
+  test("with open registration anyone can register, with a label, an empty object or no body", async () => {
     const labelled = await http.post("/v1/clients").send({ label: "laptop" });
     assert.equal(labelled.status, 201);
     assert.equal(registeredClient.strict().parse(labelled.body).label, "laptop");
@@ -29,12 +29,12 @@ describe("clients", async () => {
     assert.equal((await http.post("/v1/clients")).status, 201);
   });
 
-  test("without a majority no client is registered: 503, to be tried again", async () => {
+  test("registration without a quorum returns a retryable 503", async () => {
     service.failure = new DepositoError("no-quorum", "no majority answered");
     assertProblem(await http.post("/v1/clients"), "no-quorum");
   });
 
-  test("a registered client is known by its id and secret, and its account counts what it deposited", async () => {
+  test("a registered client authenticates with its id and secret, and its account reports its usage", async () => {
     const { body } = await http.post("/v1/clients").send({ label: "l" });
     const auth = { Authorization: basicOf(body.clientId, body.secret) };
     await http.put("/v1/files/a").set(auth).set("Deposito-Replicas", "3").send("12345");
@@ -51,7 +51,7 @@ describe("clients", async () => {
     });
   });
 
-  test("an operator removes a client with its files, some at a time, and reads what is left of it", async () => {
+  test("an operator removes a client and its files over several requests, and sees what remains", async () => {
     const clock = new ManualClock();
     const { http, cluster } = await startApi({ clock });
     const { body } = await http.post("/v1/clients");
@@ -63,7 +63,7 @@ describe("clients", async () => {
     assertProblem(await http.get(path).set(auth), "forbidden");
     const { files, lastUsedAt, disabled } = clientEntry.strict().parse((await http.get(path).set(operator)).body);
     assert.deepEqual([files, lastUsedAt, disabled], [1, null, false]);
-    // Each command takes longer than one request may go on.
+    // Each command takes longer than the time budget of one request.
     cluster.node(0).replication.intercept = (command, order) => {
       if (command.type !== "edit-client") clock.advance(60_000);
       return order();
@@ -75,7 +75,7 @@ describe("clients", async () => {
       assertProblem(await http.get(`/v1/clients/${id}`).set(operator), "client-not-found");
   });
 
-  test("a new secret ends the old one", async () => {
+  test("rotating the secret invalidates the old secret", async () => {
     const { body } = await http.post("/v1/clients");
     const reply = await http.post("/v1/clients/me/secret").set("Authorization", basicOf(body.clientId, body.secret));
     const { secret } = rotatedSecret.strict().parse(reply.body);
@@ -86,7 +86,7 @@ describe("clients", async () => {
     assert.equal((await http.get("/v1/clients/me").set("Authorization", basicOf(body.clientId, secret))).status, 200);
   });
 
-  test("an operator lists the clients a page at a time, and changes what one may do", async () => {
+  test("an operator lists clients page by page, and edits a client's settings", async () => {
     const operator = { Authorization: `Bearer ${adminToken}` };
     const { body } = await http.post("/v1/clients").send({ label: "camera" });
     const found = [];
@@ -118,11 +118,11 @@ describe("clients", async () => {
   });
 });
 
-describe("a secret that is replaced ends what was begun with it", async () => {
+describe("replacing a secret aborts the requests in flight that use it", async () => {
   const clock = new ManualClock();
   const { http, service, port } = await startApi({ clock });
 
-  /** Resolves once the client is authenticated, and its body awaited. */
+  /** Resolves once the node has authenticated the client and waits for the body. */
   async function begin({ basic }: TestClient, line: string, sizeBytes: number, ...fields: readonly string[]) {
     const connection = await RawConnection.open(port);
     const usual = ["Host: x", `Authorization: ${basic}`, `Content-Length: ${sizeBytes}`, "Expect: 100-continue"];
@@ -132,7 +132,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
   }
 
   for (const route of ["PUT /v1/files/a", "PATCH /v1/records/a", "PATCH /v1/uploads"] as const)
-    test(`${route}: nothing comes of a body whose last byte is sent afterwards`, async () => {
+    test(`${route}: a body that is completed after the replacement has no effect`, async () => {
       const client = await newClient(service);
       const auth = { Authorization: client.basic };
       await http.put("/v1/files/a").set(auth).set("Deposito-Replicas", "2").type("text/plain").send("before");
@@ -158,7 +158,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
       assert.deepEqual([text, headers["deposito-replicas"]], ["before", "2"]);
     });
 
-  test("an upload that is silent is cut off, and so is a download", async () => {
+  test("an idle upload and an idle download are disconnected", async () => {
     const client = await newClient(service);
     await http.put("/v1/files/a").set("Authorization", client.basic).send("a file");
     const upload = await begin(client, "PUT /v1/files/b", 10);
@@ -176,7 +176,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
     await Promise.all([upload.closed(), download.closed()]);
   });
 
-  test("a body that took a second is no client's until a majority knows the secret, whatever this node has applied", async (t) => {
+  test("after a body that took a second, the secret is checked again with a quorum, regardless of local state", async (t) => {
     const client = await newClient(service);
     t.mock.method(service, "isValid", () => true);
     const upload = await begin(client, "PUT /v1/files/a", 1);
@@ -186,7 +186,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
     assertProblem(await upload.reply(), "unauthenticated");
   });
 
-  test("a client that was served is not looked after any more", async (t) => {
+  test("the periodic credential check stops when the request completes", async (t) => {
     const client = await newClient(service);
     const looks = t.mock.method(service, "isValid");
     const upload = await begin(client, "PUT /v1/files/a", 1);
@@ -201,7 +201,7 @@ describe("a secret that is replaced ends what was begun with it", async () => {
   });
 });
 
-test("a page's script whose secret was replaced is refused without the browser's own login dialog", async () => {
+test("a browser script with a replaced secret is refused without triggering the browser's login dialog", async () => {
   const { http } = await startApi();
   const put = () => http.put("/v1/files/a").set("Authorization", `Basic ${btoa(`${randomUUID()}:old`)}`);
   for (const [reply, scheme] of [
@@ -216,7 +216,7 @@ test("a page's script whose secret was replaced is refused without the browser's
 describe("registration for operators only", async () => {
   const { http, client } = await startApi({ registration: "admin" });
 
-  test("the operators' token registers; without it the answer is 401, for a client 403", async () => {
+  test("the admin token can register a client; anonymous requests get 401, and clients get 403", async () => {
     assert.equal((await http.post("/v1/clients").set("Authorization", `Bearer ${adminToken}`)).status, 201);
     const anonymous = await http.post("/v1/clients");
     assertProblem(anonymous, "unauthenticated");

@@ -6,23 +6,23 @@ import { startApi } from "../../../support/running-api.ts";
 
 const key = "2d5e1c6a-8f0b-4c3e-9a7d-1b2c3d4e5f60";
 
-describe("API: credentials whose answer was lost", async () => {
+describe("API: retries after a response with credentials was lost", async () => {
   const api = await startApi();
   const endpoint = `http://127.0.0.1:${api.port}`;
 
-  test("a registration that is sent again makes no second client, and tells the same secret", async () => {
+  test("a retried registration creates no second client and returns the same secret", async () => {
     const register = () => api.http.post("/v1/clients").set("Idempotency-Key", `"${key}"`).expect(201);
     const [first, second] = [await register(), await register()];
     assert.deepEqual(second.body, first.body);
   });
 
-  test("keys that may be guessed have no effect on it", async () => {
+  test("registration ignores a guessable idempotency key", async () => {
     const register = () => api.http.post("/v1/clients").set("Idempotency-Key", "register-1").expect(201);
     const [first, second] = [await register(), await register()];
     assert.notEqual(second.body.clientId, first.body.clientId);
   });
 
-  test("the replacement of a secret is answered again with the former one and the same key, and with no other", async () => {
+  test("a secret rotation can be retried with the previous secret, but only with the same idempotency key", async () => {
     const { body: client } = await api.http.post("/v1/clients").expect(201);
     const rotate = (withKey: string) =>
       api.http.post("/v1/clients/me/secret").auth(client.clientId, client.secret).set("Idempotency-Key", withKey);
@@ -34,7 +34,7 @@ describe("API: credentials whose answer was lost", async () => {
     await api.http.get("/v1/clients/me").auth(client.clientId, client.secret).expect(401);
   });
 
-  test("a replaced secret opens nothing else, also with the key that replaced it", async () => {
+  test("a replaced secret is refused on other routes, even with the idempotency key of its rotation", async () => {
     const { body: client } = await api.http.post("/v1/clients").expect(201);
     const rotate = () =>
       api.http.post("/v1/clients/me/secret").auth(client.clientId, client.secret).set("Idempotency-Key", key);
@@ -49,7 +49,7 @@ describe("API: credentials whose answer was lost", async () => {
     await rotate().expect(200);
   });
 
-  test("the library asks again for both", async () => {
+  test("the client library retries both registration and rotation", async () => {
     let answers = 0;
     const wire = await startFaultyProxy(endpoint, {
       toClient: () => (bytes) => (answers++ % 2 === 0 ? undefined : bytes),

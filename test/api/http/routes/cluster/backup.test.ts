@@ -10,7 +10,7 @@ describe("GET /v1/cluster/backup", async () => {
   const api = await startApi();
   const operator = `Bearer ${adminToken}`;
 
-  test("answers operators with the backup, as it comes", async () => {
+  test("streams the backup to an operator", async () => {
     api.backup = async function* () {
       for (const piece of ["one", "two", "three"]) yield Buffer.from(piece);
     };
@@ -23,10 +23,10 @@ describe("GET /v1/cluster/backup", async () => {
     assert.deepEqual([head.status, head.text], [200, undefined]);
   });
 
-  test("is a problem as long as nothing was sent", async () => {
+  test("returns a problem document if it fails before the first byte", async () => {
     const reasons = [
       new DepositoError("no-quorum", "no majority answered"),
-      new DepositoError("too-many-requests", "a backup of this node is being made already"),
+      new DepositoError("too-many-requests", "a backup of this node is already running"),
     ] as const;
     for (const reason of reasons) {
       api.backup = () => ({ [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(reason) }) });
@@ -38,7 +38,7 @@ describe("GET /v1/cluster/backup", async () => {
     assertProblem(await api.http.get("/v1/cluster/backup?x=1").set("Authorization", operator), "invalid-query");
   });
 
-  test("breaks off when it fails in the middle: what came does not look complete", async () => {
+  test("aborts the connection if it fails midway, so that a partial backup does not look complete", async () => {
     api.backup = async function* () {
       yield Buffer.alloc(100);
       throw new DepositoError("catalog-damaged", "a wrong checksum");
@@ -48,7 +48,7 @@ describe("GET /v1/cluster/backup", async () => {
     });
   });
 
-  test("is not read on when the operator goes away", async () => {
+  test("stops reading the backup when the operator disconnects", async () => {
     const left = Promise.withResolvers<void>();
     let pieces = 0;
     api.backup = async function* () {
@@ -69,7 +69,7 @@ describe("GET /v1/cluster/backup", async () => {
     await once(reply, "readable");
     sent.destroy();
     await left.promise;
-    assert.ok(pieces < 100, `${pieces} MiB that are not wanted`);
+    assert.ok(pieces < 100, `${pieces} MiB were read although the operator disconnected`);
     assert.deepEqual(api.fatal, []);
   });
 });

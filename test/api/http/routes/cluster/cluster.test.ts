@@ -24,12 +24,12 @@ describe("/v1/cluster", async () => {
   const { http, cluster, service } = api;
   const peer = { host: "10.0.0.4", port: 4104 };
 
-  test("GET /v1/cluster tells the membership of each node", async () => {
+  test("GET /v1/cluster reports the membership of each node", async () => {
     const { nodes } = clusterStatus.parse((await http.get("/v1/cluster").set(operator)).body);
     assert.deepEqual(new Set(nodes.map(({ membership }) => membership)), new Set(["voter"]));
   });
 
-  test("POST /v1/cluster/nodes adds the node, 202 with what it is so far", async () => {
+  test("POST /v1/cluster/nodes adds the node and returns 202 with its current membership", async () => {
     const { http, cluster } = await startApi();
     cluster.onHello = () =>
       blankHello({ id: n4, incarnation: newIncarnation(), role: "voter", zone: "d", api: peer, peer });
@@ -39,7 +39,7 @@ describe("/v1/cluster", async () => {
     assert.deepEqual(cluster.node(0).replication.members().at(-1)?.peer, peer);
   });
 
-  test("DELETE /v1/cluster/nodes/{id} removes it, and gives up data only where that is said", async () => {
+  test("DELETE /v1/cluster/nodes/{id} removes the node, and gives up its data only with accept-data-loss", async () => {
     const { http, cluster } = await startApi();
     const reply = await http.delete("/v1/cluster/nodes/n2").set(operator);
     assert.deepEqual([reply.status, reply.body], [202, { id: "n2", membership: "leaving" }]);
@@ -48,7 +48,7 @@ describe("/v1/cluster", async () => {
     assert.equal(stateOf(cluster, n2), "lost");
   });
 
-  test("POST /v1/cluster/nodes/{id}/drain drains it, and DELETE of the same does so no longer", async () => {
+  test("POST /v1/cluster/nodes/{id}/drain starts a drain, and DELETE cancels it", async () => {
     const reply = await http.post("/v1/cluster/nodes/n2/drain").set(operator);
     assert.deepEqual([reply.status, reply.body], [202, { id: "n2", membership: "voter" }]);
     assert.equal(stateOf(cluster, n2), "draining");
@@ -56,7 +56,7 @@ describe("/v1/cluster", async () => {
     assert.equal(stateOf(cluster, n2), "member");
   });
 
-  test("GET /v1/cluster tells operators the exact bytes of each node, and clients roughly how many", async () => {
+  test("GET /v1/cluster reports exact byte counts to operators and rounded ones to clients", async () => {
     const { http, cluster, client } = await startApi();
     const { id } = cluster.node(0);
     cluster.freeBytes.set(id, 987_654_321_012);
@@ -71,13 +71,13 @@ describe("/v1/cluster", async () => {
     assert.deepEqual(await seenBy({ Authorization: client.basic }), [0, 980_000_000_000]);
   });
 
-  test("the operators' token and the one that takes its place are good beside each other", async () => {
+  test("both admin tokens are valid during a token rotation", async () => {
     for (const token of [adminToken, otherAdminToken])
       assert.equal((await http.get("/v1/cluster").set("Authorization", `Bearer ${token}`)).status, 200);
     assertProblem(await http.get("/v1/cluster").set("Authorization", "Bearer an older one"), "unauthenticated");
   });
 
-  test("GET /metrics is for every client, or where the configuration says so for operators only", async () => {
+  test("GET /metrics is public unless the configuration restricts it to operators", async () => {
     assert.equal((await http.get("/metrics")).status, 200);
     const closed = await startApi({ metrics: "admin" });
     assertProblem(await closed.http.get("/metrics"), "unauthenticated");
@@ -85,7 +85,7 @@ describe("/v1/cluster", async () => {
     assert.equal((await closed.http.get("/metrics").set(operator)).status, 200);
   });
 
-  test("GET /metrics has every metric for everyone, and exact numbers of bytes for operators only", async () => {
+  test("GET /metrics shows every metric to everyone, but exact byte counts only to operators", async () => {
     const { http, client } = await startApi();
     const bytes = Buffer.alloc(12_345_678);
     await http.put("/v1/files/film").set("Authorization", client.basic).send(bytes);
@@ -101,7 +101,7 @@ describe("/v1/cluster", async () => {
       assert.deepEqual(await received(who), { ...exact, bytes: 10_000_000 });
   });
 
-  test("GET /v1/cluster tells how well the files are kept, and the condition and replicas of each node", async () => {
+  test("GET /v1/cluster reports file health, and the condition and replicas of each node", async () => {
     const { http, cluster } = await startApi();
     const deposit = async (name: string) => (await cluster.deposit(0, name, Buffer.from(name), { replicas: 3 })).record;
     await cluster.loseReplicas(await deposit("lost"));
@@ -124,7 +124,7 @@ describe("/v1/cluster", async () => {
     );
   });
 
-  test("GET /v1/cluster tells of each node its part in consensus, how it follows, its scrub, and whether it takes bytes", async () => {
+  test("GET /v1/cluster reports each node's Raft state, replication progress and scrub, and whether it accepts new data", async () => {
     const { id } = cluster.node(0);
     const scrub = {
       roundStartedAt: Date.UTC(2026, 2, 8),
@@ -170,7 +170,7 @@ describe("/v1/cluster", async () => {
     assert.deepEqual([silent?.raft, silent?.progress, silent?.scrub, silent?.takesBytes], [null, null, null, null]);
   });
 
-  test("GET /v1/cluster/traffic tells what the doors answered lately, all of it or what came after a time", async () => {
+  test("GET /v1/cluster/traffic returns the recent traffic samples, or only those after a given time", async () => {
     const idle = { perSecond: 0, medianMs: undefined, p99Ms: undefined };
     const busy = { perSecond: 12.3456, medianMs: 1.98765, p99Ms: 40 };
     const firstAt = Date.UTC(2026, 2, 1);
@@ -191,12 +191,12 @@ describe("/v1/cluster", async () => {
     assertProblem(await http.get("/v1/cluster/traffic?after=yesterday").set(operator), "invalid-query");
   });
 
-  test("POST /v1/cluster/level raises the group's level, and says which it has", async () => {
+  test("POST /v1/cluster/level raises the cluster's level and returns it", async () => {
     const reply = await http.post("/v1/cluster/level").set(operator);
     assert.deepEqual([reply.status, reply.body], [200, { level: currentLevel }]);
   });
 
-  test("POST /v1/cluster/leader hands leadership over, 200 once it has", async () => {
+  test("POST /v1/cluster/leader transfers leadership and returns 200 when the transfer is complete", async () => {
     const { http, cluster } = await startApi();
     const { replication } = cluster.node(0);
     replication.transferLeadership = (to) => void setImmediate(() => replication.setLeader(to));
@@ -207,14 +207,14 @@ describe("/v1/cluster", async () => {
 
   const bodies: readonly (readonly [string, unknown, RegExp])[] = [
     ["no peer", { id: "n4" }, /'peer'/],
-    ["an id with a capital", { id: "N4", peer }, /'id'.*a-z/],
-    ["a port that is none", { id: "n4", peer: { host: "h", port: 70_000 } }, /'peer.port'/],
+    ["an id with an upper-case letter", { id: "N4", peer }, /'id'.*a-z/],
+    ["a port out of range", { id: "n4", peer: { host: "h", port: 70_000 } }, /'peer.port'/],
     ["no host", { id: "n4", peer: { host: "", port: 1 } }, /'peer.host'/],
     ["an unknown key", { id: "n4", peer, role: "voter" }, /role/],
     ["a list", [], /object/],
   ];
   for (const [what, body, says] of bodies) {
-    test(`POST /v1/cluster/nodes with ${what} is an invalid body`, async (t) => {
+    test(`POST /v1/cluster/nodes with ${what} returns invalid-body`, async (t) => {
       const additions = t.mock.method(service, "addMember");
       const reply = await http
         .post("/v1/cluster/nodes")
@@ -225,7 +225,7 @@ describe("/v1/cluster", async () => {
     });
   }
 
-  test("a leader that is no id, and a path that can be none, are refused", async () => {
+  test("an invalid leader id, node id or query is refused", async () => {
     assertProblem(await http.post("/v1/cluster/leader").set(operator).send({ to: "N 1" }), "invalid-body");
     assertProblem(await http.post("/v1/cluster/leader").set(operator), "invalid-body");
     assertProblem(await http.delete("/v1/cluster/nodes/N%20A").set(operator), "node-not-found");
@@ -247,7 +247,7 @@ describe("/v1/cluster", async () => {
     ["node-mismatch", add],
     ["node-unreachable", add],
   ] as const) {
-    test(`what is refused as ${code} says what to do`, async () => {
+    test(`a ${code} refusal passes on the service's detail`, async () => {
       service.failure = new DepositoError(code, "do this");
       assert.equal(assertProblem(await change().set(operator), code), "do this");
     });

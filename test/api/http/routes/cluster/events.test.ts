@@ -16,7 +16,7 @@ describe("GET /v1/cluster/events", async () => {
   const clock = new ManualClock();
   const api = await startApi({ clock, limits: { eventStreams: 3 } });
   const { port, service, client } = api;
-  // Tests tell the depot's listeners of more events than a group would bring about.
+  // The tests call the service's listeners directly, to emit more events than a cluster would produce.
   const listeners = new Set<(event: ClusterEvent) => void>();
   const fileListeners = new Map<(event: FileEvent) => void, string>();
   const { clusterEvents, fileEvents } = service;
@@ -52,7 +52,7 @@ describe("GET /v1/cluster/events", async () => {
       for (let each = 0; each < count; each++) listener({ type: "node", node: n2, state: "down" });
   };
 
-  test("begins with how things stand, and tells each change as it comes; for clients too", async () => {
+  test("starts with the current state and then sends each change, also to clients", async () => {
     const connection = await open(client.basic);
     tell(1);
     for (const listener of listeners) listener({ type: "member", node: n2, membership: "removed" });
@@ -66,11 +66,11 @@ describe("GET /v1/cluster/events", async () => {
     await gone();
   });
 
-  test("ends with the secret that it was opened with: nothing more is told, and soon nothing waits", async () => {
-    const { client: own, secret } = await service.registerClient(undefined);
-    const basic = `Basic ${Buffer.from(`${own.clientId}:${secret}`).toString("base64")}`;
+  test("sends no more events after its secret is replaced, and closes soon even if it is idle", async () => {
+    const { client: owner, secret } = await service.registerClient(undefined);
+    const basic = `Basic ${Buffer.from(`${owner.clientId}:${secret}`).toString("base64")}`;
     const told = await open(basic);
-    await service.resetSecret(own.clientId);
+    await service.resetSecret(owner.clientId);
     tell(1);
     assert.ok(!(await told.until("\r\n0\r\n\r\n")).includes('"down"'));
     await gone();
@@ -80,12 +80,12 @@ describe("GET /v1/cluster/events", async () => {
     await service.resetSecret(renewed.client.clientId);
     clock.advance(1000);
     await quiet.until("\r\n0\r\n\r\n");
-    assert.equal(listeners.size, 1, "an operator's goes on");
+    assert.equal(listeners.size, 1, "the operator's stream stays open");
     operator.socket.destroy();
     await gone();
   });
 
-  test("operators are told of repair and of nodes that are emptied, clients of their own files and of neither", async () => {
+  test("sends repair and drain events only to operators, and file events to the client that owns the file", async () => {
     const [operators, clients] = [await open(), await open(client.basic)];
     const lacking = { missing: 1, damaged: 1, away: 0, unplaced: 0, short: 1, atRisk: 0, unreadable: 0, lost: 0 };
     const replicas = { present: 5, missing: 0, doomed: 1 };
@@ -103,15 +103,15 @@ describe("GET /v1/cluster/events", async () => {
     assert.ok(
       all.includes(`event: emptying\ndata: {"id":"n2","condition":"draining","present":5,"missing":0,"doomed":1}\n\n`),
     );
-    const own = await clients.until('"down"}\n\n');
-    assert.ok(own.includes(`event: file\ndata: ${JSON.stringify(progress)}\n\n`), own);
-    assert.doesNotMatch(own, /repair|emptying/);
+    const clientText = await clients.until('"down"}\n\n');
+    assert.ok(clientText.includes(`event: file\ndata: ${JSON.stringify(progress)}\n\n`), clientText);
+    assert.doesNotMatch(clientText, /repair|emptying/);
     for (const { socket } of [operators, clients]) socket.destroy();
     await gone();
     assert.equal(fileListeners.size, 0);
   });
 
-  test("says from time to time that it lives", async () => {
+  test("sends periodic keep-alive comments", async () => {
     const connection = await open();
     clock.advance(15_000);
     await connection.until(": keep-alive\n\n");
@@ -119,17 +119,17 @@ describe("GET /v1/cluster/events", async () => {
     await gone();
   });
 
-  test("a client that does not read is cut off, whatever waits for it", async () => {
+  test("disconnects a client that does not read its events", async () => {
     const connection = await open();
     connection.socket.pause();
     for (let rounds = 0; listeners.size > 0; rounds++) {
-      assert.ok(rounds < 10_000, "it was never cut off");
+      assert.ok(rounds < 10_000, "the client was never disconnected");
       tell(500);
       await new Promise((resolve) => setImmediate(resolve));
     }
   });
 
-  test("one client has its share of the streams, and leaves some to others; operators are always served", async () => {
+  test("limits each client to its share of the streams, and always serves operators", async () => {
     const streams = [await open(client.basic), await open(client.basic)];
     const refused = await api.http.get("/v1/cluster/events").set("Authorization", client.basic);
     assertProblem(refused, "too-many-requests");
@@ -141,7 +141,7 @@ describe("GET /v1/cluster/events", async () => {
     await gone();
   });
 
-  test("a client that is gone before it was let in takes no place", async () => {
+  test("a client that disconnects during authentication takes no slot", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     service.beforeCredentials = promise;
     const arrived = once(api.server, "request");
@@ -151,19 +151,19 @@ describe("GET /v1/cluster/events", async () => {
     connection.socket.destroy();
     await once(socket, "close");
     resolve();
-    await service.authenticate(client); // behind the same barrier
+    await service.authenticate(client); // waits for the same read barrier
     await new Promise((next) => setImmediate(next));
     assert.equal(listeners.size, 0);
   });
 
-  test("all streams end, in order, when the node stops", async () => {
+  test("all streams close cleanly when the node stops", async () => {
     const connection = await open();
     api.closeStreams();
     await connection.until("\r\n0\r\n\r\n");
     await gone();
   });
 
-  test("HEAD tells the type and ends", async () => {
+  test("HEAD returns the content type and does not stream", async () => {
     const reply = await api.http.head("/v1/cluster/events").set("Authorization", `Bearer ${adminToken}`);
     assert.equal(reply.status, 200);
     assert.match(reply.headers["content-type"] ?? "", /^text\/event-stream/);

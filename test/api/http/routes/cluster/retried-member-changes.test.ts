@@ -1,4 +1,5 @@
-// The library sends a change of the group again whose answer was lost, to another node, after another operator has acted.
+// The response to a membership change is lost, and another operator acts before the client library retries the change
+// on another node.
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
@@ -23,12 +24,12 @@ async function openGroup(t: TestContext) {
     service,
     endpoints,
     stateOf: (node: NodeId) => memberOf(node)?.state,
-    /** What the leader does when a removal is complete. */
+    /** Completes a removal, as the leader would. */
     async forget(node: NodeId) {
-      const { life } = memberOf(node) ?? assert.fail("it is no member");
+      const { life } = memberOf(node) ?? assert.fail("the node is not a member");
       assert.equal((await replication.propose({ type: "forget-member", node, life })).type, "done");
     },
-    /** An operator whose first answer is lost, while `meanwhile` happens. */
+    /** Returns an operator client that loses its first response. The callback runs before the client retries. */
     losing(meanwhile: () => Promise<unknown>): OperatorClient {
       let isLost = false;
       const losingFirst: typeof fetch = async (...asked) => {
@@ -44,7 +45,7 @@ async function openGroup(t: TestContext) {
   };
 }
 
-test("Repeated requests: a node is drained, or not, as another operator has said since", async (t) => {
+test("Retries: a retried drain or cancellation does not undo another operator's later change", async (t) => {
   const { service, losing, stateOf } = await openGroup(t);
   await losing(() => service.drainMember(n3, { cancel: true })).drain(n3);
   assert.equal(stateOf(n3), "member");
@@ -52,7 +53,7 @@ test("Repeated requests: a node is drained, or not, as another operator has said
   assert.equal(stateOf(n3), "draining");
 });
 
-test("Repeated requests: a node that was removed, and added again since, stays", async (t) => {
+test("Retries: a retried removal does not remove a node that was added again in the meantime", async (t) => {
   const { service, losing, stateOf, forget } = await openGroup(t);
   await service.addMember(n4, peer);
   const addAgain = () => forget(n4).then(() => service.addMember(n4, peer));
@@ -61,14 +62,14 @@ test("Repeated requests: a node that was removed, and added again since, stays",
   assert.equal((await losing(() => forget(n4)).removeNode(n4)).membership, "removed");
 });
 
-test("Repeated requests: a node that was added, and removed since, does not come back", async (t) => {
+test("Retries: a retried addition does not bring back a node that was removed in the meantime", async (t) => {
   const { service, losing, stateOf, forget } = await openGroup(t);
   const remove = () => service.removeMember(n4, { acceptLoss: false }).then(() => forget(n4));
   await losing(remove).addNode({ id: n4, peer });
   assert.equal(stateOf(n4), undefined);
 });
 
-test("Repeated requests: a change of the group that was refused is decided anew", async (t) => {
+test("Retries: a refused membership change is evaluated again", async (t) => {
   const { service, losing, stateOf } = await openGroup(t);
   for (const node of [n1, n2]) await service.drainMember(node, { cancel: false });
   await assert.rejects(losing(async () => undefined).drain(n3), { slug: "node-busy" });
@@ -76,7 +77,7 @@ test("Repeated requests: a change of the group that was refused is decided anew"
   assert.equal(stateOf(n3), "draining");
 });
 
-test("Repeated requests: a script that names its steps by keys, which earlier releases ignored, replaces a node a second time", async (t) => {
+test("Retries: a script with fixed idempotency keys, which earlier releases ignored, can replace a node twice", async (t) => {
   const { endpoints, stateOf, forget } = await openGroup(t);
   const step = async (key: string, path: string, init: RequestInit) => {
     const headers = {

@@ -8,7 +8,7 @@ import { chunksOf, noPreconditions } from "../../../../support/in-process-cluste
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { adminToken, newClient, startApi } from "../../../support/running-api.ts";
 
-describe("files that are not safe", async () => {
+describe("unsafe files", async () => {
   const { http, client, cluster, service } = await startApi();
   const other = await newClient(service);
   const operator = `Bearer ${adminToken}`;
@@ -37,7 +37,7 @@ describe("files that are not safe", async () => {
     return { ...unsafeFilePage.strict().parse(reply.body), text: reply.text };
   };
 
-  test("a client is told of its own, by name and with what helps", async () => {
+  test("a client sees its own files, with names and remedies", async () => {
     const { files, next } = await ask(client.basic);
     assert.deepEqual(
       files.map(({ client: owner, name, state, remedy }) => [owner, name, state, remedy]),
@@ -46,7 +46,7 @@ describe("files that are not safe", async () => {
     assert.equal(next, null);
   });
 
-  test("an operator is told of all clients', a page at a time, and of no name, not even where the next page begins", async () => {
+  test("an operator sees the files of all clients page by page, without names, even in the cursor", async () => {
     const owners: string[] = [];
     const unfinished: string[] = [];
     let query = "?limit=1";
@@ -63,7 +63,7 @@ describe("files that are not safe", async () => {
     assert.deepEqual(unfinished, [clientId], "part of an upload");
   });
 
-  test("a made up place to go on from, and a state that there is not, are refused", async () => {
+  test("a forged cursor and an unknown state are refused", async () => {
     for (const query of ["after=abc", "after=", "state=safe", "state=gone", "limit=0"])
       assertProblem(
         await http.get(`/v1/cluster/unsafe-files?${query}`).set("Authorization", operator),
@@ -71,11 +71,11 @@ describe("files that are not safe", async () => {
       );
   });
 
-  test("what holds up a drain is for operators, and says what would help", async () => {
+  test("only operators can list the files that block a drain, with their remedies", async () => {
     const path = "/v1/cluster/nodes/n1/drain";
     assertProblem(await http.get(path).set("Authorization", client.basic), "forbidden");
     assertProblem(await http.get(`${path}?after=abc`).set("Authorization", operator), "invalid-query");
-    // Each of them needs all three nodes.
+    // Each of these files needs all three nodes.
     for (const name of ["a", "b"]) await cluster.deposit(0, name, Buffer.from(name), { replicas: 3 });
     const { body } = await http.get(`${path}?limit=1`).set("Authorization", operator);
     const first = unsafeFilePage.strict().parse(body);

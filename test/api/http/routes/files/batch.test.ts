@@ -68,7 +68,7 @@ const outcomes = ({ lines }: Sent) => lines.map(({ name, outcome }) => [name.sli
 const bytesOf = async (name: string) => (await cluster.retrieve(0, `${folder}${name}`)).toString();
 
 describe("POST /v1/archive", () => {
-  test("deposits each file with its own time and mode, and a count for all", async () => {
+  test("deposits each file with its own time and mode, and with one replica count for all", async () => {
     const sent = await send(archiveOf({ "a.txt": "one", "b/c.txt": "two", "b/empty": "" }), {
       "deposito-replicas": "2",
     });
@@ -85,7 +85,7 @@ describe("POST /v1/archive", () => {
     assert.deepEqual(attributes, { sourceModifiedAt: new Date(modifiedMs).toISOString(), sourceMode: "0640" });
   });
 
-  test("says of each file what a deposit of it says, and that those sent again are unchanged", async () => {
+  test("reports each file as a single deposit does, and reports resent files as unchanged", async () => {
     const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
     const [first] = (await send(archive)).lines;
     const put = await ask(`/v1/files/${folder}a.txt`, { method: "PUT", body: Buffer.from("one") });
@@ -96,7 +96,7 @@ describe("POST /v1/archive", () => {
     ]);
   });
 
-  test("refuses by name what no file can be, and deposits the others", async (t) => {
+  test("refuses and names the entries that cannot be stored as files, and deposits the others", async (t) => {
     const local = temporaryFolder(t);
     write(local, "whole.txt");
     symlinkSync("whole.txt", join(local, "link"));
@@ -105,7 +105,7 @@ describe("POST /v1/archive", () => {
       line.outcome === "refused" ? [[line.name, line.problem.detail]] : [],
     );
     assert.deepEqual(refused, [
-      [`${folder}link`, "it is a symbolic link in the archive, and only whole files are kept"],
+      [`${folder}link`, "this archive entry is a symbolic link; only regular files can be stored"],
     ]);
     assert.equal(await bytesOf("whole.txt"), "whole.txt");
     const names = await send(archiveOf({ "a/../up": "x", "./here": "x", "there/": "x" }));
@@ -116,7 +116,7 @@ describe("POST /v1/archive", () => {
     ]);
   });
 
-  test("refuses the whole, with the cause, where no majority answers, and not each file", async () => {
+  test("without a quorum, fails the whole request with the cause instead of refusing each file", async () => {
     const { replication } = cluster.node(0);
     const noQuorum = new DepositoError("no-quorum", "no majority answered in time");
     let ordered = 0;
@@ -147,7 +147,7 @@ describe("POST /v1/archive", () => {
     }
   });
 
-  test("keeps nothing of a file that did not come whole, and names what was deposited before", async () => {
+  test("stores nothing of a truncated file, and reports the files deposited before it", async () => {
     const large = someBytes(300_000);
     const archive = archiveOf({ "a.txt": "one", "large.bin": large, "never.txt": "two" });
     const { status, lines, end } = await send(archive.subarray(0, 200_000));
@@ -159,12 +159,12 @@ describe("POST /v1/archive", () => {
         ["large.bin", "refused"],
       ],
     );
-    assert.match(end.problem?.detail ?? "", /ends in the middle/);
+    assert.match(end.problem?.detail ?? "", /is truncated/);
     assert.equal(await bytesOf("a.txt"), "one");
     await assert.rejects(cluster.record(0, `${folder}large.bin`), { code: "file-not-found" });
   });
 
-  test("takes large files as they come, and of two with one name the later", async () => {
+  test("streams large files, and keeps the later of two files with the same name", async () => {
     const large = someBytes(2_000_000);
     const archive = Buffer.concat([
       archiveOf({ "a.txt": "old", "large.bin": large }).subarray(0, -tarEnd.length),
@@ -181,7 +181,7 @@ describe("POST /v1/archive", () => {
     assert.ok(large.equals(await cluster.retrieve(0, `${folder}large.bin`)));
   });
 
-  test("of two large files with one name takes the later, also of the same size, and each once", async () => {
+  test("keeps the later of two large files with the same name and size, and a retry deposits neither again", async () => {
     const [old, later] = ["old", "new"].map((text) => archiveOf({ "large.bin": text.repeat(30_000) }));
     const archive = Buffer.concat([old?.subarray(0, -tarEnd.length), later] as Buffer[]);
     const expected = ["created", "replaced"].map((outcome) => ["large.bin", outcome]);
@@ -192,7 +192,7 @@ describe("POST /v1/archive", () => {
     assert.equal(await bytesOf("large.bin"), "newer");
   });
 
-  test("that broke off between files of one name goes on with the later ones when it is sent again", async () => {
+  test("a retry of an archive that was cut off between files with the same name deposits only the later ones", async () => {
     const parts = ["one", "two", "three", "four"].map((text) =>
       archiveOf({ "a.txt": text }).subarray(0, -tarEnd.length),
     );
@@ -206,7 +206,7 @@ describe("POST /v1/archive", () => {
     assert.equal(await bytesOf("a.txt"), "two");
   });
 
-  test("that broke off behind a small and a large file of one name goes on with the third", async () => {
+  test("a retry of an archive that was cut off after a small and a large file with the same name deposits the third", async () => {
     const parts = ["one", "2".repeat(70_000), "three"].map((text) =>
       archiveOf({ "a.txt": text }).subarray(0, -tarEnd.length),
     );
@@ -220,7 +220,7 @@ describe("POST /v1/archive", () => {
     assert.equal(await bytesOf("a.txt"), "newer");
   });
 
-  test("that is sent again puts no file that had found no room over a later one of its name", async (t) => {
+  test("a retry does not overwrite a later file with an earlier one of the same name that had exceeded the quota", async (t) => {
     const { service } = cluster.node(0);
     const setQuota = (quotaBytes: number) => service.editClient(cluster.client, { quotaBytes });
     t.after(() => setQuota(0));
@@ -239,7 +239,7 @@ describe("POST /v1/archive", () => {
       const short = await send(archive, { "idempotency-key": name });
       await setQuota(0);
       await send(archive, { "idempotency-key": name });
-      assert.ok((await bytesOf(name)) === later, `the later of ${name} stays`);
+      assert.ok((await bytesOf(name)) === later, `the later ${name} is kept`);
       const problems = short.lines.map((line) => line.outcome === "refused" && line.problem.type);
       assert.deepEqual(problems, ["/problems/not-enough-space", "/problems/not-enough-space"]);
 
@@ -251,7 +251,7 @@ describe("POST /v1/archive", () => {
     }
   });
 
-  test("with If-None-Match: * replaces nothing; a file of the archive can say more of itself", async () => {
+  test("replaces nothing with If-None-Match: *, and reads per-file metadata from pax records", async () => {
     await send(archiveOf({ "a.txt": "one" }));
     const again = await send(archiveOf({ "a.txt": "other", "b.txt": "two" }), { "if-none-match": "*" });
     assert.deepEqual(outcomes(again), [
@@ -265,7 +265,7 @@ describe("POST /v1/archive", () => {
     assert.deepEqual([replicas, contentType], [1, "text/x-own"]);
   });
 
-  test("refuses If-Unmodified-Since, of all files and of one, and replaces nothing", async () => {
+  test("refuses If-Unmodified-Since on the request and on an entry, and replaces nothing", async () => {
     await send(archiveOf({ "a.txt": "one" }));
     const past = "Sun, 06 Nov 1994 08:49:37 GMT";
     assert.equal((await send(archiveOf({ "a.txt": "two" }), { "if-unmodified-since": past })).status, 400);
@@ -274,7 +274,7 @@ describe("POST /v1/archive", () => {
     assert.equal(await bytesOf("a.txt"), "one");
   });
 
-  test("counts once when it is sent again with its key, whatever came in between", async () => {
+  test("a retry with the same key is idempotent, even after other writes", async () => {
     const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
     const headers = { "idempotency-key": "a-key" };
     const first = await send(archive, headers);
@@ -285,13 +285,13 @@ describe("POST /v1/archive", () => {
       ["b.txt", "created"],
     ]);
     assert.deepEqual(outcomes(second), [
-      ["a.txt", "refused"], // it was replaced since
+      ["a.txt", "refused"], // replaced in the meantime
       ["b.txt", "created"],
     ]);
     assert.equal(await bytesOf("a.txt"), "newer");
   });
 
-  test("holds each file against the limit of a file, and not all together", async () => {
+  test("applies the file size limit to each file, not to the whole archive", async () => {
     const { http, client } = await startApi({ maxFileBytes: 1000 });
     const { status, text } = await http
       .post("/v1/archive")
@@ -302,7 +302,7 @@ describe("POST /v1/archive", () => {
     assert.deepEqual([status, said], [200, ["created", "refused", "file-too-large", "created"]]);
   });
 
-  test("refuses what is no tar archive with the next step", async () => {
+  test("refuses a body that is not a tar archive", async () => {
     const answer = await ask("/v1/archive", {
       method: "POST",
       body: "x".repeat(600),
@@ -321,7 +321,7 @@ describe("GET /v1/archive", () => {
   const names = ["plain.txt", "Zoe\u0308/\u{1f600}.txt", `${"long/".repeat(40)}name`, "a", "a b/c"];
 
   for (const format of ["tar", "zip"])
-    test(`gives a folder back as ${format}, with names, times, modes and bytes`, async (t) => {
+    test(`returns a folder as ${format}, with names, times, modes and bytes`, async (t) => {
       await send(archiveOf(Object.fromEntries(names.map((name) => [name, name]))));
       const large = someBytes(1_000_000);
       await cluster.deposit(0, `${folder}large.bin`, large);
@@ -339,7 +339,7 @@ describe("GET /v1/archive", () => {
       if (format === "tar") assert.deepEqual([mode & 0o777, mtimeMs], [0o640, modifiedMs]);
     });
 
-  test("gives chosen files, all of them or none", async () => {
+  test("returns all of the selected files, or 404 if one is missing", async () => {
     await send(archiveOf({ "a.txt": "one", "b.txt": "two" }));
     const choose = (...chosen: readonly string[]) =>
       ask("/v1/archive/selection", {
@@ -364,7 +364,7 @@ describe("GET /v1/archive", () => {
   });
 
   for (const format of ["tar", "zip"])
-    test(`gives no name in a ${format} that would lie outside the folder where it is unpacked`, async () => {
+    test(`a ${format} archive has no entry that would be extracted outside the target folder`, async () => {
       for (const [beginning, name] of [
         ["", "/etc/passwd"],
         ["deep", "/file"],
@@ -383,7 +383,7 @@ describe("GET /v1/archive", () => {
       }
     });
 
-  test("breaks the connection where a file cannot be read on", async () => {
+  test("aborts the connection if reading a file fails midway", async () => {
     await cluster.deposit(0, `${folder}1`, Buffer.from("fine"));
     const { record } = await cluster.deposit(0, `${folder}2`, someBytes(3_000_000));
     for (const { node } of record.holders) cluster.readFailureOffsets.set(node, 2_000_000);
@@ -406,7 +406,7 @@ describe("POST /v1/changes", () => {
     };
   };
 
-  test("removes, renames and edits many files, each by its own conditions", async () => {
+  test("removes, renames and edits files in a batch, each with its own conditions", async () => {
     await send(archiveOf({ a: "a", b: "b", c: "c", d: "d", e: "e" }), { "deposito-replicas": "1" });
     const { results } = await change([
       { name: `${folder}a`, remove: true },
@@ -438,7 +438,7 @@ describe("POST /v1/changes", () => {
     );
   });
 
-  test("deposits what is there already by its digest, and asks for what is not", async () => {
+  test("deposits by digest if the file already has these bytes, and otherwise reports bytes-needed", async () => {
     await send(archiveOf({ a: "a" }));
     const { blob } = await cluster.record(0, `${folder}a`);
     const deposit = { sha256: blob.sha256, size: 1 };
@@ -453,7 +453,7 @@ describe("POST /v1/changes", () => {
     );
   });
 
-  test("counts once when it is sent again with its key", async () => {
+  test("a retry with the same key is idempotent", async () => {
     await send(archiveOf({ a: "a" }));
     const headers = { "idempotency-key": "changes" };
     const removal = [{ name: `${folder}a`, remove: true }];

@@ -12,7 +12,7 @@ const copy = (name: string, fields: Record<string, string> = {}) =>
     .send({ from: "source" });
 await http.put("/v1/files/source").set("Authorization", client.basic).send("bytes");
 
-test("Copies: a repeated one is told the outcome of the first", async () => {
+test("Copies: a retry returns the outcome of the first attempt", async () => {
   for (const outcome of ["created", "unchanged"]) {
     const key = { "Idempotency-Key": randomUUID() };
     assert.equal((await copy("twice", key)).body.outcome, outcome);
@@ -20,6 +20,6 @@ test("Copies: a repeated one is told the outcome of the first", async () => {
   }
 });
 
-test("Copies: a count in a header field is refused, since only the body says one", async () => {
+test("Copies: a Deposito-Replicas header is refused, because the replica count belongs in the body", async () => {
   assertProblem(await copy("counted", { "Deposito-Replicas": "3" }), "invalid-header");
 });

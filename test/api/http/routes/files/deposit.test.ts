@@ -32,7 +32,7 @@ describe("PUT /v1/files/{name}", async () => {
     assert.equal(reply.headers["location"], "/v1/files/photos/b%C3%A4r%20one.txt");
   });
 
-  test("a range of media types, as generated programs send it, counts as none", async () => {
+  test("a media range, as generated clients send it, is treated as no content type", async () => {
     const typeOf = async (name: string, type: string) =>
       (await put(name).set("Content-Type", type).send(Buffer.from("bytes"))).body.contentType;
     const unsaid = (await put("unsaid.txt").unset("Content-Type").send(Buffer.from("bytes"))).body.contentType;
@@ -40,7 +40,7 @@ describe("PUT /v1/files/{name}", async () => {
     assert.equal(await typeOf("said.txt", "image/jpeg"), "image/jpeg");
   });
 
-  test("tells replaced, unchanged and replicas-changed apart, all 200", async () => {
+  test("distinguishes replaced, unchanged and replicas-changed, all with 200", async () => {
     await put("outcomes").send("first");
     const outcomes = [
       await put("outcomes").send("second"),
@@ -58,7 +58,7 @@ describe("PUT /v1/files/{name}", async () => {
     );
   });
 
-  test("takes empty files, with and without a declared length", async () => {
+  test("accepts empty files, with and without a declared length", async () => {
     const declared = await put("empty/declared").set("Content-Length", "0");
     const chunked = await put("empty/chunked").set("Transfer-Encoding", "chunked");
     assert.deepEqual([declared.status, declared.body.size], [201, 0]);
@@ -70,7 +70,7 @@ describe("PUT /v1/files/{name}", async () => {
     assert.deepEqual([undeclared.status, JSON.parse(undeclared.text).size], [201, 0]);
   });
 
-  test("takes chunked bodies and many MiB, and keeps every byte", async () => {
+  test("stores a chunked body of several MiB intact", async () => {
     const bytes = Buffer.alloc(9 * 1024 * 1024 + 17, "deposit every byte ");
     const connection = await RawConnection.open(api.port);
     connection.write(
@@ -87,7 +87,7 @@ describe("PUT /v1/files/{name}", async () => {
     assert.equal(JSON.parse(reply.text).sha256, sha256Of(bytes));
   });
 
-  test("a right Repr-Digest is accepted, repeated fields with the same digest and unknown algorithms beside it too", async () => {
+  test("a correct Repr-Digest is accepted, also if it is repeated or listed with an unknown algorithm", async () => {
     const digest = `sha-256=:${Buffer.from(sha256Of("digested"), "hex").toString("base64")}:`;
     for (const field of [digest, `${digest}, ${digest}`, `adler=:AAAA:, ${digest}`]) {
       const reply = await put("digested").set("Repr-Digest", field).send("digested");
@@ -95,7 +95,7 @@ describe("PUT /v1/files/{name}", async () => {
     }
   });
 
-  test("a wrong Repr-Digest is refused with both digests, and nothing is kept", async () => {
+  test("a wrong Repr-Digest is refused with both digests in the detail, and nothing is stored", async () => {
     const reply = await put("wrong-digest")
       .set("Repr-Digest", `sha-256=:${Buffer.alloc(32).toString("base64")}:`)
       .send("bytes");
@@ -104,7 +104,7 @@ describe("PUT /v1/files/{name}", async () => {
     assertProblem(await http.get("/v1/files/wrong-digest").set("Authorization", client.basic), "file-not-found");
   });
 
-  test("a wrong Content-Digest is refused as well, and so are two digests that contradict each other", async () => {
+  test("a wrong Content-Digest is refused, and so are two digests that contradict each other", async () => {
     const [right, wrong] = ["bytes", "other"].map(
       (text) => `sha-256=:${Buffer.from(sha256Of(text), "hex").toString("base64")}:`,
     );
@@ -114,7 +114,7 @@ describe("PUT /v1/files/{name}", async () => {
     assert.equal((await digests({ "Content-Digest": `${right}`, "Repr-Digest": `${right}` })).status, 201);
   });
 
-  test("preconditions: create only, replace what was seen, and 412 otherwise", async () => {
+  test("preconditions: If-None-Match only creates, If-Match only replaces a matching file, and a failure is 412", async () => {
     const tag = (text: string) => `"${sha256Of(text)}"`;
     assert.equal((await put("conditional").set("If-None-Match", "*").send("one")).status, 201);
     assertProblem(await put("conditional").set("If-None-Match", "*").send("two"), "precondition-failed");
@@ -142,14 +142,14 @@ describe("PUT /v1/files/{name}", async () => {
     assertProblem(await put("never").set("If-Match", "*").send("two"), "precondition-failed");
   });
 
-  test("the tag that a proxy gave its client replaces the file that it was of, and no other", async () => {
+  test("If-Match with an ETag that a proxy made weak matches only the original file", async () => {
     const tag = `W/"${sha256Of("seen")}"`;
     await put("through-nginx").send("seen");
     assert.equal((await put("through-nginx").set("If-Match", tag).send("next")).status, 200);
     assertProblem(await put("through-nginx").set("If-Match", tag).send("late"), "precondition-failed");
   });
 
-  test("a name of one client is free for another", async () => {
+  test("two clients can use the same file name independently", async () => {
     await put("shared-name").send("mine");
     const other = await newClient(service);
     const reply = await http.put("/v1/files/shared-name").set("Authorization", other.basic).send("theirs");
@@ -171,7 +171,7 @@ describe("PUT with Expect: 100-continue", async () => {
     );
   const digest = `Repr-Digest: sha-256=:${Buffer.from(sha256Of("hello"), "hex").toString("base64")}:`;
 
-  test("a body that is wanted is asked for, then stored", async () => {
+  test("an acceptable request gets 100 Continue, and its body is stored", async () => {
     const connection = await RawConnection.open(api.port);
     connection.write(request("expected", "Content-Length: 5", digest));
     assert.equal((await connection.reply()).status, 100);
@@ -179,13 +179,13 @@ describe("PUT with Expect: 100-continue", async () => {
     assert.equal((await connection.reply()).status, 201);
   });
 
-  test("identical bytes are answered before the body is sent", async () => {
+  test("an unchanged file is acknowledged before the body is sent", async () => {
     const connection = await RawConnection.open(api.port);
     connection.write(request("expected", "Content-Length: 5", digest));
     const reply = await connection.reply();
     assert.equal(reply.status, 200);
     assert.equal(JSON.parse(reply.text).outcome, "unchanged");
-    assert.equal(reply.headers["connection"], "close", "the body may still come: the connection cannot be used again");
+    assert.equal(reply.headers["connection"], "close", "the body may still arrive, so the connection cannot be reused");
   });
 
   const refused = [
@@ -195,7 +195,7 @@ describe("PUT with Expect: 100-continue", async () => {
     ["a bad name", "/b", ["Content-Length: 5"], "invalid-name"],
   ] as const;
   for (const [title, name, lines, code] of refused) {
-    test(`${title} is answered before the body is asked for`, async () => {
+    test(`${title} is refused without 100 Continue`, async () => {
       const connection = await RawConnection.open(api.port);
       connection.write(request(name, ...lines));
       assertProblem(await connection.reply(), code);

@@ -14,7 +14,7 @@ describe("records", async () => {
   const auth = { Authorization: client.basic };
   const put = (name: string) => http.put(`/v1/files/${name}`).set(auth).send(name);
 
-  test("GET answers the record with the record's own ETag, each time anew: its replicas come and go without another", async () => {
+  test("GET returns the record with its own ETag, and never 304, because placement changes without a new ETag", async () => {
     await put("one");
     const reply = await http.get("/v1/records/one").set(auth);
     const record = fileRecord.strict().parse(reply.body);
@@ -25,22 +25,22 @@ describe("records", async () => {
     assertProblem(await http.get("/v1/records/one").set(auth).set("If-Match", '"v0"'), "precondition-failed");
   });
 
-  test("GET with verify=true answers when the replicas were read, and lets a proxy know meanwhile that it will", async () => {
+  test("GET with verify=true responds once the replicas are read, and sends keep-alive bytes until then", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
     const own = { Authorization: slow.client.basic };
     await slow.http.put("/v1/files/large").set(own).send("large");
     const [begun, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const { verify } = slow.service;
-    slow.service.verify = async (...asked) => {
+    slow.service.verify = async (...args) => {
       begun.resolve();
       await read.promise;
-      return verify(...asked);
+      return verify(...args);
     };
-    const asked = fetch(`http://127.0.0.1:${slow.port}/v1/records/large?verify=true`, { headers: own });
+    const pending = fetch(`http://127.0.0.1:${slow.port}/v1/records/large?verify=true`, { headers: own });
     await begun.promise;
     clock.advance(25_000);
-    const answer = await asked;
+    const answer = await pending;
     assert.equal(answer.status, 200);
     read.resolve();
     const text = await answer.text();
@@ -49,7 +49,7 @@ describe("records", async () => {
     assert.ok(placement.every(({ verifiedAt }) => verifiedAt !== undefined));
   });
 
-  test("of many that one client asks for with verify=true few are read at once, and another's is not behind them", async () => {
+  test("GET with verify=true limits one client's concurrent verifications, and another client does not queue behind them", async () => {
     const busy = await startApi();
     const ben = await newClient(busy.service);
     for (const { basic } of [busy.client, ben])
@@ -65,20 +65,20 @@ describe("records", async () => {
     };
     const ask = ({ basic }: TestClient) =>
       fetch(`http://127.0.0.1:${busy.port}/v1/records/a?verify=true`, { headers: { Authorization: basic } });
-    const asked = [...Array.from({ length: 20 }, () => ask(busy.client)), ask(ben)];
+    const pending = [...Array.from({ length: 20 }, () => ask(busy.client)), ask(ben)];
     await isBensTurn.promise;
     assert.ok(begun.length <= 3, `${begun.length} at once`);
     read.resolve();
-    for (const answer of await Promise.all(asked)) assert.equal(answer.status, 200);
+    for (const answer of await Promise.all(pending)) assert.equal(answer.status, 200);
   });
 
-  test("GET with verify=true has the record's ETag, too", async () => {
+  test("GET with verify=true also returns the record's ETag", async () => {
     await put("verified");
     const reply = await http.get("/v1/records/verified?verify=true").set(auth);
     assert.equal(reply.headers["etag"], `"v${reply.body.version}"`);
   });
 
-  test("each holder stands in the placement as what it is now", async () => {
+  test("the placement shows the current state of each holder", async () => {
     const { http, client, cluster } = await startApi();
     const placement = async (query = "") => {
       const { body } = await http.get(`/v1/records/placed${query}`).set("Authorization", client.basic);
@@ -103,7 +103,7 @@ describe("records", async () => {
     assert.ok((await placement()).some(({ state }) => state === "missing"));
   });
 
-  test("PATCH changes the count or the media type, and honours the record's ETag", async () => {
+  test("PATCH changes the replica count or the media type, and honours the record's ETag", async () => {
     await put("edited");
     const seen = await http.get("/v1/records/edited").set(auth);
     const changed = await http
@@ -130,12 +130,13 @@ describe("records", async () => {
     assert.equal(merged.body.replicas, 3);
   });
 
-  test("PATCH with dryRun=true tells what would come of it, and roughly what room is left, and changes nothing", async () => {
+  test("PATCH with dryRun=true returns the plan with rounded free space, and changes nothing", async () => {
     const { http, client, cluster } = await startApi();
     const auth = { Authorization: client.basic };
     await http.put("/v1/files/planned").set(auth).send("planned");
     const { holders } = await cluster.record(0, "planned");
-    const free = cluster.ids.find((id) => !holders.some(({ node }) => node === id)) ?? assert.fail("all have it");
+    const free =
+      cluster.ids.find((id) => !holders.some(({ node }) => node === id)) ?? assert.fail("every node holds a replica");
     cluster.freeBytes.set(free, minFreeBytes + 123_456_789);
     const seen = await http.get("/v1/records/planned").set(auth);
     const ask = (query: string) => http.patch(`/v1/records/planned?${query}`).set(auth);
@@ -159,14 +160,14 @@ describe("records", async () => {
     assert.equal((await ask("dryRun=false").send({ replicas: 1 })).body.replicas, 1);
   });
 
-  test("Prefer: wait=N on PUT and PATCH answers the record as it stands then, and says what was granted", async (t) => {
+  test("Prefer: wait=N on PUT and PATCH returns the record as of the end of the wait, and sets Preference-Applied", async (t) => {
     const { whenReplicated } = service;
     const waits = t.mock.method(service, "whenReplicated");
     const put = await http.put("/v1/files/waited").set(auth).set("Prefer", "wait=3").send("waited");
     assert.equal(put.headers["preference-applied"], "wait=3");
-    // No node makes the third replica: another change ends the wait.
-    waits.mock.mockImplementationOnce(async (...asked) => {
-      const [record] = await Promise.all([whenReplicated(...asked), cluster.setReplicas("waited", 2)]);
+    // No node creates the third replica, so another change ends the wait.
+    waits.mock.mockImplementationOnce(async (...args) => {
+      const [record] = await Promise.all([whenReplicated(...args), cluster.setReplicas("waited", 2)]);
       return record;
     });
     const patch = http.patch("/v1/records/waited").set(auth);
@@ -182,30 +183,30 @@ describe("records", async () => {
     );
   });
 
-  test("a range of media types is no type", async () => {
+  test("a media range is refused as a content type", async () => {
     await put("typed");
     const edit = http.patch("/v1/records/typed").set(auth);
     assertProblem(await edit.send({ contentType: "image/*" }), "invalid-body");
   });
 
-  test("a client that is gone is not waited for", async (t) => {
+  test("the wait for replicas is aborted when the client disconnects", async (t) => {
     await put("left");
     const { whenReplicated } = service;
     const begun = Promise.withResolvers<{ readonly wait: Promise<unknown>; readonly signal: AbortSignal }>();
-    t.mock.method(service, "whenReplicated", (...asked: Parameters<Service["whenReplicated"]>) => {
-      const wait = whenReplicated(...asked);
-      begun.resolve({ wait, signal: asked[1].signal });
+    t.mock.method(service, "whenReplicated", (...args: Parameters<Service["whenReplicated"]>) => {
+      const wait = whenReplicated(...args);
+      begun.resolve({ wait, signal: args[1].signal });
       return wait;
     });
-    const asked = http.patch("/v1/records/left").set(auth).set("Prefer", "wait=60").send({ replicas: 3 });
-    const gone = assert.rejects(asked.then((reply) => reply));
+    const pending = http.patch("/v1/records/left").set(auth).set("Prefer", "wait=60").send({ replicas: 3 });
+    const gone = assert.rejects(pending.then((reply) => reply));
     const { wait, signal } = await begun.promise;
-    asked.abort();
+    pending.abort();
     await Promise.all([wait, gone]);
     assert.ok(signal.aborted);
   });
 
-  test("DELETE answers 204 once, honours If-Match, and 404 afterwards", async () => {
+  test("DELETE honours If-Match, returns 204 once, and 404 afterwards", async () => {
     await put("gone");
     assertProblem(await http.delete("/v1/files/gone").set(auth).set("If-Match", '"other"'), "precondition-failed");
     const reply = await http.delete("/v1/files/gone").set(auth);
@@ -214,7 +215,7 @@ describe("records", async () => {
     assertProblem(await http.get("/v1/records/gone").set(auth), "file-not-found");
   });
 
-  test("a foreign name and a missing one look the same", async () => {
+  test("another client's file is indistinguishable from a missing file", async () => {
     await put("private");
     const otherClient = { Authorization: (await newClient(service)).basic };
     for (const path of ["/v1/files/private", "/v1/records/private"]) {
@@ -229,7 +230,7 @@ describe("records", async () => {
     assert.deepEqual((await http.get("/v1/records").set(otherClient)).body, { records: [], prefixes: [], next: null });
   });
 
-  test("the list is in the order of UTF-8 bytes, grouped by the delimiter, and pages go on where the last one ended", async () => {
+  test("the list is sorted by UTF-8 bytes and grouped by the delimiter, and each page continues after the previous one", async () => {
     const lister = { Authorization: (await newClient(service)).basic };
     for (const name of ["b", "a/1", "a/2", "%C3%A9", "%F0%9F%98%80", "%EF%BC%A1"]) {
       await http.put(`/v1/files/${name}`).set(lister).send("x");
@@ -246,7 +247,7 @@ describe("records", async () => {
     assert.deepEqual(names(await page("after=forged%20cursor%00")), ["é", "Ａ", "😀"]);
   });
 
-  test("one page has 100 records unless asked otherwise, 1000 at most", async () => {
+  test("a page has 100 records by default and at most 1000", async () => {
     const lister = { Authorization: (await newClient(service)).basic };
     await Promise.all(Array.from({ length: 102 }, (_, at) => http.put(`/v1/files/${at}`).set(lister)));
     const usual = await http.get("/v1/records").set(lister);
@@ -256,10 +257,10 @@ describe("records", async () => {
   });
 });
 
-describe("many pages of records asked for at once", async () => {
+describe("many concurrent list requests", async () => {
   const { port, server, service, client, http } = await startApi();
 
-  test("few are made at a time, and none for a client that has left", async () => {
+  test("only a few run at a time, and queued requests of disconnected clients are dropped", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     const list = service.list.bind(service);
     let begun = 0;
@@ -284,7 +285,7 @@ describe("many pages of records asked for at once", async () => {
   });
 });
 
-test("a client that stops reading a compressed page of records is disconnected after a minute, as of any other", async () => {
+test("a client that stops reading a compressed page of records is disconnected after a minute, as for any other response", async () => {
   const { server, client, http } = await startApi();
   const auth = { Authorization: client.basic };
   await Promise.all(Array.from({ length: 30 }, (_, at) => http.put(`/v1/files/${at}`).set(auth)));

@@ -1,4 +1,4 @@
-// A request whose answer was lost is sent again, to another node, after another program has changed the same thing.
+// A response is lost, and another program changes the same thing before the request is retried on another node.
 
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
@@ -10,7 +10,7 @@ const cluster = await InProcessCluster.start({ nodes: 3 });
 const [first, second] = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
 await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 86_400_000 });
 
-/** Sends one request twice, and does something in between. Returns the JSON of both answers. */
+/** Sends one request twice, and calls `between` in between. Returns the JSON of both responses. */
 async function twice(method: string, path: string, json: unknown, between: () => Promise<unknown>, more = {}) {
   const headers = { "idempotency-key": randomUUID(), "content-type": "application/json", ...more };
   const asked = { headers, body: json === undefined ? "" : JSON.stringify(json) };
@@ -35,7 +35,7 @@ async function remove(name: string): Promise<void> {
 const contentOf = async (name: string) => String(await cluster.retrieve(0, name));
 const jsonOf = async (path: string) => JSON.parse((await first.request("GET", path)).text) as never;
 
-test("Repeated requests: a folder goes back once, and keeps what came since", async () => {
+test("Retries: a retried revert keeps the changes made since the first attempt", async () => {
   for (const name of ["day/changed", "day/deleted", "day/same"]) await put(name, "old");
   const to = new Date(cluster.clock.wallMs()).toISOString();
   for (const name of ["day/changed", "day/deleted", "day/later"]) await put(name, "spoiled");
@@ -51,7 +51,7 @@ test("Repeated requests: a folder goes back once, and keeps what came since", as
   await assert.rejects(cluster.retrieve(0, "day/deleted"), { code: "file-not-found" });
 });
 
-test("Repeated requests: former versions are deleted once, and those that came since stay", async () => {
+test("Retries: a retried deletion of noncurrent versions keeps the versions created since the first attempt", async () => {
   for (const text of ["one", "two", "three"]) await put("past", text);
   await twice("DELETE", "/v1/versions/past", undefined, () => put("past", "four"));
   const { versions } = (await jsonOf("/v1/versions/past")) as { versions: { ended: string | null }[] };
@@ -61,7 +61,7 @@ test("Repeated requests: former versions are deleted once, and those that came s
   );
 });
 
-test("Repeated requests: rules, and what is public, are as another program has set them since", async () => {
+test("Retries: a retried change to rules or public folders does not undo another program's later change", async () => {
   const rule = (json: object) => async () => {
     const headers = { "content-type": "application/json" };
     const body = JSON.stringify(json);
@@ -88,7 +88,7 @@ test("Repeated requests: rules, and what is public, are as another program has s
   );
 });
 
-test("Repeated requests: a client is as another operator has changed it since", async () => {
+test("Retries: a retried edit of a client does not undo another operator's later edit", async () => {
   const { service } = cluster.node(2);
   const { clientId } = (await service.registerClient("guest")).client;
   const enable = () => service.editClient(clientId, { isDisabled: false });

@@ -29,7 +29,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     .send(bytes);
   const lastModified = new Date(lastModifiedMs(Date.parse(deposited.body.updatedAt))).toUTCString();
 
-  test("counts as a retrieval where bytes are sent, and not where the client has them", async () => {
+  test("counts as a retrieval only if bytes are sent, not for HEAD or 304", async () => {
     const counted = () => api.tally.report().retrievals.reduce((sum, count) => sum + count);
     const before = counted();
     await get();
@@ -42,7 +42,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     );
   });
 
-  test("answers the bytes with everything the contract lists", async () => {
+  test("returns the bytes with all headers of the API contract", async () => {
     const reply = await get();
     assert.equal(reply.status, 200);
     assert.ok(bytes.equals(reply.body));
@@ -64,7 +64,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     assert.ok(Math.abs(Date.parse(headers["last-modified"] ?? "") - Date.now()) < 60_000);
   });
 
-  test("what the door has in memory is answered the same, ranges too", async () => {
+  test("a cached file gets the same responses as a file read from disk, including ranges", async () => {
     const answers = async (blobCacheBytes: number) => {
       const { http, client, cluster } = await startApi({ blobCacheBytes, clock: new ManualClock() });
       await cluster.deposit(0, "small", bytes.subarray(0, 60_000));
@@ -78,7 +78,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
       return replies;
     };
     const [fromDisk, cached] = [await answers(0), await answers(1 << 20)];
-    // Each answer has its own.
+    // These headers differ in every response.
     const own = ["date", "x-request-id"];
     const said = (reply: (typeof cached)[number] | undefined) => [
       reply?.status,
@@ -94,9 +94,9 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     }
   });
 
-  test("HEAD has the header fields of GET and no bytes, whatever Range says", async () => {
+  test("HEAD returns the headers of GET without a body, and ignores Range", async () => {
     const [before, reply, after] = [await get(), await headOf().set("Range", "bytes=0-1"), await get()];
-    // The date of change moves once, when the second of the deposit ends.
+    // Last-Modified changes once, at the end of the second in which the file was deposited.
     const whole = before.headers["last-modified"] === reply.headers["last-modified"] ? before : after;
     assert.equal(reply.status, 200);
     assert.equal(reply.text, undefined);
@@ -112,7 +112,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     ["bytes=199999-999999", 206, 199_999, 200_000],
     ["bytes=-1", 206, 199_999, 200_000],
     ["bytes=-999999", 206, 0, 200_000],
-    // Ignored, as RFC 9110 §14.2 allows: the whole file.
+    // These are ignored, as RFC 9110 §14.2 allows, and the whole file is returned.
     ["bytes=5-2", 200, 0, 200_000],
     ["bytes=0-1,4-5", 200, 0, 200_000],
     [`bytes=${Array.from({ length: 1000 }, (_, at) => `${at}-${at}`).join(",")}`, 200, 0, 200_000],
@@ -122,7 +122,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     ["lines=1-2", 200, 0, 200_000],
   ];
   for (const [range, status, start, end] of ranges) {
-    test(`Range: ${range.slice(0, 30)} is answered ${status} with [${start}, ${end})`, async () => {
+    test(`Range: ${range.slice(0, 30)} returns ${status} with [${start}, ${end})`, async () => {
       const reply = await get().set("Range", range);
       assert.equal(reply.status, status);
       assert.ok(bytes.subarray(start, end).equals(reply.body));
@@ -132,7 +132,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
   }
 
   for (const range of ["bytes=200000-", "bytes=999999-1000000", "bytes=-0"]) {
-    test(`Range: ${range} lies beyond the end: 416 with Content-Range: bytes */size`, async () => {
+    test(`Range: ${range} is past the end: 416 with Content-Range: bytes */size`, async () => {
       const reply = await http
         .get("/v1/files/dir/caf%C3%A9.jpg")
         .set("Authorization", client.basic)
@@ -148,13 +148,13 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     ["If-None-Match with the tag", { "If-None-Match": tag }, 304],
     ["If-None-Match with the weak tag", { "If-None-Match": `"x" , W/${tag}` }, 304],
     ["If-None-Match: *", { "If-None-Match": "*" }, 304],
-    ["If-None-Match alone decides beside If-Modified-Since", { "If-None-Match": tag, "If-Modified-Since": past }, 304],
+    ["a matching If-None-Match overrides If-Modified-Since", { "If-None-Match": tag, "If-Modified-Since": past }, 304],
     ["If-None-Match with another tag", { "If-None-Match": '"x"' }, 200],
     ["If-Modified-Since now", { "If-Modified-Since": lastModified }, 304],
     ["If-Modified-Since long ago", { "If-Modified-Since": past }, 200],
-    ["If-Modified-Since with no date", { "If-Modified-Since": "yesterday" }, 200],
+    ["If-Modified-Since with an invalid date", { "If-Modified-Since": "yesterday" }, 200],
     [
-      "If-None-Match decides before If-Modified-Since",
+      "a non-matching If-None-Match overrides If-Modified-Since",
       { "If-None-Match": '"x"', "If-Modified-Since": lastModified },
       200,
     ],
@@ -163,18 +163,18 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     ["If-Match with the tag that nginx makes weak", { "If-Match": `W/${tag}` }, 200],
     ["If-Match with the tag as Apache changes it", { "If-Match": tag.replace(/"$/, '-gzip"') }, 200],
     ["If-None-Match with the tag as Apache changes it", { "If-None-Match": tag.replace(/"$/, '-br"') }, 304],
-    ["If-Range with a weak tag asks for the whole", { "If-Range": `W/${tag}`, Range: "bytes=0-9" }, 200],
+    ["If-Range with a weak tag returns the whole file", { "If-Range": `W/${tag}`, Range: "bytes=0-9" }, 200],
     ["If-Match with another tag", { "If-Match": '"x"' }, 412],
     ["If-Unmodified-Since long ago", { "If-Unmodified-Since": past }, 412],
     ["If-Unmodified-Since now", { "If-Unmodified-Since": lastModified }, 200],
-    ["If-Match decides before If-Unmodified-Since", { "If-Match": tag, "If-Unmodified-Since": past }, 200],
-    ["If-Match decides before If-None-Match", { "If-Match": '"x"', "If-None-Match": tag }, 412],
-    ["If-Range with the tag lets the range through", { "If-Range": tag, Range: "bytes=0-9" }, 206],
-    ["If-Range with another tag asks for the whole", { "If-Range": '"x"', Range: "bytes=0-9" }, 200],
-    ["If-Range with a date asks for the whole", { "If-Range": lastModified, Range: "bytes=0-9" }, 200],
-    ["If-None-Match decides before Range", { "If-None-Match": tag, Range: "bytes=0-9" }, 304],
+    ["If-Match overrides If-Unmodified-Since", { "If-Match": tag, "If-Unmodified-Since": past }, 200],
+    ["If-Match is evaluated before If-None-Match", { "If-Match": '"x"', "If-None-Match": tag }, 412],
+    ["If-Range with the tag returns the range", { "If-Range": tag, Range: "bytes=0-9" }, 206],
+    ["If-Range with another tag returns the whole file", { "If-Range": '"x"', Range: "bytes=0-9" }, 200],
+    ["If-Range with a date returns the whole file", { "If-Range": lastModified, Range: "bytes=0-9" }, 200],
+    ["If-None-Match is evaluated before Range", { "If-None-Match": tag, Range: "bytes=0-9" }, 304],
   ];
-  test("a corrected type reaches a browser that has the file, though its bytes are the same", async () => {
+  test("a browser that has cached the file receives a corrected content type, although the bytes are unchanged", async () => {
     const file = (verb: "get" | "put") => http[verb]("/v1/files/notes").set("Authorization", client.basic);
     const show = (fields: Readonly<Record<string, string>>) =>
       file("get").set({ "Sec-Fetch-Dest": "document", ...fields });
@@ -189,20 +189,20 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     await http.patch("/v1/records/notes").set("Authorization", client.basic).send(change);
     const again = await show(kept);
     assert.deepEqual([again.status, again.headers["content-type"]], [200, "text/plain"]);
-    // Who asks for bytes gets the tag of the record: scripts of a page, and programs whatever they accept.
+    // Scripts and non-browser clients get the plain ETag from the record, whatever their Accept header says.
     const accept = "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2";
     for (const fields of [{ "Sec-Fetch-Dest": "empty" }, { "User-Agent": "Java/21", Accept: accept }])
       assert.equal((await file("get").set(fields)).headers["etag"], tagOf("the same bytes"));
     const overHttp = await file("get").set({ "User-Agent": "Mozilla/5.0 (X11)", Accept: "text/html,*/*;q=0.8" });
     assert.equal(overHttp.headers["etag"], again.headers["etag"]);
-    // What a page got by showing the file is good for a change of it.
+    // The ETag that a browser got for displaying the file is valid in If-Match.
     const replaced = await file("put")
       .set("If-Match", again.headers["etag"] ?? "")
       .send("other bytes");
     assert.equal(replaced.status, 200);
   });
 
-  test("bytes that were replaced within the same second are never taken for those before", async () => {
+  test("If-Modified-Since never returns 304 for a file that was replaced within the same second", async () => {
     const file = (verb: "get" | "put") => http[verb]("/v1/files/changing").set("Authorization", client.basic);
     await file("put").send("before");
     const seen = await file("get").responseType("blob");
@@ -219,7 +219,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
       assert.equal(reply.status, status);
       if (status === 304) {
         assert.equal(reply.headers["etag"], tag);
-        // Caches store what a 304 says in place of what they have.
+        // Caches overwrite their stored headers with those of a 304.
         assert.equal(reply.headers["content-security-policy"], undefined);
         assert.equal(reply.headers["referrer-policy"], undefined);
       }
@@ -227,7 +227,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     });
   }
 
-  test("an empty file is 200 without bytes, also for a range that begins at its start", async () => {
+  test("an empty file returns 200 without a body, also for a range that starts at 0", async () => {
     await http.put("/v1/files/empty").set("Authorization", client.basic);
     const ask = (range: string) => http.get("/v1/files/empty").set("Authorization", client.basic).set("Range", range);
     for (const range of ["", "bytes=0-", "bytes=0-499", "bytes=-5"]) {
@@ -240,17 +240,17 @@ describe("GET and HEAD /v1/files/{name}", async () => {
   });
 });
 
-describe("a retrieval that goes wrong", async () => {
+describe("a retrieval that fails", async () => {
   const api = await startApi({ limits: { downloadIdleMs: 200 } });
   await api.http.put("/v1/files/a").set("Authorization", api.client.basic).send(bytes);
   const request = head("GET /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`);
 
-  test("before the first byte it is answered with a problem document", async () => {
+  test("a failure before the first byte returns a problem document", async () => {
     api.service.readScript = failing(0);
     assertProblem(await api.http.get("/v1/files/a").set("Authorization", api.client.basic), "not-enough-nodes");
   });
 
-  test("HEAD of a lost file is answered as GET is: 410, unless its bytes are found after all", async () => {
+  test("HEAD and GET of a lost file both return 410, unless its bytes can still be found", async () => {
     const statuses = async ({ blobCacheBytes = 0, keepsBytes = false }) => {
       const { http, client, cluster } = await startApi({ blobCacheBytes });
       const { record } = await cluster.deposit(0, "lost", Buffer.from("bytes"));
@@ -259,11 +259,11 @@ describe("a retrieval that goes wrong", async () => {
       return [(await ask("head")).status, (await ask("get")).status];
     };
     assert.deepEqual(await statuses({}), [410, 410]);
-    assert.deepEqual(await statuses({ blobCacheBytes: 1 << 20 }), [200, 200], "the door has it in memory");
+    assert.deepEqual(await statuses({ blobCacheBytes: 1 << 20 }), [200, 200], "the coordinator has the file cached");
     assert.deepEqual(await statuses({ keepsBytes: true }), [200, 200]);
   });
 
-  test("in the middle the connection breaks: the reply never looks complete", async () => {
+  test("a failure midway aborts the connection, so the response never looks complete", async () => {
     api.service.readScript = failing(70_000);
     const connection = await RawConnection.open(api.port);
     connection.write(request);
@@ -274,7 +274,7 @@ describe("a retrieval that goes wrong", async () => {
     assert.deepEqual(api.fatal, []);
   });
 
-  test("a replica that ends early is a bug: the connection breaks and the process is asked to end", async () => {
+  test("a replica that ends early is a bug: the connection is aborted and the error is fatal", async () => {
     api.service.readScript = async function* (whole) {
       yield whole.subarray(0, 70_000);
     };
@@ -284,7 +284,7 @@ describe("a retrieval that goes wrong", async () => {
     assert.match(String(api.fatal[0]), /InvariantError/);
   });
 
-  test("reading stops when the client goes away", async () => {
+  test("reading stops when the client disconnects", async () => {
     const { promise: stopped, resolve } = Promise.withResolvers<void>();
     api.service.readScript = async function* (whole, signal) {
       yield whole.subarray(0, 10);
@@ -299,7 +299,7 @@ describe("a retrieval that goes wrong", async () => {
     await stopped;
   });
 
-  test("nginx passes on a long file as it comes: it would pause for too long with what a slow client has not taken", async () => {
+  test("a file over 1 GiB disables nginx buffering, which would pause too long for a slow client", async () => {
     const { service, port } = api;
     const said = [];
     for (const sizeBytes of [2 ** 30, 2 ** 30 + 1]) {
@@ -316,7 +316,7 @@ describe("a retrieval that goes wrong", async () => {
     assert.deepEqual(said, [false, true]);
   });
 
-  test("a client that takes nothing for the idle time is cut off, and reading waits for it meanwhile", async () => {
+  test("a client that reads nothing applies backpressure, and is disconnected after the idle timeout", async () => {
     let handedOut = 0;
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     const endless = Buffer.alloc(8 * 1024 * 1024);
@@ -336,10 +336,10 @@ describe("a retrieval that goes wrong", async () => {
     connection.write(request);
     await ended;
     connection.socket.destroy();
-    assert.ok(handedOut <= 2, `${handedOut} chunks of 8 MiB were read for a client that took none`);
+    assert.ok(handedOut <= 2, `${handedOut} chunks of 8 MiB were read for a client that read none`);
   });
 
-  test("a retrieval that waits behind another request is not taken for one whose client reads nothing", async () => {
+  test("a pipelined retrieval does not hit the idle timeout while it waits for an earlier request", async () => {
     api.service.readScript = undefined;
     const { promise, resolve } = Promise.withResolvers<void>();
     api.service.beforeDecision = promise;
@@ -362,8 +362,8 @@ describe("a retrieval that goes wrong", async () => {
   }
 });
 
-// By itself, as the client may be as slow as the machine is.
-test("the next chunk is asked for when all of the former has left: both may lie in the same buffer", async () => {
+// Uses a separate API without the short idle timeout, because the client may be slow on a busy machine.
+test("the next chunk is read only after the previous one is sent, because they may share a buffer", async () => {
   const api = await startApi();
   const chunkBytes = 8 * 1024 * 1024;
   const deposited = Buffer.concat([1, 2, 3].map((value) => Buffer.alloc(chunkBytes, value)));
@@ -380,8 +380,8 @@ test("the next chunk is asked for when all of the former has left: both may lie 
   assert.ok(deposited.equals(answer.body as Buffer));
 });
 
-test("a client that reads slowly, but goes on, gets the whole file, however long one chunk takes", async () => {
-  // The client takes 64 KiB in 10 ms at most, and so longer than that for the first chunk.
+test("a slow but steady reader gets the whole file, however long one chunk takes", async () => {
+  // The client reads at most 64 KiB every 10 ms, so the first chunk takes longer than the idle timeout.
   const api = await startApi({ limits: { downloadIdleMs: 2000 } });
   const [first, second] = [Buffer.alloc(16 * 1024 * 1024), Buffer.alloc(4 * 1024 * 1024)];
   const sizeBytes = first.length + second.length;
@@ -400,5 +400,5 @@ test("a client that reads slowly, but goes on, gets the whole file, however long
     await delay(10);
     received += (socket.read() as Buffer | null)?.length ?? 0;
   }
-  assert.ok(received > sizeBytes, `${received} bytes came of ${sizeBytes} and the header fields`);
+  assert.ok(received > sizeBytes, `received ${received} bytes, expected ${sizeBytes} plus the headers`);
 });

@@ -39,7 +39,7 @@ describe("/v1/uploads", async () => {
       .send(bytes);
   const look = (upload: string, by: TestClient = client) => http.head(upload).set({ ...tus, Authorization: by.basic });
   const stored = (name: string) => cluster.retrieve(0, name);
-  /** The answer to a request of which no command finds a majority. */
+  /** Returns the response to a request during which every proposal fails with `no-quorum`. */
   const withoutMajority = async <Reply>(t: TestContext, request: PromiseLike<Reply>): Promise<Reply> => {
     const refuse = () => Promise.reject(new DepositoError("no-quorum", "no majority answered"));
     const { mock } = t.mock.method(cluster.node(0).replication, "intercept", refuse);
@@ -48,7 +48,7 @@ describe("/v1/uploads", async () => {
     return reply;
   };
 
-  test("a file that tus-js-client sends in parts is deposited as its metadata says, and the last answer tells the outcome", async () => {
+  test("a tus-js-client upload in parts is deposited with its metadata, and the last response reports the outcome", async () => {
     const bytes = randomBytes(1_000_000);
     const metadata = { name: "in/parts", contentType: "image/png", replicas: "3", sha256: sha256Of(bytes) };
     const last = await tusUpload(bytes, { api: url, authorization: client.basic, metadata, partBytes: 300_000 });
@@ -61,7 +61,7 @@ describe("/v1/uploads", async () => {
     assert.ok(bytes.equals(await stored("in/parts")));
   });
 
-  test("tus-js-client goes on where it was when its node restarts, however the node refuses it meanwhile", async () => {
+  test("tus-js-client resumes after a node restart, whichever errors the node returns in the meantime", async () => {
     const bytes = randomBytes(600_000);
     const answers: string[] = [];
     const refusals = ["no-quorum", "too-many-requests", "no-quorum"] as const;
@@ -98,7 +98,7 @@ describe("/v1/uploads", async () => {
     assert.ok(bytes.equals(await stored("restarted")));
   });
 
-  test("tus-js-client goes on after a long pause in the middle of a part, and after a part that came too soon", async () => {
+  test("tus-js-client resumes after a long pause within a part, and after a part that was sent too early", async () => {
     const slow = await startApi({ uploadIdleMs: 100 });
     const bytes = randomBytes(2_000_000);
     const answers: string[] = [];
@@ -110,7 +110,7 @@ describe("/v1/uploads", async () => {
       append: async (grant, uploadId, part) => {
         if (part.offset === 0 || refused) return uploads.append(grant, uploadId, part);
         refused = true;
-        throw new DepositoError("too-many-requests", "one after the other");
+        throw new DepositoError("too-many-requests", "another part is in flight");
       },
     };
     await tusUpload(bytes, {
@@ -123,7 +123,7 @@ describe("/v1/uploads", async () => {
     assert.deepEqual(answers, ["POST 201", "PATCH 409", "HEAD 200", "PATCH 423", "HEAD 200", "PATCH 204"]);
   });
 
-  test("tus-js-client begins anew by itself when the node that had its upload is lost", async () => {
+  test("tus-js-client restarts the upload by itself when the node that held it is lost", async () => {
     const { uploads } = service;
     const answers: string[] = [];
     let lost: string | undefined;
@@ -132,7 +132,7 @@ describe("/v1/uploads", async () => {
       status: async (grant, uploadId) => {
         if (uploadId !== lost) return uploads.status(grant, uploadId);
         const cause = new DepositoError("peer-unreachable", "no answer");
-        throw new DepositoError("upload-not-found", "its node is away: begin it anew", { cause });
+        throw new DepositoError("upload-not-found", "its node is away; start a new upload", { cause });
       },
       append: async (grant, uploadId, part) => {
         lost ??= uploadId;
@@ -157,15 +157,15 @@ describe("/v1/uploads", async () => {
     assert.ok(bytes.equals(await stored("begun-anew")));
   });
 
-  test("a question about an upload whose node is down waits for it; the library is answered at once", async () => {
+  test("HEAD waits for an upload whose node is down, but the client library gets an immediate response", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
     const { uploads } = slow.service;
-    const ask = { ...tus, Authorization: slow.client.basic };
+    const headers = { ...tus, Authorization: slow.client.basic };
     const metadata = encoded({ name: "waits" });
     const begun = await slow.http
       .post("/v1/uploads")
-      .set({ ...ask, "Upload-Length": "5", "Upload-Metadata": metadata });
+      .set({ ...headers, "Upload-Length": "5", "Upload-Metadata": metadata });
     const upload = String(begun.headers["location"]);
     let looks = 0;
     let isBackAfter = 10;
@@ -173,21 +173,24 @@ describe("/v1/uploads", async () => {
       ...uploads,
       status: async (grant, uploadId) => {
         looks += 1;
-        // The clock goes on once the answer is awaited.
+        // Advance the clock once the route has started to wait.
         setImmediate(() => setImmediate(() => clock.advance(1000)));
         if (looks > isBackAfter) return uploads.status(grant, uploadId);
         throw new DepositoError("upload-unreachable", "its node cannot be reached");
       },
     };
-    assert.equal((await slow.http.head(upload).set(ask)).status, 200);
+    assert.equal((await slow.http.head(upload).set(headers)).status, 200);
     [looks, isBackAfter] = [0, Number.POSITIVE_INFINITY];
-    assert.equal((await slow.http.head(upload).set(ask)).status, 423);
+    assert.equal((await slow.http.head(upload).set(headers)).status, 423);
     looks = 0;
-    assertProblem(await slow.http.post(upload).set({ ...ask, "X-HTTP-Method-Override": "HEAD" }), "upload-unreachable");
+    assertProblem(
+      await slow.http.post(upload).set({ ...headers, "X-HTTP-Method-Override": "HEAD" }),
+      "upload-unreachable",
+    );
     assert.equal(looks, 1);
   });
 
-  test("while a file is being deposited its client gets an answer every 20 seconds, and then the outcome", async () => {
+  test("while the file is being deposited, the client gets a response every 20 seconds, and then the outcome", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
     const decided = Promise.withResolvers<void>();
@@ -215,7 +218,7 @@ describe("/v1/uploads", async () => {
     assert.equal(offsets.at(-1), "100000");
   });
 
-  test("what proxies add to a request does not concern the protocol", async () => {
+  test("forwarding headers from proxies do not affect the protocol", async () => {
     const upload = await begun(5, { name: "behind/proxies" });
     const added = { "X-Forwarded-Proto": "https,http", "X-Forwarded-Host": "a, b", Forwarded: "host=a, host=b" };
     assert.equal((await look(upload).set(added)).status, 200);
@@ -224,7 +227,7 @@ describe("/v1/uploads", async () => {
     assert.match(String(reply.headers["location"]), /^\/v1\/uploads\/[^/]+$/);
   });
 
-  test("filename and filetype, which tus clients send by themselves, will do; an empty one says nothing", async () => {
+  test("the filename and filetype keys that tus clients send are accepted, and an empty filetype is ignored", async () => {
     const send = (metadata: Readonly<Record<string, string>>) =>
       tusUpload(Buffer.from("hello"), { api: url, authorization: client.basic, metadata });
     await send({ filename: "by/uppy.txt", filetype: "text/markdown", relativePath: "null" });
@@ -238,7 +241,7 @@ describe("/v1/uploads", async () => {
     assert.deepEqual(await Promise.all(types), ["text/markdown", found, found]);
   });
 
-  test("files of equal names in different folders, as Uppy sends a folder, stay apart", async () => {
+  test("files with the same name in different folders, as Uppy sends them, stay separate", async () => {
     const send = (metadata: Readonly<Record<string, string>>) =>
       tusUpload(Buffer.from(metadata["relativePath"] ?? ""), { api: url, authorization: client.basic, metadata });
     await send({ name: "one.txt", filename: "one.txt", relativePath: "holiday/a/one.txt" });
@@ -251,7 +254,7 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("whole/one.txt")), "a/one.txt");
   });
 
-  test("an empty file is deposited when it is begun, and the first part may come with the beginning", async (t) => {
+  test("an empty file is deposited when its upload is created, and the creating request may carry the first part", async (t) => {
     const empty = await begin(0, { name: "empty" });
     assert.deepEqual([empty.status, empty.headers["deposito-outcome"]], [201, "created"]);
     assertProblem(await withoutMajority(t, begin(0, { name: "empty-again" })), "no-quorum");
@@ -262,7 +265,7 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("with-upload")), "0123456789");
   });
 
-  test("a connection may break at any byte: what came before is kept, and the rest completes the file", async () => {
+  test("if the connection breaks at any byte, the received bytes are kept and the upload can be resumed", async () => {
     const bytes = randomBytes(400_000);
     const upload = await begun(bytes.length, { name: "broken", sha256: sha256Of(bytes) });
     let offset = 0;
@@ -284,7 +287,7 @@ describe("/v1/uploads", async () => {
     assert.ok(bytes.equals(await stored("broken")));
   });
 
-  test("the whole size is told only once the file is deposited; the last byte, sent again, brings the outcome", async (t) => {
+  test("the final offset is reported only once the file is deposited, and resending the last byte returns the outcome", async (t) => {
     const upload = await begun(10, { name: "no-majority" });
     const refused = await withoutMajority(t, part(upload, 0, "0123456789"));
     assert.equal(assertProblem(refused, "no-quorum"), "no majority answered");
@@ -299,7 +302,7 @@ describe("/v1/uploads", async () => {
     assert.equal((await part(upload, 10, "")).headers["deposito-outcome"], "created");
   });
 
-  test("a wrong digest and a failed precondition are the outcome, told again to who asks; nothing is stored", async () => {
+  test("a wrong digest or a failed precondition stores nothing, and HEAD repeats the error", async () => {
     const wrong = await begun(4, { name: "wrong", sha256: sha256Of("other") });
     assertProblem(await part(wrong, 0, "four"), "digest-mismatch");
     assert.equal((await look(wrong)).status, 422);
@@ -312,16 +315,16 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("there")), "there");
   });
 
-  test("a condition that an upload would pass over is refused, with where to say it", async () => {
+  test("a conditional header that an upload would ignore is refused, and the detail names the metadata key to use", async () => {
     const date = { "If-Unmodified-Since": "Sun, 06 Nov 1994 08:49:37 GMT" };
     for (const condition of [{ "If-Match": '"a"' }, { "If-None-Match": "*" }, date]) {
       const reply = await begin(1, { name: "conditional" }).set(condition);
       assertProblem(reply, "invalid-header");
-      assert.match(reply.body.detail, /say it as if(?:None)?Match in Upload-Metadata/);
+      assert.match(reply.body.detail, /use if(?:None)?Match in Upload-Metadata instead/);
     }
   });
 
-  test("an upload replaces the file that its page has seen, by the tag that the page got when it showed it", async () => {
+  test("ifMatch accepts the ETag that a browser got when it displayed the file", async () => {
     const path = "/v1/files/shown";
     await http.put(path).set("Authorization", client.basic).send("seen");
     const shown = await http.get(path).set({ Authorization: client.basic, "Sec-Fetch-Dest": "image" });
@@ -329,17 +332,17 @@ describe("/v1/uploads", async () => {
     assert.equal((await part(upload, 0, "next")).headers["deposito-outcome"], "replaced");
   });
 
-  test("another client's upload is as one that never was, whatever is asked", async () => {
+  test("another client's upload is indistinguishable from a missing upload, for every method", async () => {
     const otherClient = await newClient(service);
     const upload = await begun(10, { name: "private" });
     const missing = upload.replace(/[0-9a-f]{12}$/, "000000000000");
-    for (const ask of [
+    for (const send of [
       (path: string) => http.patch(path).set({ "Upload-Offset": "0", "Content-Type": partType }).send("x"),
       (path: string) => http.delete(path),
     ]) {
       const replies = [
-        await ask(upload).set(tus).set("Authorization", otherClient.basic),
-        await ask(missing).set(tus).set("Authorization", client.basic),
+        await send(upload).set(tus).set("Authorization", otherClient.basic),
+        await send(missing).set(tus).set("Authorization", client.basic),
       ];
       const details = replies.map((reply) => assertProblem(reply, "upload-not-found").replace(/\S+\.\S+/, "…"));
       assert.equal(details[0], details[1]);
@@ -348,7 +351,7 @@ describe("/v1/uploads", async () => {
     assert.equal((await look(upload)).headers["upload-offset"], "0");
   });
 
-  test("of a part that cannot be written yet, little is taken from its client", async () => {
+  test("a part that cannot be written yet applies backpressure to the client", async () => {
     const slow = await startApi();
     const sockets: Socket[] = [];
     slow.server.on("connection", (socket) => sockets.push(socket));
@@ -375,14 +378,14 @@ describe("/v1/uploads", async () => {
       body: Buffer.alloc(4_000_000),
     });
     await taken.promise;
-    for (let asked = 0; asked < 5; asked++) await slow.http.get("/livez"); // whatever would read ahead has its time
+    for (let asked = 0; asked < 5; asked++) await slow.http.get("/livez"); // gives any read-ahead time to happen
     const bytes = sockets[0]?.bytesRead ?? 0;
     assert.ok(bytes < 200_000, `${bytes} bytes`);
     written.resolve();
     await (await sending).text();
   });
 
-  test("a part with a checksum is kept whole or not at all", async () => {
+  test("a part with a checksum is stored completely or not at all", async () => {
     const upload = await begun(10, { name: "checked" });
     const sha1 = createHash("sha1").update("01234").digest("base64");
     assertProblem(await part(upload, 0, "0123X", { "Upload-Checksum": `sha1 ${sha1}` }), "checksum-mismatch");
@@ -393,7 +396,7 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("checked")), "0123456789");
   });
 
-  test("an upload can be given up; a file that came of one stays", async () => {
+  test("DELETE terminates an upload, and does not delete the file of a completed upload", async () => {
     const end = (path: string) => http.delete(path).set({ ...tus, Authorization: client.basic });
     const upload = await begun(10, { name: "given-up" });
     assert.equal((await end(upload)).status, 204);
@@ -404,7 +407,7 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("done")), "done");
   });
 
-  test("a client that cannot send PATCH says what it means in X-HTTP-Method-Override", async () => {
+  test("a client that cannot send PATCH can use X-HTTP-Method-Override", async () => {
     const upload = await begun(4, { name: "overridden" });
     const post = (method: string) =>
       http
@@ -417,7 +420,7 @@ describe("/v1/uploads", async () => {
     assert.equal(String(await stored("overridden")), "four");
   });
 
-  test("a full disk is 507, at the beginning and in the middle; what came before stays", async () => {
+  test("a full disk returns 507 on creation and on a later part, and the received bytes are kept", async () => {
     const upload = await begun(10, { name: "full" });
     await part(upload, 0, "01234");
     for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 3);
@@ -428,7 +431,7 @@ describe("/v1/uploads", async () => {
     assert.equal((await part(upload, 5, "56789")).status, 204);
   });
 
-  test("OPTIONS tells every client what there is, and another version is refused with the one there is", async () => {
+  test("OPTIONS lists the tus capabilities without authentication, and another tus version is refused with the supported one", async () => {
     const { status, headers } = await http.options("/v1/uploads");
     assert.equal(status, 204);
     assert.equal(headers["tus-version"], "1.0.0");
@@ -442,28 +445,28 @@ describe("/v1/uploads", async () => {
 
   const refused: readonly (readonly [string, Record<string, string>, Parameters<typeof assertProblem>[1]])[] = [
     ["no name", { "Upload-Metadata": encoded({ replicas: "2" }) }, "invalid-name"],
-    ["a name that is none", { "Upload-Metadata": encoded({ name: "/a" }) }, "invalid-name"],
-    ["metadata that is no Base64", { "Upload-Metadata": "name ???" }, "invalid-header"],
-    ["a count that is none", { "Upload-Metadata": encoded({ name: "a", replicas: "two" }) }, "invalid-header"],
-    ["a digest that is none", { "Upload-Metadata": encoded({ name: "a", sha256: "abc" }) }, "invalid-header"],
-    ["a media type that is none", { "Upload-Metadata": encoded({ name: "a", contentType: "text" }) }, "invalid-header"],
+    ["an invalid name", { "Upload-Metadata": encoded({ name: "/a" }) }, "invalid-name"],
+    ["metadata that is not Base64", { "Upload-Metadata": "name ???" }, "invalid-header"],
+    ["an invalid replica count", { "Upload-Metadata": encoded({ name: "a", replicas: "two" }) }, "invalid-header"],
+    ["an invalid digest", { "Upload-Metadata": encoded({ name: "a", sha256: "abc" }) }, "invalid-header"],
+    ["an invalid media type", { "Upload-Metadata": encoded({ name: "a", contentType: "text" }) }, "invalid-header"],
     [
-      "more metadata than is kept",
+      "metadata over the size limit",
       { "Upload-Metadata": encoded({ name: "a", note: "x".repeat(10_000) }) },
       "invalid-header",
     ],
-    ["no length", { "Upload-Length": "many" }, "invalid-header"],
-    ["a length that comes later", { "Upload-Defer-Length": "1" }, "invalid-header"],
-    ["a name that is no text", { "Upload-Metadata": "name Yf8=" }, "invalid-header"],
+    ["an invalid length", { "Upload-Length": "many" }, "invalid-header"],
+    ["a deferred length", { "Upload-Defer-Length": "1" }, "invalid-header"],
+    ["a name that is not UTF-8", { "Upload-Metadata": "name Yf8=" }, "invalid-header"],
     ["a content coding", { "Content-Encoding": "gzip" }, "unsupported-media-type"],
   ];
   for (const [what, fields, code] of refused) {
-    test(`${what} is ${code}, and nothing is begun`, async () => {
+    test(`${what} returns ${code}, and no upload is created`, async () => {
       assertProblem(await begin(10, { name: "a" }).set(fields), code);
     });
   }
 
-  test("too large a file is refused with the limit, and a client that breaks off is no bug", async () => {
+  test("a file over the size limit is refused with the limit, and a client's abort is not an internal error", async () => {
     const reply = await begin(10_000_001, { name: "large" });
     assert.match(assertProblem(reply, "file-too-large"), /10000000 bytes/);
     const upload = await begun(4, { name: "broken" });
@@ -476,11 +479,11 @@ describe("/v1/uploads", async () => {
     api.service.uploads = uploads;
   });
 
-  test("a part without its offset or type, and one beyond the size, are refused", async () => {
+  test("a part without an offset or content type, or beyond the upload's length, is refused", async () => {
     const upload = await begun(4, { name: "strict" });
-    const ask = () => http.patch(upload).set({ ...tus, Authorization: client.basic });
-    assertProblem(await ask().set("Content-Type", partType).send("four"), "invalid-header");
-    assertProblem(await ask().set({ "Upload-Offset": "0" }).send("four"), "unsupported-media-type");
+    const patch = () => http.patch(upload).set({ ...tus, Authorization: client.basic });
+    assertProblem(await patch().set("Content-Type", partType).send("four"), "invalid-header");
+    assertProblem(await patch().set({ "Upload-Offset": "0" }).send("four"), "unsupported-media-type");
     assertProblem(await part(upload, 0, "fives"), "file-too-large");
     const fields = [`Authorization: ${client.basic}`, `Content-Type: ${partType}`, "Tus-Resumable: 1.0.0", "Host: a"];
     const chunked = head(`PATCH ${upload} HTTP/1.1`, ...fields, "Upload-Offset: 0", "Transfer-Encoding: chunked");
@@ -489,7 +492,7 @@ describe("/v1/uploads", async () => {
   });
 });
 
-/** A port that passes everything on, but takes nothing more of its first connection after so many bytes. */
+/** Starts a TCP proxy that stops reading from its first connection after `pauseAfterBytes`. Returns its URL. */
 async function openPausingPort(target: number, pauseAfterBytes: number): Promise<string> {
   let passedBytes = 0;
   let isPaused = false;
