@@ -1,35 +1,34 @@
+/** Runs many seeds in parallel and sums up their results. Also shrinks a failing seed to a minimal set of faults. */
+
 import { Coverage } from "./coverage.ts";
 import { faultNames } from "./faults/fault-names.ts";
 import { optionalClientNames, type PlanOverrides } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 import { runSeedsInChildren, type SeedResult } from "./seed-children.ts";
 
-/** Which seeds to play, and until when. */
 export interface CampaignOptions {
   readonly seeds: Iterable<number>;
   readonly overrides: PlanOverrides;
-  /** So many processes at a time. */
+  /** The number of parallel processes. */
   readonly jobs: number;
-  /** No seed is begun once it is aborted; those under way are played to their end. */
+  /** Once aborted, no further seed starts. Running seeds finish. */
   readonly signal?: AbortSignal;
   readonly onSeed?: (result: SeedResult) => void;
 }
 
-/** What many seeds came to. */
 export interface CampaignReport {
   readonly seeds: number;
-  /** Those with a violation, in order. */
+  /** The results with a violation, sorted by seed. */
   readonly failed: readonly SeedResult[];
   readonly steps: number;
   readonly simulatedMs: number;
-  /** Of all processes together. */
+  /** The total of all processes. */
   readonly cpuMs: number;
-  /** The most that one process took. */
+  /** The largest resident set size of any one process. */
   readonly memoryBytes: number;
   readonly coverage: Coverage;
 }
 
-/** Plays each seed, several at a time. */
 export async function runCampaign(options: CampaignOptions): Promise<CampaignReport> {
   const coverage = new Coverage();
   const failed: SeedResult[] = [];
@@ -57,8 +56,8 @@ function* untilAborted(seeds: Iterable<number>, signal: AbortSignal | undefined)
 }
 
 /**
- * The fewest faults, and the shortest time, with which the seed still fails with the same check; found by leaving one out
- * after the other.
+ * Finds the fewest faults and the shortest duration with which the seed still fails the same check, by omitting one
+ * fault at a time.
  */
 export async function shrink({ seed, violation }: SeedResult, overrides: PlanOverrides): Promise<PlanOverrides> {
   const fails = async (candidate: PlanOverrides) =>
@@ -73,7 +72,7 @@ export async function shrink({ seed, violation }: SeedResult, overrides: PlanOve
   return best;
 }
 
-/** What can be left out: faults, what the network does besides its cuts, the restore of the group at the end, and some clients. */
+/** The values of `--without`: faults, random network faults, the final restore from a backup, and optional clients. */
 export const omittableNames: readonly string[] = [
   ...faultNames,
   "frame loss",

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Coverage } from "./coverage.ts";
 import { diskEvents } from "./disk/disk-events.ts";
 
-test("Coverage: a run says in one line which faults, states and disk events it never reached", () => {
+test("Coverage: the report's last line lists the faults, states and disk events that were never reached", () => {
   const coverage = new Coverage();
   coverage.fault("kill one node");
   coverage.count("elections");
@@ -13,7 +13,7 @@ test("Coverage: a run says in one line which faults, states and disk events it n
   for (const reached of ["kill one node", " elections,", "page-lost"]) assert.equal(line?.includes(reached), false);
 });
 
-test("Coverage: every disk event is listed, also what never came", () => {
+test("Coverage: the report lists every disk event, including those that never occurred", () => {
   const coverage = new Coverage();
   coverage.disk("page-lost", 3);
   const lines = coverage.report();
@@ -21,7 +21,7 @@ test("Coverage: every disk event is listed, also what never came", () => {
     assert.ok(lines.some((line) => line.trim().split(/ +/).join(" ") === `${event} ${event === "page-lost" ? 3 : 0}`));
 });
 
-test("Coverage: a run that reached everything says so", () => {
+test("Coverage: the report states when everything was reached", () => {
   const coverage = new Coverage();
   let kind = "";
   for (const line of coverage.report().slice(0, -2)) {

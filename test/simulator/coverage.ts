@@ -1,21 +1,23 @@
+/** Counts how often each fault, interesting state and disk event was reached, and reports those that never were. */
+
 import { type DiskEvent, diskEvents } from "./disk/disk-events.ts";
 import { faultNames } from "./faults/fault-names.ts";
 
-/** What a run of many seeds should have met; one that did not meet something says so. */
+/** The states that a run of many seeds should reach. */
 const states = [
   "elections",
   "leader changes",
   "entries truncated",
   "votes split",
-  "leadership handed over",
-  "handover refused",
+  "leadership transferred",
+  "leadership transfer refused",
   "snapshots installed",
   "snapshot transfers resumed",
-  "calls to a silent node given up",
-  "catalogs of newcomers",
+  "calls to a silent node aborted",
+  "catalogs installed on new nodes",
   "catalog reinstalled on start",
-  "lost promises found",
-  "lost promises refilled",
+  "lost acks detected",
+  "lost acks recovered",
   "joint configurations",
   "learners promoted",
   "leaders that removed themselves",
@@ -24,18 +26,18 @@ const states = [
   "nodes away",
   "nodes back",
   "nodes drained",
-  "replicas named elsewhere",
+  "replicas reassigned",
   "replicas moved to emptier disks",
   "disks outgrown",
   "catalogs outgrown",
-  "counts lowered after rot",
-  "segments hidden at a start",
-  "files repaired after a death",
+  "counts lowered after bit rot",
+  "segments unreadable at startup",
+  "files repaired after node loss",
   "files lost with their disks",
-  "groups restored",
+  "clusters restored",
   "levels raised",
   "catalogs of the first release",
-  "upgrades without the lost",
+  "upgrades without lost nodes",
   "retries deduplicated",
   "commands expired",
   "reads refused",
@@ -43,32 +45,32 @@ const states = [
   "deposits acknowledged",
   "files renamed",
   "versions kept",
-  "versions brought back",
+  "versions reverted",
   "versions locked",
-  "histories of S3 compared",
+  "S3 version listings compared",
   "versions migrated",
   "public names taken",
   "public files shown",
   "private files hidden",
   "outcomes unknown",
   "preconditions failed",
-  "contests won",
-  "contests lost",
+  "create races won",
+  "create races lost",
   "bytes streamed",
   "parts linked",
-  "damaged replicas met",
+  "damaged replicas detected",
   "replicas repaired",
   "replicas dropped",
   "not-enough-space (507)",
   "not-enough-nodes (503)",
   "no-quorum (503)",
-  "node ended by its disk",
+  "node exited on a disk failure",
   "node refused to start",
 ] as const;
-const networkFaultNames = ["frame lost", "frame duplicated", "frame overtaken", "call broken"] as const;
+const networkFaultNames = ["frame lost", "frame duplicated", "frame reordered", "call broken"] as const;
 export type ReachedState = (typeof states)[number];
 
-/** All that should be reached, by its kind. */
+/** Everything that should be reached, by kind. */
 const targets = {
   fault: [...faultNames, ...networkFaultNames],
   state: states,
@@ -77,7 +79,6 @@ const targets = {
 type Kind = keyof typeof targets;
 const kinds = Object.keys(targets) as Kind[];
 
-/** How often each fault and each interesting state was reached. */
 export class Coverage {
   readonly #counts = new Map<string, number>();
 
@@ -101,7 +102,7 @@ export class Coverage {
     return this.#counts;
   }
 
-  /** How often each fault, state and disk event came, for people; the last line has those that never did. */
+  /** A readable table of all counts. The last line lists what was never reached. */
   report(): readonly string[] {
     const missed = kinds.flatMap((kind) => targets[kind].filter((name) => this.#countOf(kind, name) === 0));
     const verdict = missed.length === 0 ? "everything was reached" : `never reached: ${missed.join(", ")}`;

@@ -15,7 +15,7 @@ function replayed(violation: Violation | undefined): SeedReport {
   return { seed: 77, violation, traceHash: "", trace, steps: 1, simulatedMs: 1, coverage: [] };
 }
 
-test("Findings: seed, wishes, violation and the end of the trace are kept in a file", async (t) => {
+test("Findings: the seed, overrides, violation and end of the trace are saved to a file", async (t) => {
   const parent = temporaryFolder(t);
   const seen: { before?: string } = {};
   const path = await saveFinding(join(parent, "new"), finding, async () => {
@@ -28,16 +28,16 @@ test("Findings: seed, wishes, violation and the end of the trace are kept in a f
     assert.ok(seen.before?.includes(part), `${part}, before the replay`);
   }
   assert.ok(saved.endsWith("\n4998 line\n4999 line\n"));
-  assert.equal(saved.includes("otherwise"), false);
+  assert.equal(saved.includes("differently"), false);
 });
 
-test("Findings: a replay that ends otherwise is told", async (t) => {
+test("Findings: the file notes when the replay has a different result", async (t) => {
   const folder = temporaryFolder(t);
   const path = await saveFinding(folder, finding, async () => replayed(undefined));
-  assert.match(await readFile(path, "utf8"), /the replay ended otherwise: without a violation/);
+  assert.match(await readFile(path, "utf8"), /the replay ended differently: without a violation/);
 });
 
-test("Findings: what is typed to see a seed again has all that was wished", () => {
+test("Findings: the replay command includes all overrides", () => {
   assert.equal(
     replayCommand(77, overrides),
     'npm run simulate -- --seed 77 --nodes 5 --duration 10000 --without "slow disk"',

@@ -1,19 +1,21 @@
+/** Saves a failing seed to a file, with its replay command and the end of its trace. */
+
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { PlanOverrides } from "./plan.ts";
 import type { SeedReport } from "./run-seed.ts";
 
-/** How many lines of the trace a finding keeps; `--trace` shows all. */
+/** The number of trace lines saved with a finding. `--trace` prints all lines. */
 const tailLines = 1000;
 
-/** A seed that violated something. */
+/** A seed that failed a check. */
 export interface Finding {
   readonly seed: number;
   readonly overrides: PlanOverrides;
   readonly message: string;
 }
 
-/** What a person types to see it again. */
+/** The shell command that reproduces the seed's run. */
 export function replayCommand(seed: number, { nodes, durationMs, without = [], hurtsCopies }: PlanOverrides): string {
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
@@ -25,8 +27,8 @@ export function replayCommand(seed: number, { nodes, durationMs, without = [], h
 }
 
 /**
- * Keeps a finding as a file in `folder`, with the end of the trace of a replay; answers its path. It is there before the replay
- * begins, so that an interrupted run keeps it too.
+ * Saves a finding in `folder`, replays the seed, and adds the end of its trace. Returns the file's path. The file is
+ * first written before the replay, so that it survives an interruption.
  */
 export async function saveFinding(
   folder: string,
@@ -36,7 +38,7 @@ export async function saveFinding(
   const path = join(folder, `seed-${seed}.txt`);
   const head = [
     `seed ${seed}`,
-    `wishes ${JSON.stringify(overrides)}`,
+    `overrides ${JSON.stringify(overrides)}`,
     `violation ${message}`,
     replayCommand(seed, overrides),
   ];
@@ -44,8 +46,8 @@ export async function saveFinding(
   await writeFile(path, `${head.join("\n")}\n`);
   const { violation, trace } = await run(seed, overrides, { keepsTrace: true });
   const isSame = violation?.message === message;
-  if (!isSame) head.push(`the replay ended otherwise: ${violation?.message ?? "without a violation"}`);
-  const tail = [`the last of ${trace.length} lines of its trace:`, ...trace.slice(-tailLines)];
+  if (!isSame) head.push(`the replay ended differently: ${violation?.message ?? "without a violation"}`);
+  const tail = [`end of the trace (${trace.length} lines in total):`, ...trace.slice(-tailLines)];
   await writeFile(path, `${[...head, "", ...tail].join("\n")}\n`);
   return path;
 }

@@ -1,3 +1,5 @@
+/** Derives the plan of a run from its seed: cluster size, tuning, network, faults and clients. */
+
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
@@ -5,45 +7,56 @@ import { type FaultName, faultNames } from "./faults/fault-names.ts";
 import type { NetworkProfile } from "./network/links.ts";
 import { SeededRandom } from "./runtime/seeded-random.ts";
 
-/** Everything that one seed decides beforehand. Which faults are on is drawn too: all at once would hide what few of them do. */
+/** Each seed enables only some of the faults, because all of them at once would mask the effects of a few. */
 export interface Plan {
   readonly seed: number;
   readonly nodes: number;
-  /** Of these, so many hold bytes and do not vote. */
+  /** How many of the nodes store replicas but do not vote. */
   readonly storageNodes: number;
-  /** How long clients and faults are at work; the quiet end comes after. */
+  /** How long clients and faults are active. The final checks run afterwards. */
   readonly durationMs: number;
   readonly raft: RaftSettings;
   readonly tuning: ReplicationTuning;
-  /** A LevelDB begins another file of its write-ahead log after so much. */
+  /** The size at which a LevelDB starts a new write-ahead log file. */
   readonly walBytes: number;
-  /** Segments so small that they are filled, and blobs on both sides of what is small. */
+  /** Segments are small enough to fill up, and blobs fall on both sides of the small-blob limit. */
   readonly segments: SegmentTuning;
   readonly network: NetworkProfile;
   readonly faults: readonly FaultName[];
   readonly faultIntervalMs: number;
   readonly faultDurationMs: number;
-  /** Nodes come and go. Not where disks are bad: a lost node must be removed by hand, and counts until then. */
+  /**
+   * Whether nodes are added and removed. Excludes data-loss faults, because a lost node counts as a member until it is
+   * removed manually.
+   */
   readonly changesMembers: boolean;
   readonly clients: number;
   readonly names: number;
-  /** So many files are never replaced: what was hurt stays, and meets all that comes later. */
+  /** The number of files that are never replaced, so that damage to them persists through all later events. */
   readonly stableFiles: number;
-  /** Any copy of any file may be hurt, as long as a good one is left; files may have a single replica. */
+  /**
+   * Whether any copy of any file may be damaged, provided an intact one remains. Files may then have a single replica.
+   */
   readonly hurtsCopies: boolean;
-  /** At the end the group is restored from a backup that was taken meanwhile. */
+  /** Whether the cluster is finally restored from a backup taken during the run. */
   readonly restores: boolean;
-  /** Nodes begin with an older release, and after this share of the time each gets a newer one; undefined: all begin with that. */
+  /**
+   * The fraction of the duration after which nodes are upgraded from an older release; undefined if there is no
+   * upgrade.
+   */
   readonly upgradesAfter: number | undefined;
   /** The level of that older release. */
   readonly upgradesFrom: number;
-  /** Who else is there. */
+  /** The optional clients in this run. */
   readonly others: readonly OptionalClientName[];
-  /** Every file has at least so many replicas: enough for what the bad disks of this world may lose. */
+  /** The lowest replica count of any file: enough to survive the disk damage in this run. */
   readonly minReplicas: number;
-  /** A client waits about this long between two operations. */
+  /** The typical delay between two operations of a client. */
   readonly thinkMs: number;
-  /** Far shorter than the patience of doors, so that copies are collected while commands that name them are still on their way. */
+  /**
+   * Much shorter than the coordinators' timeouts, so that copies are collected while commands that reference them are
+   * in flight.
+   */
   readonly gcSettings: GcSettings;
   readonly scrubIntervalHours: number;
   readonly blobCacheBytes: number;
@@ -52,27 +65,33 @@ export interface Plan {
 export interface PlanOverrides {
   readonly nodes?: number | undefined;
   readonly durationMs?: number | undefined;
-  /** Faults that shall not happen, whatever the seed says. */
+  /** Faults to omit, even if the seed draws them. */
   readonly without?: readonly string[] | undefined;
-  /** Whether the faults of `copyDamagingFaults` are drawn as well; two of five seeds have them, if left out. */
+  /** Whether to enable `copyDamagingFaults`. By default, two in five seeds do. */
   readonly hurtsCopies?: boolean | undefined;
-  /** Whether nodes get a newer release on the way; every fourth seed has that, if left out, but where members change. */
+  /** Whether to run a rolling upgrade. By default, one in four seeds does. Never combined with membership changes. */
   readonly upgrades?: boolean | undefined;
-  /** Nodes begin at this level, and are upgraded. If left out, half of the upgrades that a seed draws begin at 3, and others at 1. */
+  /**
+   * Forces an upgrade from this level. By default, half of the upgrades that seeds draw start at level 3, and the rest
+   * at 1.
+   */
   readonly upgradesFrom?: number | undefined;
-  /** The group is restored from a backup, where copies may be hurt; two of five seeds do that, if left out, but where members change. */
+  /**
+   * Whether to restore from a backup; requires `hurtsCopies`. By default, two in five such seeds do, unless the
+   * membership changes.
+   */
   readonly restores?: boolean | undefined;
-  /** Each is in one of four seeds, if left out. */
+  /** The optional clients. By default, each runs in one in four seeds. */
   readonly others?: readonly OptionalClientName[] | undefined;
-  /** Among the faults wherever it may be, not only in a share of the seeds. */
+  /** Enables this fault in every seed whose plan allows it. */
   readonly fault?: FaultName | undefined;
 }
 
-/** Clients that are not in every world. So the stories of most seeds stay as they are when there is one more. */
+/** Clients that run only in some seeds, so that adding one leaves the runs of most seeds unchanged. */
 export const optionalClientNames = ["publishers", "archivist", "versioner", "joiner"] as const;
 export type OptionalClientName = (typeof optionalClientNames)[number];
 
-/** Faults that take one copy where another is left. */
+/** Faults that affect one copy while another remains. */
 const copyDamagingFaults: ReadonlySet<FaultName> = new Set([
   "rot a copy",
   "refuse to read",
@@ -80,7 +99,7 @@ const copyDamagingFaults: ReadonlySet<FaultName> = new Set([
   "set a clock",
 ]);
 
-/** Faults after which a node may have lost bytes that it said it held. */
+/** Faults after which a node may have lost data that it acknowledged. */
 const dataLossFaults: ReadonlySet<FaultName> = new Set([
   "fail a sync",
   "flip a bit of a blob",
@@ -90,7 +109,7 @@ const dataLossFaults: ReadonlySet<FaultName> = new Set([
   "empty a data directory",
 ]);
 
-/** What operators do to the group. */
+/** Operator actions on the cluster. */
 const membershipFaults: ReadonlySet<FaultName> = new Set([
   "hand leadership over",
   "add a node",
@@ -172,7 +191,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       frameReordering: unlessOmitted("frame reordering", sometimes(0.1)),
       callBreakRate: unlessOmitted("call breaks", sometimes(0.02)),
       buffersDuringCuts: random.happens(0.5),
-      // Most links are those of one rack; some are of 0.3 MB/s, some lead far away.
+      // Most links are like those within a rack. Some carry only 0.3 MB/s, and some have a high latency.
       bytesPerMs: linkSpeed.pick([Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY, 300]),
       roundTripMs: linkSpeed.pick([0, 0, 200]),
     },

@@ -1,13 +1,14 @@
+/** Runs the simulation for one seed in the current process. */
+
 import type { Violation } from "./checkers/violation.ts";
 import { drawPlan, type PlanOverrides } from "./plan.ts";
 import { runScenario } from "./scenarios/run-scenario.ts";
 import { World } from "./world.ts";
 
-/** What became of one seed. */
 export interface SeedReport {
   readonly seed: number;
   readonly violation: Violation | undefined;
-  /** Equal for two runs of one seed; otherwise something uses randomness of its own. */
+  /** Equal for all runs of one seed. A difference means that some code uses unseeded randomness. */
   readonly traceHash: string;
   readonly trace: readonly string[];
   readonly steps: number;
@@ -15,7 +16,7 @@ export interface SeedReport {
   readonly coverage: Iterable<readonly [string, number]>;
 }
 
-/** Plays one seed from its beginning to its end, or to its first violation. */
+/** Runs the scenario to its end, or to the first violation. */
 export async function runSeed(
   seed: number,
   overrides: PlanOverrides = {},

@@ -1,8 +1,8 @@
+/** The child process of `seed-children.ts`. It runs the seeds that its parent sends, one at a time. */
+
 import type { PlanOverrides } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 import type { SeedResult } from "./seed-children.ts";
-
-// Plays the seeds that its parent asks for, one after the other, until the parent lets go; started by `seed-children.ts`.
 
 const overrides = JSON.parse(process.argv[2] ?? "{}") as PlanOverrides;
 
@@ -23,5 +23,5 @@ async function runAndReport(seed: number): Promise<void> {
 }
 
 process.on("message", (seed) => void runAndReport(seed as number));
-// Ctrl-C reaches every process of the terminal: the parent decides what becomes of the seed under way.
+// Ctrl-C reaches every process in the terminal. The parent decides what happens to the running seed.
 process.on("SIGINT", () => undefined);

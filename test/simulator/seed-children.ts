@@ -1,27 +1,29 @@
+/** Runs seeds in a pool of child processes. */
+
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { fileURLToPath } from "node:url";
 import type { PlanOverrides } from "./plan.ts";
 
-/** What one seed came to, as a child tells it. */
+/** The result of one seed, as reported by a child process. */
 export interface SeedResult {
   readonly seed: number;
   readonly violation: { readonly check: string; readonly message: string } | undefined;
   readonly steps: number;
   readonly simulatedMs: number;
   readonly coverage: readonly (readonly [string, number])[];
-  /** Of the child's CPU, as real time also counts what else the machine does. */
+  /** The child's CPU time. Wall time would depend on the machine's other load. */
   readonly cpuMs: number;
-  /** What the child takes of the machine's memory, now. */
+  /** The child's resident set size after the seed. */
   readonly memoryBytes: number;
 }
 
 const child = fileURLToPath(new URL("seed-child.ts", import.meta.url));
 
 /**
- * One world is small and its garbage short-lived: a large young generation, collected by the thread that plays, suits it.
- * What worlds leave behind is collected once for several of them.
- * Stack traces are off; a replay, which runs without these flags, has them.
+ * A run is small and its garbage is short-lived, which suits a large young generation collected on the main thread. The
+ * old generation is collected only once for several runs. Stack traces are off; a replay runs without these flags and
+ * has them.
  */
 const execArgv = [
   "--single-threaded-gc",
@@ -31,12 +33,12 @@ const execArgv = [
   "--stack-trace-limit=0",
 ];
 
-/** Worlds that are over leave about 100 KiB each behind: calls that are not answered any more. */
+/** Each finished run leaks about 100 KiB of calls that never complete, so processes are recycled. */
 const seedsPerProcess = 1000;
 
 /**
- * Plays seeds in `jobs` processes at a time, each the next one as soon as it is free; tells of each as it ends.
- * @throws {Error} when a process ends by itself; the message names the seed.
+ * Runs seeds in `jobs` processes, each of which takes the next seed when it is free, and reports each result.
+ * @throws {Error} if a process exits unexpectedly; the message names the seed.
  */
 export async function runSeedsInChildren(
   seeds: Iterator<number>,
@@ -68,7 +70,7 @@ async function runInChild(worker: ChildProcess, seed: number): Promise<SeedResul
   const ended = new AbortController();
   const { signal } = ended;
   const exit = once(worker, "exit", { signal }).then(([code, exitSignal]) => {
-    throw new Error(`the process that played seed ${seed} ended with ${code ?? exitSignal}`);
+    throw new Error(`the process that ran seed ${seed} exited with ${code ?? exitSignal}`);
   });
   worker.send(seed);
   try {

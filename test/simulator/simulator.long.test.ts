@@ -5,18 +5,18 @@ import { runCampaign } from "./campaign.ts";
 import { regressions } from "./regression-seeds.ts";
 import { runSeed } from "./run-seed.ts";
 
-/** Most worlds are short: many draws of faults and sizes find more than much time with few of them. */
+/** Most runs are short, because many combinations of faults and sizes find more bugs than a few long runs. */
 const runs = [
-  { count: 294, from: 7, durationMs: 4000, length: "of 4 s" },
-  { count: 40, from: 961, durationMs: undefined, length: "as long as each draws" },
+  { count: 294, from: 7, durationMs: 4000, length: "running 4 s each" },
+  { count: 40, from: 961, durationMs: undefined, length: "with random durations" },
 ];
 for (const { count, from, durationMs, length } of runs)
-  test(`Simulator: none of ${count} seeds violates anything, ${length}`, async () => {
+  test(`Simulator: ${count} seeds pass all checks, ${length}`, async () => {
     const seeds = Array.from({ length: count }, (_, index) => from + index);
     let finished = 0;
     const onSeed = () => {
       finished += 1;
-      if (finished % 50 === 0) console.log(`${finished} of ${count} seeds are played`);
+      if (finished % 50 === 0) console.log(`${finished} of ${count} seeds done`);
     };
     const { failed } = await runCampaign({ seeds, overrides: { durationMs }, jobs: availableParallelism(), onSeed });
     assert.deepEqual(
@@ -26,7 +26,7 @@ for (const { count, from, durationMs, length } of runs)
     assert.equal(finished, count);
   });
 
-test("Simulator: seeds of any length replay bit for bit", async () => {
+test("Simulator: seeds with random durations replay identically", async () => {
   for (const seed of [3, 7, 11]) {
     const [first, second] = [await runSeed(seed), await runSeed(seed, {}, { keepsTrace: true })];
     assert.equal(second.traceHash, first.traceHash, `seed ${seed}`);
@@ -35,7 +35,7 @@ test("Simulator: seeds of any length replay bit for bit", async () => {
 });
 
 for (const { seed, why, nodes, durationMs, hurtsCopies, others = [] } of regressions)
-  test(`Simulator: seed ${seed} stays mended: ${why}`, async () => {
+  test(`Simulator: regression seed ${seed}: ${why}`, async () => {
     const { violation } = await runSeed(seed, { nodes, durationMs, hurtsCopies, others });
     assert.equal(violation, undefined);
   });

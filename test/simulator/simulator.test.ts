@@ -4,7 +4,7 @@ import { runSeed } from "./run-seed.ts";
 
 const durationMs = 4000;
 
-test("Simulator: none of 6 seeds violates anything, each is another story, and one replays bit for bit", async () => {
+test("Simulator: 6 seeds pass all checks with distinct traces, and a replay is identical", async () => {
   const stepsOf = new Map<string, number>();
   for (let seed = 1; seed <= 6; seed += 1) {
     const { violation, traceHash, steps } = await runSeed(seed, { durationMs });

@@ -1,3 +1,8 @@
+/**
+ * A world is one simulated cluster with its network, checkers and virtual time. This module builds it from a plan and
+ * runs it step by step.
+ */
+
 import { type NodeId, parseNodeId } from "../../node/base/ids.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../node/catalog/model/types.ts";
@@ -15,15 +20,14 @@ import { Timeline } from "./runtime/timeline.ts";
 import { Trace } from "./runtime/trace.ts";
 import { createTraceLogger } from "./runtime/trace-logger.ts";
 
-/** The real event loop gets a turn only every so many steps: each step drains its own promises without one. */
+/** The real event loop runs only once in this many steps. Each step drains its own promises without it. */
 const stepsPerTick = 4096;
-/** More steps than any world needs: a world that takes more is in an endless loop. */
+/** More steps than any run needs. A run that reaches this limit is in an endless loop. */
 const maxSteps = 3_000_000;
 
 /** The low-water mark of each disk. */
 export const minFreeBytes = 1 << 16;
 
-/** One cluster in virtual time, from the seed of its plan. */
 export class World {
   readonly plan: Plan;
   readonly timeline = new Timeline();
@@ -31,25 +35,25 @@ export class World {
   readonly coverage = new Coverage();
   readonly hosts: SimulatedHosts;
   checks: Checks;
-  /** Every node that takes part, or once did. */
+  /** Every current or previous member. */
   readonly nodes: SimulatedNode[];
   /** The blank node, until it is added. */
   readonly spare: SimulatedNode;
   readonly damagedNodes: DamagedNodes<SimulatedNode>;
-  /** How many nodes were added and not removed again. Doors whose catalog is behind may list others. */
+  /** The number of nodes added minus those removed. A coordinator with a stale catalog may list a different number. */
   spareMembers = 0;
   /**
-   * Files may be gone, because a disk with the only copy died, or because they were removed after the backup that names them. Elsewhere
-   * they have more replicas than disks may die.
+   * Whether files may be lost, because a disk with the only copy failed or because they were deleted after the restored
+   * backup was taken. In other runs, files have more replicas than disks can fail.
    */
   mayLoseFiles = false;
-  /** How long a client waits for an answer: longer than a node takes to give up a peer that is silent. */
+  /** The client's request timeout. It is longer than a node takes to give up on a silent peer. */
   clientTimeoutMs = 12_000;
-  /** Told when a leader lets another node stand for election. */
+  /** Called when a leader tells another node to start an election. */
   onLeadershipTransfer: (leader: NodeId) => void = () => undefined;
   steps = 0;
   activeFaults = 0;
-  /** Operators that are adding or removing a node, or are about to ask again. */
+  /** The number of node additions and removals that are in flight or about to be retried. */
   membershipChangesInFlight = 0;
   #violation: Violation | undefined;
 
@@ -86,29 +90,32 @@ export class World {
     return this.#violation;
   }
 
-  /** Where damage lies still, a copy may be the last good one, and bytes may be lost. */
+  /** With latent damage, any copy may be the last intact one, and data may be lost. */
   get hasDamage(): boolean {
     return this.nodes.some(({ isLost, isDamaged, hasRot }) => isLost || isDamaged || hasRot);
   }
 
-  /** The first violation counts; what comes after it is only its consequence. */
+  /** Keeps only the first violation, because later ones are its consequences. */
   fail(violation: Violation): void {
     this.#violation ??= violation;
   }
 
-  /** Another group begins with these files, and the disks as they are: nothing binds it that the former one promised. */
+  /**
+   * Resets the checkers for a new cluster with these files on the existing disks. Earlier acknowledgements do not bind
+   * it.
+   */
   resetForNewCluster(files: readonly FileRecord[]): void {
     this.mayLoseFiles = true;
     this.checks = new Checks(this);
     this.checks.replicas.adopt(files);
   }
 
-  /** From now on faults strike it, and clients ask it, like any other. */
+  /** Makes the node a target of faults and clients. */
   addNode(node: SimulatedNode): void {
     if (!this.nodes.includes(node)) this.nodes.push(node);
   }
 
-  /** No node may go on running when it is over. */
+  /** Terminates all processes at the end of a run. */
   stop(): void {
     for (const node of this.nodes) node.process?.terminate();
   }
@@ -123,7 +130,7 @@ export class World {
     return createTraceLogger(this.trace, node);
   }
 
-  /** Lets virtual time pass until `scenario` has ended, or something was violated. */
+  /** Advances virtual time until `scenario` finishes or a check fails. */
   run(scenario: Promise<void>): Promise<void> {
     let isDone = false;
     return new Promise((resolve, reject) => {
@@ -137,8 +144,8 @@ export class World {
           else this.fail(violationOf("the scenario", error));
         },
       );
-      // In production it ends the process; here only a bug leaves a promise that is not awaited.
-      const onUnhandled = (error: unknown) => this.fail(violationOf("a promise that is not awaited", error));
+      // In production, an unhandled rejection ends the process. Here it is always a bug.
+      const onUnhandled = (error: unknown) => this.fail(violationOf("an unhandled rejection", error));
       process.on("unhandledRejection", onUnhandled);
       const finish = (settle: () => void) => {
         process.off("unhandledRejection", onUnhandled);
@@ -148,14 +155,14 @@ export class World {
         if (isDone || this.#violation !== undefined) return finish(resolve);
         this.steps += 1;
         try {
-          assertCheck("Liveness", this.timeline.step(), () => "nothing will ever happen any more");
-          assertCheck("Liveness", this.steps < maxSteps, () => `it goes on for ever: ${maxSteps} steps`);
+          assertCheck("Liveness", this.timeline.step(), () => "deadlock: no timer is pending");
+          assertCheck("Liveness", this.steps < maxSteps, () => `endless loop: ${maxSteps} steps`);
         } catch (error) {
           if (error instanceof Violation) this.fail(error);
           else return finish(() => reject(error));
         }
         if (this.steps % stepsPerTick === 0) setImmediate(step);
-        // From a microtask, so that every promise that this step settles has had its turn before the next tick.
+        // Schedule from a microtask, so that every promise settled by this step has run before the next tick.
         else queueMicrotask(() => process.nextTick(step));
       };
       step();

@@ -1,3 +1,5 @@
+/** Connects the invariant checkers to the nodes, disks and network of a simulation. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { CatalogMeta } from "../../../node/catalog/apply/apply.ts";
@@ -34,7 +36,7 @@ interface CheckedWorld {
   fail(violation: Violation): void;
 }
 
-/** All that is checked while the world runs. What a check throws ends the run, and never disturbs the node it looks at. */
+/** All checks made during a run. A violation ends the run, and is never thrown into the node under observation. */
 export class Checks {
   readonly #world: CheckedWorld;
   readonly consensus: ConsensusChecks;
@@ -42,9 +44,9 @@ export class Checks {
   readonly copies: LastCopyChecks;
   readonly publicNames = new PublicNameChecks();
   readonly #raftCoverage: RaftCoverage;
-  /** The nodes that have taken part with their present data directory. */
+  /** The nodes that have joined the cluster with their current data directory. */
   readonly #joined = new Set<NodeId>();
-  /** The digest of the whole catalog at each index at which any node stopped. */
+  /** The catalog digest at each index at which any node finished applying a batch. */
   readonly #digests = new Map<number, string>();
   readonly #metas = new Map<NodeId, CatalogMeta>();
 
@@ -65,7 +67,7 @@ export class Checks {
     );
   }
 
-  /** What the node has applied since its start; undefined before it serves. */
+  /** The metadata of the node's catalog; undefined until the current process has opened it. */
   metaOf(node: NodeId): CatalogMeta | undefined {
     return this.#metas.get(node);
   }
@@ -79,27 +81,27 @@ export class Checks {
     this.#metas.delete(node);
   }
 
-  /** The power of the node was cut, or it removed what it does not need any more. */
+  /** Called after a power cut, and after the node has deleted a segment. */
   checkReplicasDurable(node: NodeId): void {
     this.#guard(() => this.replicas.keeps(node));
   }
 
-  /** A process is about to destroy copies on its own disk. */
+  /** Called before a process destroys copies on its own disk. */
   beforeDestroy(destruction: Destruction): void {
     this.#guard(() => this.copies.beforeDestroy(destruction));
   }
 
-  /** A deposit is answered that was called at `calledAt`. */
+  /** Called when a deposit that was sent at `calledAt` is acknowledged. */
   onAcknowledged(record: FileRecord, calledAt: number): void {
     this.#guard(() => this.copies.onAcknowledged(record, calledAt));
   }
 
-  /** A node answers that a file is lost. */
+  /** Called when a node reports a file as lost. */
   onReportedLost(record: FileRecord, reporter: NodeId): void {
     this.#guard(() => this.copies.onReportedLost(record, reporter));
   }
 
-  /** What the node promised in a former incarnation does not bind: it was removed. */
+  /** Forgets the votes, acknowledgements and replicas of a removed node's previous incarnation. */
   forget(node: NodeId): void {
     this.consensus.forget(node);
     this.replicas.forget(node);
@@ -117,12 +119,12 @@ export class Checks {
         this.#raftCoverage.onStart(from.applied, from.configuration);
         this.#guard(() => {
           assertCheck("ConfigurationKept", isDeepStrictEqual(from.configuration, meta.configuration), () => {
-            return `${node} begins with another configuration than is in its catalog`;
+            return `${node} starts with a configuration that differs from the one in its catalog`;
           });
           this.consensus.onStart(node, from);
           this.#metas.delete(node);
           this.#checkApplied(node, meta);
-          // Where copies are hurt, a disk may hide files at a start: they are found later.
+          // If the plan damages copies, a disk may hide files at startup. The node finds them later.
           if (!this.#world.plan.hurtsCopies) this.replicas.checkIndexed(node);
         });
         return this.#watch(node, core);
@@ -133,7 +135,7 @@ export class Checks {
           const catalog = applier.catalog;
           const level = catalog && readLevel(catalog);
           assertCheck("KnownLevel", level === undefined || level <= this.#world.node(node).level, () => {
-            return `${node} follows no level ${level}, and decides by it`;
+            return `${node} applies entries at level ${level}, which it does not support`;
           });
           this.replicas.onApplied(batch, this.consensus.committed, catalog);
           this.publicNames.onApplied(node, catalog);
@@ -141,7 +143,7 @@ export class Checks {
       installed: () => this.#world.coverage.count("snapshots installed"),
       firstCatalogInstalled: () => {
         const isReturning = this.#joined.has(node);
-        this.#world.coverage.count(isReturning ? "catalog reinstalled on start" : "catalogs of newcomers");
+        this.#world.coverage.count(isReturning ? "catalog reinstalled on start" : "catalogs installed on new nodes");
       },
     };
   }
@@ -178,7 +180,7 @@ export class Checks {
       assertCheck(
         "EqualCatalogs",
         known === digest,
-        () => `the catalog of ${node} at ${index} is not that of the others`,
+        () => `the catalog of ${node} at index ${index} differs from that of another node`,
       );
   }
 

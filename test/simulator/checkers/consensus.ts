@@ -1,3 +1,8 @@
+/**
+ * Checks Raft's safety properties (figure 3 of the paper) and this implementation's own guarantees after every step of
+ * every consensus core.
+ */
+
 import { type LogIndex, logIndex, type NodeId, type Term, term as termOf } from "../../../node/base/ids.ts";
 import { ConfigurationHistory } from "../../../node/raft/configuration-history.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
@@ -17,23 +22,23 @@ import { assertCheck } from "./violation.ts";
 
 const emptyPosition: LogPosition = { index: logIndex(0), term: termOf(0) };
 
-/** What one node promised to others; it holds across restarts. */
+/** The votes and acknowledgements that a node has sent. They must survive restarts. */
 interface NodeAcks {
   term: number;
-  /** Up to here its log was acknowledged, and not overwritten since. */
+  /** The highest index that was acknowledged and has not been overwritten since. */
   index: number;
-  /** The last acknowledged entry: no later leader may lack what was committed up to there. */
+  /** The last acknowledged entry. Every later leader must have the entries committed up to it. */
   last: LogPosition;
   readonly votes: Map<Term, NodeId>;
 }
 
-/** What outlives a power cut on each disk; unknown where the disk was damaged. */
+/** The Raft state on each disk that would survive a power cut; "unknown" if the disk was damaged. */
 export interface DurableRaftState {
   termOf(node: NodeId, index: number): number | undefined | "unknown";
   voteOf(node: NodeId): { readonly term: number; readonly votedFor?: NodeId | undefined } | undefined | "unknown";
 }
 
-/** One core, from its start to the end of its process. */
+/** The observed state of one core, for the lifetime of its process. */
 interface CoreState {
   readonly node: NodeId;
   readonly log: LogView;
@@ -41,29 +46,27 @@ interface CoreState {
   term: Term;
   votedFor: NodeId | undefined;
   role: Effects["leadership"];
-  /** Its own disk has everything up to here. */
+  /** The highest index that is synced to the node's disk. */
   persisted: number;
   committed: number;
-  /** What it knew to be committed when it was elected. */
+  /** The commit index when the node was elected. */
   committedBefore: number;
   configurationEntries: number[];
   votesReceived: VotesReceived;
   hasLostAcks: boolean;
 }
 
-/** Raft's safety properties (figure 3) and this implementation's own promises, checked after every step of every core. */
 export class ConsensusChecks {
   readonly #coverage: Coverage;
-  /** Asks the disk itself. */
   readonly #disks: DurableRaftState;
   readonly #cores = new Map<NodeId, CoreState>();
   readonly #acks = new Map<NodeId, NodeAcks>();
   readonly #leaders = new Map<Term, NodeId>();
-  /** Every entry that any node was ever told is committed, by index. */
+  /** Every entry that any core has reported as committed, by index. */
   readonly committed: Entry[] = [];
-  /** The term in which that was first known of each; it was committed then or before. */
+  /** The term in which each entry was first seen committed. It was committed in that term or earlier. */
   readonly #committedIn: Term[] = [];
-  /** Every entry that was ever appended anywhere, by index and term: its bytes, and the term before it. */
+  /** Every entry that any node has appended, by index and term, with the term of the preceding entry. */
   readonly #appended = new Map<string, { readonly entry: Entry; readonly before: Term | undefined }>();
   readonly #readFloors = new Map<string, number>();
   /** The highest commit index that any core has claimed. */
@@ -82,7 +85,7 @@ export class ConsensusChecks {
     const { hardState, lostAcks, logBase, termRuns, lastIndex, applied } = from;
     const acks = this.#acksOf(node);
     assertCheck("PromisesSurvive", hardState.term >= acks.term, () => {
-      return `${node} promised in term ${acks.term} and restarts in ${hardState.term}`;
+      return `${node} voted or acknowledged in term ${acks.term} but restarts in term ${hardState.term}`;
     });
     const vote = acks.votes.get(hardState.term);
     assertCheck("OneVotePerTerm", vote === undefined || hardState.votedFor === vote, () => {
@@ -90,9 +93,9 @@ export class ConsensusChecks {
     });
     const keepsAcks = lostAcks || lastIndex >= acks.index || logBase.index >= acks.index;
     assertCheck("PromisesSurvive", keepsAcks, () => {
-      return `${node} acknowledged ${acks.index} and restarts with ${lastIndex}, without a doubt`;
+      return `${node} acknowledged ${acks.index} but restarts with ${lastIndex}, and does not detect the loss`;
     });
-    if (lostAcks) this.#coverage.count("lost promises found");
+    if (lostAcks) this.#coverage.count("lost acks detected");
     const coreState: CoreState = {
       node,
       log: new LogView(logBase, termRuns, lastIndex),
@@ -118,13 +121,13 @@ export class ConsensusChecks {
     this.#cores.delete(node);
   }
 
-  /** What the node promised in a former incarnation does not bind, and its reads were never those of the next one. */
+  /** Forgets the acknowledgements and reads of the node's previous incarnation. */
   forget(node: NodeId): void {
     this.#acks.delete(node);
     for (const key of this.#readFloors.keys()) if (key.startsWith(`${node} `)) this.#readFloors.delete(key);
   }
 
-  /** Before the step: what it is asked. */
+  /** Records the commit index at the time of each read request. */
   beforeStep(node: NodeId, input: Input): void {
     if (input.type === "read") {
       const key = `${node} ${input.position}`;
@@ -144,7 +147,7 @@ export class ConsensusChecks {
     assertCheck(
       "Invariant",
       committedConflict === undefined,
-      () => `${node} has committed ${committedConflict?.index}, and its leader something else`,
+      () => `${node} has committed ${committedConflict?.index}, but its leader has a different entry there`,
     );
     this.#checkHardState(coreState, effects);
     // A leader that steps down may overwrite its log in the same step.
@@ -158,11 +161,11 @@ export class ConsensusChecks {
     this.#checkReads(coreState, effects);
     if (coreState.hasLostAcks && !core.status().lostAcks) {
       coreState.hasLostAcks = false;
-      this.#coverage.count("lost promises refilled");
+      this.#coverage.count("lost acks recovered");
     }
   }
 
-  /** A message leaves its node: whatever it promises is promised now. */
+  /** Called when a message leaves its node. From then on, the vote or acknowledgement in it is binding. */
   onSent(from: NodeId, to: NodeId, message: RaftMessage): void {
     const acks = this.#acksOf(from);
     if (message.type === "vote-response" && message.granted) {
@@ -181,7 +184,7 @@ export class ConsensusChecks {
       assertCheck(
         "OneVotePerTerm",
         before === from,
-        () => `${from} stands in term ${message.term} and voted for ${before}`,
+        () => `${from} is a candidate in term ${message.term} but voted for ${before}`,
       );
       acks.votes.set(message.term, from);
       this.#checkVoteIsDurable(from, message.term, from);
@@ -191,7 +194,7 @@ export class ConsensusChecks {
       acks.term = Math.max(acks.term, message.term);
       const { matchIndex } = message.result;
       acks.index = Math.max(acks.index, matchIndex);
-      // A response of an older term may name entries that are being overwritten: they were on the disk, and are not counted.
+      // A response from an older term may refer to entries that were on disk but are being overwritten. Skip those.
       const coreState = this.#cores.get(from);
       const term = coreState?.term === message.term ? coreState.log.termAt(matchIndex) : undefined;
       assertCheck("AckAfterSync", term === undefined || this.#isDurableOn(from, matchIndex, term), () => {
@@ -207,7 +210,7 @@ export class ConsensusChecks {
     const durable = this.#disks.voteOf(node);
     if (durable === "unknown" || (durable !== undefined && durable.term > term)) return;
     assertCheck("VoteAfterSync", durable?.term === term && durable.votedFor === candidate, () => {
-      return `${node} votes for ${candidate} in ${term}; its disk has ${durable?.votedFor} in ${durable?.term}`;
+      return `${node} votes for ${candidate} in term ${term}, but its disk has ${durable?.votedFor} in term ${durable?.term}`;
     });
   }
 
@@ -230,7 +233,7 @@ export class ConsensusChecks {
     const [first] = append;
     if (first === undefined) return;
     if (first.index <= log.lastIndex) {
-      assertCheck("LeaderAppendOnly", role?.role !== "leader", () => `${node} leads and overwrites ${first.index}`);
+      assertCheck("LeaderAppendOnly", role?.role !== "leader", () => `leader ${node} overwrites ${first.index}`);
       assertCheck("OnlyConflictsTruncate", log.termAt(first.index) !== first.term, () => {
         return `${node} overwrites ${first.index} of term ${first.term} with itself`;
       });
@@ -272,7 +275,7 @@ export class ConsensusChecks {
     }
   }
 
-  /** LogMatching, by induction: an entry of one index and term has the same bytes everywhere, and follows the same term. */
+  /** Checks LogMatching by induction: entries with the same index and term have the same bytes and preceding term. */
   #checkMatching(node: NodeId, entry: Entry, before: Term | undefined): void {
     const key = `${entry.index} ${entry.term}`;
     const known = this.#appended.get(key);
@@ -281,7 +284,7 @@ export class ConsensusChecks {
       return;
     }
     const isSame = known.entry.kind === entry.kind && Buffer.compare(known.entry.data, entry.data) === 0;
-    assertCheck("LogMatching", isSame, () => `${node} has another entry ${entry.index} of term ${entry.term}`);
+    assertCheck("LogMatching", isSame, () => `${node} has a different entry ${entry.index} of term ${entry.term}`);
     const follows = before === undefined || known.before === undefined || before === known.before;
     assertCheck(
       "LogMatching",
@@ -301,13 +304,17 @@ export class ConsensusChecks {
     if (role.role !== "leader") return;
     const leader = this.#leaders.get(role.term) ?? node;
     assertCheck("ElectionSafety", leader === node, () => `${leader} and ${node} lead term ${role.term}`);
-    assertCheck("NoDoubtfulLeader", !coreState.hasLostAcks, () => `${node} leads, though its log lost promises`);
+    assertCheck(
+      "NoDoubtfulLeader",
+      !coreState.hasLostAcks,
+      () => `${node} leads, although its log lost acknowledged entries`,
+    );
     if (this.#leaders.has(role.term)) return;
     this.#leaders.set(role.term, node);
     checkElected(coreState, role.term);
     for (let index = log.base.index + 1; index < this.committed.length; index += 1) {
       const entry = this.committed[index];
-      // Votes of an old term may come so late that its leader has successors already, whose entries it need not have.
+      // Votes may arrive so late that later leaders exist already. This leader need not have their entries.
       if (entry === undefined || (this.#committedIn[index] ?? 0) >= role.term) continue;
       assertCheck("LeaderCompleteness", log.termAt(index) === entry.term, () => {
         return `${node} leads term ${role.term} without the committed ${index} of term ${entry.term}`;
@@ -315,7 +322,7 @@ export class ConsensusChecks {
     }
   }
 
-  /** Checked whenever a core shows a higher commit index than any before it: what it tells others, or hands out. */
+  /** Checks each new highest commit index, as soon as a core sends it in a message or emits the committed entries. */
   #checkCommit(coreState: CoreState, { messages, committed }: Effects, core: ConsensusCore): void {
     const commitIndexIn = (message: RaftMessage) => ("commitIndex" in message ? message.commitIndex : 0);
     const reported = messages.reduce(
@@ -344,7 +351,7 @@ export class ConsensusChecks {
       assertCheck(
         "CommitGrows",
         index === coreState.committed + 1,
-        () => `${node} is handed ${index} after ${coreState.committed}`,
+        () => `${node} applies ${index} after ${coreState.committed}`,
       );
       coreState.committed = index;
       assertCheck(
@@ -358,13 +365,13 @@ export class ConsensusChecks {
         this.#committedIn[index] = coreState.term;
       } else {
         const isSame = known.term === term && known.kind === kind && Buffer.compare(known.data, data) === 0;
-        assertCheck("StateMachineSafety", isSame, () => `${node} is handed another entry ${index} than others`);
+        assertCheck("StateMachineSafety", isSame, () => `${node} applies a different entry ${index} than other nodes`);
       }
     }
     if (entries.length > 0) coreState.configurations.compactThrough(coreState.committed as LogIndex);
   }
 
-  /** What is committed is on the disks of a majority; of both majorities while the configuration is joint. */
+  /** A committed entry must be durable on a majority, and on both majorities of a joint configuration. */
   #checkMajority(coreState: CoreState, { index, term }: LogPosition): void {
     const { voters, outgoing } = coreState.configurations.current;
     for (const voterSet of [voters, outgoing]) {
@@ -384,9 +391,9 @@ export class ConsensusChecks {
   #checkReads({ node }: CoreState, { confirmedReads, refusedReads }: Effects): void {
     for (const { position, readIndex } of confirmedReads) {
       const floor = this.#readFloors.get(`${node} ${position}`);
-      assertCheck("LinearizableReads", floor !== undefined, () => `read ${position} of ${node} was never asked`);
+      assertCheck("LinearizableReads", floor !== undefined, () => `read ${position} of ${node} was never requested`);
       assertCheck("LinearizableReads", readIndex >= floor, () => {
-        return `${node} reads at ${readIndex}, ${floor} was committed before it asked`;
+        return `${node} reads at ${readIndex}, but ${floor} was committed before the request`;
       });
     }
     if (confirmedReads.length > 0) this.#coverage.count("reads confirmed", confirmedReads.length);

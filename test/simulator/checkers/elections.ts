@@ -1,3 +1,5 @@
+/** Checks the votes that a consensus core grants, and that each leader was elected by a majority. */
+
 import type { NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConfigurationHistory } from "../../../node/raft/configuration-history.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
@@ -5,13 +7,13 @@ import type { Effects, LogPosition, RaftMessage } from "../../../node/raft/types
 import type { LogView } from "./log-view.ts";
 import { assertCheck } from "./violation.ts";
 
-/** The nodes whose votes for a core arrived, in its term. */
+/** The nodes whose votes a core has received in one term. */
 export interface VotesReceived {
   readonly term: Term;
   readonly voters: Set<NodeId>;
 }
 
-/** One core, as far as it votes and is voted for. */
+/** The part of a core's state that matters for elections. */
 interface VoterState {
   readonly node: NodeId;
   readonly log: LogView;
@@ -20,7 +22,7 @@ interface VoterState {
   readonly hasLostAcks: boolean;
 }
 
-/** Whom a core votes for, and who votes for it. */
+/** Records the votes that a core receives, and checks those that it grants. */
 export function checkVotes(
   voterState: VoterState,
   from: NodeId,
@@ -41,7 +43,7 @@ export function checkVotes(
   if (!isGranted) return;
   const coversAcks = !voterState.hasLostAcks || isUpToDateWith(message.last, acknowledged);
   assertCheck("NoDoubtfulVote", coversAcks, () => {
-    return `${node} lost some of what it acknowledged up to ${acknowledged.index}, and votes for ${from}, who may lack that`;
+    return `${node} lost entries that it acknowledged up to ${acknowledged.index}, but votes for ${from}, which may lack them`;
   });
   const { term = 0 as Term, index } = { term: log.termAt(log.lastIndex), index: log.lastIndex };
   const isCovered = message.last.term > term || (message.last.term === term && message.last.index >= index);
@@ -50,7 +52,7 @@ export function checkVotes(
   });
 }
 
-/** Whether votes of a majority arrived; of both majorities while the configuration is joint. */
+/** A leader must have received votes from a majority, and from both majorities of a joint configuration. */
 export function checkElected({ node, configurations, votesReceived }: VoterState, term: Term): void {
   const { voters, outgoing } = configurations.current;
   for (const voterSet of [voters, outgoing]) {

@@ -1,8 +1,11 @@
+/**
+ * Mirrors a consensus core's log, including unsynced entries, for the checkers: its base and the term of each entry.
+ */
+
 import type { LogIndex, Term } from "../../../node/base/ids.ts";
 import { logIndex } from "../../../node/base/ids.ts";
 import type { Entry, LogPosition } from "../../../node/raft/types.ts";
 
-/** What one core holds in its log, synced or not, followed from outside: where it begins, and the term of each entry. */
 export class LogView {
   #base: LogPosition;
   #terms: Term[] = [];

@@ -1,3 +1,5 @@
+/** Checks that in every node's catalog a public name has at most one owner, and that the owner's folder agrees. */
+
 import type { ClientId, NodeId } from "../../../node/base/ids.ts";
 import { foldersIn } from "../../../node/catalog/folders/read-folders.ts";
 import type { PublicName } from "../../../node/catalog/model/names.ts";
@@ -5,17 +7,16 @@ import type { CatalogView } from "../../../node/catalog/model/types.ts";
 import { parsePublicName, readPublicNameOwner } from "../../../node/catalog/tables/publications.ts";
 import { assertCheck } from "./violation.ts";
 
-/** What the clients of a world ask for: fewer than there are clients. */
+/** The names that the clients compete for. There are fewer names than clients. */
 export const publicNames = ["show", "window"].map((name) => parsePublicName(name) as PublicName);
 
-/** The folder that each of them publishes. */
+/** The folder that each client publishes. */
 export const publishedBucket = "shown/";
 
-/** In the catalog of each node a public name has one owner, who knows of it. */
 export class PublicNameChecks {
   readonly #clients = new Set<ClientId>();
 
-  /** One of the clients that publish folders. */
+  /** Registers a client that publishes folders. */
   watch(client: ClientId): void {
     this.#clients.add(client);
   }
@@ -28,7 +29,7 @@ export class PublicNameChecks {
         foldersIn(catalog, id, publishedBucket).some(({ publication }) => publication?.name === name),
       );
       assertCheck("OneOwner", owners.length === (owner === undefined ? 0 : 1) && owners[0] === owner, () => {
-        return `by ${node} the public name ${name} is that of ${owner}, and ${owners.join(" and ") || "nobody"} has it`;
+        return `on ${node} the public name ${name} is owned by ${owner}, but used by ${owners.join(" and ") || "nobody"}`;
       });
     }
   }

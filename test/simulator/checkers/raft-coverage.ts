@@ -1,9 +1,10 @@
+/** Counts elections and membership changes for the coverage report. It checks nothing. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { decodeConfiguration, isJoint } from "../../../node/raft/configuration.ts";
 import type { Configuration, Effects, Entry, Leadership } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 
-/** Counts the turns that elections and changes of members took; checks nothing. */
 export class RaftCoverage {
   readonly #coverage: Coverage;
   /** The newest term in which a node was candidate or leader. */
@@ -20,7 +21,7 @@ export class RaftCoverage {
     this.#coverage = coverage;
   }
 
-  /** Every core begins from a committed configuration. */
+  /** Every core starts from a committed configuration. */
   onStart(index: number, configuration: Configuration): void {
     this.#setConfiguration(index, configuration);
   }

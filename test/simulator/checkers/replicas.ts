@@ -1,3 +1,5 @@
+/** Checks the replicas listed in file records against the placement rules and the actual content of the disks. */
+
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { levelOfCommand } from "../../../node/catalog/commands/command-layouts.ts";
 import type { Command, Proposal } from "../../../node/catalog/commands/command-types.ts";
@@ -11,39 +13,39 @@ import type { Entry } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 import { assertCheck } from "./violation.ts";
 
-/** What happened between two looks. */
+/** The changes made by one applied batch. */
 interface BatchChanges {
   /** Blobs of which a replica was reported lost. */
   readonly lost: Set<BlobId>;
-  /** The smallest count that a file was given. */
+  /** The lowest replica count that each file was given. */
   readonly minCounts: Map<string, number>;
 }
 
-/** What lies on the disks of the nodes. */
+/** Direct access to the nodes' disks. */
 export interface ReplicaDisks {
-  /** Whether a blob outlives a power cut there. */
+  /** Whether the blob would survive a power cut on this node. */
   isDurable(node: NodeId, blobId: BlobId): boolean;
   /** Whether a small blob is intact on the disk, but missing from the node's index. */
   isUnindexed(node: NodeId, blobId: BlobId): boolean;
 }
 
 /**
- * What the records may say. Checked when the first node applies the commands: until then no node can have deleted anything
- * because of a later one.
+ * Checks each command when the first node applies it. At that point no node can have deleted anything because of a
+ * later command.
  */
 export class ReplicaChecks {
   readonly #coverage: Coverage;
   readonly #disks: ReplicaDisks;
   #checkedIndex = 0;
-  /** Whether `#files` is still that of index `#checkedIndex`; it is not while no catalog could be read. */
+  /** Whether `#files` reflects `#checkedIndex`. False while no catalog could be read. */
   #isCurrent = true;
   #isRestored = false;
-  /** Nodes that had another disk before. */
+  /** Nodes whose disk was replaced. */
   readonly #replacedDisks = new Set<NodeId>();
   readonly #commands = new Set<string>();
-  /** The entry that decided each command. */
+  /** The log index at which each command was decided. */
   readonly #decidedAt = new Map<string, number>();
-  /** Where each file was last seen, and with how many verified copies. */
+  /** The last seen record of each file, and its number of verified copies. */
   readonly #files = new Map<BlobId, { readonly record: FileRecord; readonly present: number }>();
 
   constructor(coverage: Coverage, disks: ReplicaDisks) {
@@ -51,35 +53,35 @@ export class ReplicaChecks {
     this.#disks = disks;
   }
 
-  /** The files that a restored group begins with. Where their replicas are it has yet to find out. */
+  /** Sets the initial files of a restored cluster, which has yet to locate their replicas. */
   adopt(files: readonly FileRecord[]): void {
     this.#isRestored = true;
     this.#checkedIndex = -1;
     for (const record of files) this.#files.set(record.blob.blobId, { record, present: 0 });
   }
 
-  /** The file that has these bytes, by the newest catalog; undefined: none, or it cannot be told now. */
+  /** The file that has this blob in the newest catalog; undefined if there is none or no catalog is readable. */
   fileOf(blobId: BlobId): FileRecord | undefined {
     return this.#isCurrent ? this.#files.get(blobId)?.record : undefined;
   }
 
-  /** By the newest catalog. */
+  /** The files in the newest catalog. */
   files(): readonly FileRecord[] {
     return this.#isCurrent ? [...this.#files.values()].map(({ record }) => record) : [];
   }
 
-  /** Another disk is in the node: what lay on the former one does not count. */
+  /** Excludes a node whose disk was replaced from the durability and index checks. */
   forget(node: NodeId): void {
     this.#replacedDisks.add(node);
   }
 
-  /** Each node has the replicas that the records name on it. */
+  /** Every replica that the records list as present on the node must be durable there. */
   keeps(node: NodeId): void {
     if (this.#isRestored || !this.#isCurrent || this.#replacedDisks.has(node)) return;
     for (const [blobId, { record }] of this.#files) if (isPresentOn(record, node)) this.#assertDurable(node, blobId);
   }
 
-  /** A node that was started again finds everything that is whole, whatever is damaged beside it. */
+  /** A restarted node must find every intact blob, even next to damaged ones. */
   checkIndexed(node: NodeId): void {
     if (this.#isRestored || !this.#isCurrent || this.#replacedDisks.has(node)) return;
     for (const [blobId, { record }] of this.#files)
@@ -87,13 +89,13 @@ export class ReplicaChecks {
         assertCheck(
           "FoundAgain",
           !this.#disks.isUnindexed(node, blobId),
-          () => `${node} has blob ${blobId}, and does not know`,
+          () => `${node} has blob ${blobId} on disk, but not in its index`,
         );
   }
 
   onApplied(batch: AppliedBatch, committed: readonly (Entry | undefined)[], catalog: CatalogView | undefined): void {
     if (batch.applied <= this.#checkedIndex) return;
-    // The index of a restored group begins far behind that of the former one.
+    // The log of a restored cluster starts at a much higher index than the previous cluster reached.
     if (this.#checkedIndex < 0) this.#checkedIndex = batch.applied - 1;
     const expired = batch.results.filter(({ outcome }) => outcome.type === "refused" && outcome.code === "expired");
     if (expired.length > 0) this.#coverage.count("commands expired", expired.length);
@@ -118,7 +120,7 @@ export class ReplicaChecks {
     this.#checkCopies(catalog, changes);
   }
 
-  /** A proposal that has not expired knows of all decisions after its basis. */
+  /** A proposal that has not expired must not repeat a decision made after its basis. */
   #checkDecidedOnce({ results }: AppliedBatch, committed: readonly (Entry | undefined)[]): void {
     for (const { index, id, outcome } of results) {
       const entry = committed[index];
@@ -139,7 +141,7 @@ export class ReplicaChecks {
     return proposal;
   }
 
-  /** Bytes are only accepted that more than half of the nodes have that shall have them. */
+  /** A deposit is accepted only if more than half of its intended holders have a copy. */
   #checkCount(command: Command, outcome: Outcome | undefined, catalog: CatalogView): void {
     if (command.type !== "deposit" || outcome?.type !== "deposited") return;
     const { record } = outcome;
@@ -152,7 +154,7 @@ export class ReplicaChecks {
 
   #checkCommand(command: Command, catalog: CatalogView, { lost, minCounts }: BatchChanges): void {
     assertCheck("KnownLevel", levelOfCommand(command) <= readLevel(catalog), () => {
-      return `${command.type} is ordered before the group has its level`;
+      return `${command.type} is proposed before the cluster has reached its level`;
     });
     if (command.type === "raise-level") this.#coverage.count("levels raised");
     if (command.type === "migrate") this.#coverage.count("versions migrated", command.versions.length);
@@ -165,14 +167,14 @@ export class ReplicaChecks {
       for (const { node } of command.copies) this.#checkPresent(catalog, node, command.blobId);
     if (command.type === "note-away") this.#coverage.count(command.away ? "nodes away" : "nodes back");
     if (command.type === "move-replicas") this.#coverage.count("replicas moved to emptier disks", command.files.length);
-    if (command.type === "reassign-replicas") this.#coverage.count("replicas named elsewhere", command.files.length);
+    if (command.type === "reassign-replicas") this.#coverage.count("replicas reassigned", command.files.length);
     if (command.type !== "report-replicas") return;
     for (const { type, blobId } of command.reports) {
       if (type === "made") this.#checkPresent(catalog, command.node, blobId);
       if (type === "made") this.#coverage.count("replicas repaired");
       if (type === "dropped") this.#coverage.count("replicas dropped");
       if (type === "lost") {
-        this.#coverage.count("damaged replicas met");
+        this.#coverage.count("damaged replicas detected");
         lost.add(blobId);
       }
     }
@@ -183,14 +185,16 @@ export class ReplicaChecks {
     this.#files.set(record.blob.blobId, { record, present: presentCount(record) });
   }
 
-  /** Add before drop: no file has fewer verified copies than before, and fewer than are wanted, unless one was lost. */
+  /**
+   * Add before drop: unless a replica was lost, a file's verified copies must not decrease to below its replica count.
+   */
   #checkCopies(catalog: CatalogView, { lost, minCounts }: BatchChanges): void {
     const level = readLevel(catalog);
     const members = readMembers(catalog);
-    // Where no other node can take the replicas of a removed one, its removal does not wait for them.
+    // Removing a node does not wait for replicas that no other node can take.
     const isLeaving = members.some(({ state }) => state === "leaving");
     const maxReplicas = isLeaving ? Math.max(1, placementMembers(members).length) : Number.POSITIVE_INFINITY;
-    // Replicas on nodes that an operator has given up do not count.
+    // Replicas on nodes that an operator has declared lost do not count.
     const lostNodes = members.filter(({ state }) => state === "lost").map(({ id }) => id);
     for (const [blobId, { record, present: before }] of this.#files) {
       const present = Math.min(before, presentCount(record, lostNodes));
@@ -216,14 +220,14 @@ export class ReplicaChecks {
     }
   }
 
-  /** A record that a later command of the same batch changes again is skipped. */
+  /** Skips a replica that a later command in the same batch has changed again. */
   #checkPresent(catalog: CatalogView, node: NodeId, blobId: BlobId): void {
     if (readReplica(catalog, node, blobId)?.state === "present") this.#assertDurable(node, blobId);
   }
 
   #assertDurable(node: NodeId, blobId: BlobId): void {
     assertCheck("OnlySyncedReplicas", this.#disks.isDurable(node, blobId), () => {
-      return `a record names blob ${blobId} as present on ${node}, whose disk may lose it, or has`;
+      return `a record lists blob ${blobId} as present on ${node}, where it is missing or not durable`;
     });
   }
 }

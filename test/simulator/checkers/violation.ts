@@ -1,6 +1,8 @@
+/** The names of the simulator's checks, and the error that a failed check throws. */
+
 import { InvariantError } from "../../../node/base/invariant.ts";
 
-/** All that is checked. `Invariant`: the production code's own; `NoBug`: any other exception that was not expected. */
+/** `Invariant` is a failed invariant in the production code. `NoBug` is any other unexpected exception. */
 export type CheckName =
   | "AckAfterSync"
   | "AddBeforeDrop"
@@ -63,10 +65,9 @@ export type CheckName =
   | "VoteAfterSync"
   | "WholeStaysIn";
 
-/** Something that must never be, whatever happens to the nodes: the run ends with it. */
+/** A failed check. It ends the run. */
 export class Violation extends Error {
   override readonly name = "Violation";
-  /** Which of the checks found it. */
   readonly check: CheckName;
 
   constructor(check: CheckName, message: string, options?: ErrorOptions) {
@@ -75,14 +76,14 @@ export class Violation extends Error {
   }
 }
 
-/** What a bug is as a violation. */
+/** Converts an unexpected error into a violation. */
 export function violationOf(where: string, error: unknown): Violation {
   if (error instanceof Violation) return error;
   const check = error instanceof InvariantError ? "Invariant" : "NoBug";
   return new Violation(check, `${where}: ${String(error)}`, { cause: error });
 }
 
-/** @throws {Violation} unless `condition` holds; the words are only made then. */
+/** @throws {Violation} unless `condition` holds. `describe` is called only on failure. */
 export function assertCheck(check: CheckName, condition: unknown, describe: () => string): asserts condition {
   if (!condition) throw new Violation(check, describe());
 }

@@ -1,3 +1,5 @@
+/** Checks that acknowledged content can still be read after the faults have healed. */
+
 import { hasCode } from "../../../node/base/errors.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
 import type { Service } from "../../../node/service/service.ts";
@@ -10,19 +12,18 @@ import type { SimulatedClient } from "./simulated-client.ts";
 
 const timeoutMs = 120_000;
 const pollIntervalMs = 200;
-/** So long is tried what may be lost. */
+/** How long to retry if disk damage may have destroyed the content. */
 const damagedTimeoutMs = 1000;
 
-/** What somebody was told is kept. */
 interface ExpectedContent {
   readonly check: CheckName;
-  /** For the message. */
+  /** Describes the content in the violation message. */
   readonly what: string;
   readonly value: string;
   readonly find: (service: Service, grant: Grant) => Promise<Retrieval>;
 }
 
-/** When all is quiet, a kept content can be read. Where disks were harmed its bytes may be lost with them, but never its row. */
+/** If disks were damaged, the bytes may be lost, but the catalog row must still exist. */
 export async function assertContentKept(
   world: World,
   client: SimulatedClient,
@@ -36,7 +37,7 @@ export async function assertContentKept(
         const chunks: Buffer[] = [];
         const fullRange = { start: 0, end: record.blob.sizeBytes };
         for await (const chunk of read(fullRange, new AbortController().signal)) chunks.push(Buffer.from(chunk));
-        return Buffer.concat(chunks).equals(bytesOf(value)) ? "found" : "other bytes";
+        return Buffer.concat(chunks).equals(bytesOf(value)) ? "found" : "corrupt";
       } catch (error) {
         if (hasCode(error, "file-not-found")) return "gone";
         throw error;

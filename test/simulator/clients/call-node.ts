@@ -1,3 +1,5 @@
+/** Sends a client's call to a simulated node, and maps the workload's values to file contents. */
+
 import { createHash } from "node:crypto";
 import type { Clock } from "../../../node/base/clock.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
@@ -6,13 +8,13 @@ import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { Service } from "../../../node/service/service.ts";
 import type { World } from "../world.ts";
 
-/** What a client learns of a call through a door. */
+/** The outcome of a call, as the client sees it. */
 export type CallResult<T> =
   | { readonly type: "done"; readonly value: T }
   | { readonly type: "failed"; readonly error: DepositoError }
-  /** There was no listener: certainly without effect.  */
+  /** The node was not listening, so the call had no effect. */
   | { readonly type: "not-sent" }
-  /** The connection broke, or no answer came in time. */
+  /** The connection broke, or the call timed out. */
   | { readonly type: "lost" };
 
 export interface Credentials {
@@ -21,8 +23,8 @@ export interface Credentials {
 }
 
 /**
- * Calls a door as the API would: in that node's process, with its errors for answers. A process that ends leaves the client
- * without one.
+ * Calls the service in the node's process as the HTTP API would, and returns its errors as results. If the process
+ * exits, the result is `lost`.
  */
 export function callNode<T>(
   world: World,
@@ -63,22 +65,25 @@ export function callNode<T>(
   return promise.finally(cancel);
 }
 
-/** It was not even ordered. Were its outcome unknown, a long upgrade would leave more writes open than can be judged. */
+/**
+ * Whether the write was refused before it was proposed. Treating such outcomes as unknown would leave too many open
+ * writes for the linearizability checker during a long upgrade.
+ */
 export function isRefusedUntilUpgraded({ message }: DepositoError): boolean {
   return message.includes("does not take this yet");
 }
 
-/** Whether the blob has the bytes that stand for a value. */
+/** Whether the blob's hash matches `bytesOf(value)`. */
 export function isValueOf(value: string, { sha256 }: Pick<BlobInfo, "sha256">): boolean {
   return createHash("sha256").update(bytesOf(value)).digest("hex") === sha256;
 }
 
-/** Begins the names of files that are uploaded in parts, which are their values as well. */
+/** The name prefix of resumable uploads. Each such file uses its name as its value. */
 export const uploadPrefix = "upload-";
-/** The larger ones are streamed, so that the node that keeps the upload links it. */
+/** The larger size is streamed, so the node that holds the upload hard-links it. */
 const uploadSizes = [6000, 70_000];
 
-/** The bytes that stand for a value: no two values have the same. The empty value is the empty file. */
+/** The file content for a value. Different values give different content, and the empty value gives an empty file. */
 export function bytesOf(value: string): Buffer {
   if (value === "") return Buffer.alloc(0);
   if (value.startsWith(uploadPrefix)) return Buffer.alloc(uploadSizes[Number(value.at(-1)) % 2] ?? 0, `${value}\n`);

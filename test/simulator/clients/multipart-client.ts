@@ -1,3 +1,8 @@
+/**
+ * A client that joins parts into files, like S3's multipart uploads. It checks that each file has the content and the
+ * SHA-256 of its joined parts.
+ */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
@@ -8,10 +13,9 @@ import type { World } from "../world.ts";
 import { bytesOf } from "./call-node.ts";
 import { noPreconditions, SimulatedClient, singleChunk } from "./simulated-client.ts";
 
-/** Few, so that linked blobs are also replaced. */
+/** Only a few names, so that linked blobs also get replaced. */
 const names = ["joined-1", "joined-2", "joined-3"];
 
-/** A client that joins parts into files, as S3's multipart uploads do. Each file has the bytes of its parts, and their sha256. */
 export async function runMultipartClient(world: World, isDone: () => boolean): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "joiner");
   const client = await SimulatedClient.register(world, random, isDone);
@@ -19,7 +23,8 @@ export async function runMultipartClient(world: World, isDone: () => boolean): P
     const pieces = Array.from({ length: 1 + random.int(3) }, (_, index) =>
       bytesOf(`part-${number}-${index}`).subarray(-70_000),
     );
-    // Parts share their holders where these are all nodes, or the door alone. Elsewhere the body may have to be sent.
+    // Parts share their holders if they are on all nodes or only on the coordinator. Otherwise the body may have to be
+    // sent.
     const coordinator = random.pick(world.nodes).id;
     const metadata = { contentType: "text/plain", replicas: random.pick([world.plan.minReplicas, world.plan.nodes]) };
     const parts: FileRecord[] = [];
@@ -68,7 +73,7 @@ async function join(
   assertCheck(
     "Uploads",
     response.value.record.blob.sha256 === sha256Of(content),
-    () => `${name} has not the sha256 of its parts`,
+    () => `${name} does not have the SHA-256 of its parts`,
   );
   if (!body.isWanted) world.coverage.count("parts linked");
 }
@@ -85,6 +90,6 @@ async function read(client: SimulatedClient, name: string): Promise<void> {
   assertCheck(
     "Uploads",
     response.type !== "done" || response.value,
-    () => `${name} has other bytes than its record names`,
+    () => `the content of ${name} does not match the SHA-256 in its record`,
   );
 }

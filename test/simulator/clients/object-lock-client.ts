@@ -1,3 +1,8 @@
+/**
+ * A client that uses S3 versioning and object locks. A locked version must survive every command from the client, its
+ * rules or an operator, and every fault that leaves a copy.
+ */
+
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
@@ -20,17 +25,13 @@ const name = parseFileName(`${folder}a`);
 const otherName = parseFileName("elsewhere");
 const enableTimeoutMs = 30_000;
 const pollIntervalMs = 200;
-/** Later than any clock of these worlds shows. */
+/** Later than any simulated clock gets. */
 const until = 1e14;
 const locks: readonly FileAttributes[] = [{ isHeld: true }, { retention: { mode: "compliance", until } }];
 const versioned: RulesChange = { hasLocks: true, s3Versions: "enabled", keepFormerMs: 500, removeAfterMs: null };
 const unversioned: RulesChange = { hasLocks: null, s3Versions: null, keepFormerMs: null };
 const rules = [versioned, unversioned, { s3Versions: "suspended" }, { removeAfterMs: 1 }] as const;
 
-/**
- * A client with S3's versions and locks. What it has locked outlives all that it, its rules and operators can order, and the faults that
- * leave a copy.
- */
 export class ObjectLockClient {
   readonly #world: World;
   readonly #random: SeededRandom;
@@ -61,11 +62,11 @@ export class ObjectLockClient {
     }
   }
 
-  /** When all is quiet, everything is tried. */
+  /** Tries every removal command, after the faults have healed. */
   async tryAllRemovals(coordinator: NodeId | undefined): Promise<void> {
     const client = this.#client;
     if (client === undefined || coordinator === undefined) return;
-    // Without the nodes that are lost the group may go by older rules still, which disable no client.
+    // If nodes are lost, the cluster may still be at an older level, which cannot disable clients.
     const deadlineMs = this.#world.timeline.nowMs + enableTimeoutMs;
     while (!(await this.#enable(client, coordinator))) {
       if (this.#world.timeline.nowMs > deadlineMs) return;
@@ -77,7 +78,7 @@ export class ObjectLockClient {
     await this.#tryRemovals(client, coordinator, (commands) => commands);
   }
 
-  /** Some time later. */
+  /** Checks that all locked versions are readable. Call it some time after `tryAllRemovals`. */
   async verify(): Promise<void> {
     const client = this.#client;
     if (client === undefined) return;
@@ -88,7 +89,7 @@ export class ObjectLockClient {
         value,
         find: async (service, grant) => {
           const found = (await listVersions(service, grant)).find(({ blob }) => blob.blobId === blobId);
-          if (found === undefined) throw new DepositoError("file-not-found", "it is no version any more");
+          if (found === undefined) throw new DepositoError("file-not-found", "the version is not listed");
           return await service.versions.retrieve(grant, versionRefOf(found));
         },
       });
@@ -103,7 +104,7 @@ export class ObjectLockClient {
       this.#locked.set(response.value.record.blob.blobId, value);
   }
 
-  /** Orders some of the commands that would end the newest versions, or their locks. */
+  /** Proposes the selected commands that would delete the newest versions or release their locks. */
   async #tryRemovals(
     client: SimulatedClient,
     coordinator: NodeId,
@@ -120,7 +121,7 @@ export class ObjectLockClient {
     }
   }
 
-  /** An operator's way to remove all that a client has. It is disabled by that. */
+  /** Tries to remove the client and all its files, as an operator. This disables the client, so it is enabled again. */
   async #removeClient(client: SimulatedClient, coordinator: NodeId): Promise<void> {
     const { clientId } = client.credentials;
     await callNode(this.#world, coordinator, (service) => service.removeClient(clientId));
@@ -155,7 +156,7 @@ async function trySetRules(client: SimulatedClient, change: RulesChange, coordin
   return (await client.call((service, grant) => service.rules.set(grant, folder, change), coordinator)).type === "done";
 }
 
-/** The file as it is now, and its former versions, the newest first. */
+/** The current and noncurrent versions of the file, newest first. */
 async function listVersions(service: Service, grant: Grant): Promise<readonly FileRecord[]> {
   const query = { of: { name }, onlyRemoved: false, after: undefined, limit: 1000 };
   return (await service.versions.list({ grant, ...query })).versions.map(({ record }) => record);

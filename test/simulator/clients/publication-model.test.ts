@@ -17,7 +17,7 @@ function call(calledAt: number, returnedAt: number, operation: PublicationOperat
   return { process: "p", name: "public names", operation, calledAt, outcome: result && { returnedAt, result } };
 }
 
-test("Public names: a withdrawal that would change nothing at first may undo a publication that comes late", () => {
+test("Public names: a withdrawal that starts as a no-op may undo a delayed publication", () => {
   const history = (withdrawnAt: number) => [
     call(0, 1, mark(false), "done"),
     call(2, 2, publish),
@@ -29,7 +29,7 @@ test("Public names: a withdrawal that would change nothing at first may undo a p
   assert.equal(checkHistoryOf(model, history(4)).type, "violation");
 });
 
-test("Public names: on small histories the checker says what trying every order says", () => {
+test("Public names: on small histories the checker agrees with a brute-force search of all orders", () => {
   const changes = [publish, withdraw, mark(true), mark(false)].flatMap(
     (change) => [[change, "done"], [change]] as const,
   );

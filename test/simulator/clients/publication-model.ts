@@ -1,16 +1,24 @@
+/**
+ * The sequential model of public names and ACLs, for the linearizability checker. Each client has one folder with one
+ * file.
+ */
+
 import type { Model, State } from "../../linearizability/model.ts";
 
-/** What clients do with the public names that they share, and everyone with these. Each client has one folder with one file. */
+/** Operations by the clients that compete for public names, and by anonymous readers. */
 export type PublicationOperation =
-  /** `all`: everyone may read the file, whatever its own mark says. */
+  /** With `all`, everyone may read the file regardless of its ACL. */
   | { readonly type: "publish"; readonly client: string; readonly name: string; readonly opens: "all" | "marked" }
   | { readonly type: "withdraw"; readonly client: string }
   | { readonly type: "mark"; readonly client: string; readonly isPublic: boolean }
-  /** An earlier version comes back. */
+  /** Restores an earlier version. */
   | { readonly type: "revert"; readonly client: string }
   | { readonly type: "look"; readonly name: string };
 
-/** `nothing`: no folder has this name; else whose it is, and whether the file is shown. Only the model says `either`. */
+/**
+ * A read returns `nothing` if no folder has the name, and otherwise the file's visibility and owner. Only the model
+ * returns `either`.
+ */
 export type PublicationResult = "done" | "taken" | "nothing" | `${Visibility} by ${string}`;
 type Visibility = "shown" | "hidden" | "either";
 
@@ -18,13 +26,16 @@ interface Folder {
   readonly client: string;
   readonly name: string | undefined;
   readonly opens: "all" | "marked" | undefined;
-  /** By the ACL of the current version. */
+  /** The visibility according to the current version's ACL. */
   readonly acl: Visibility;
-  /** Whether any version may have an ACL that counts. */
+  /** Whether any version may have a public ACL that is still valid. */
   readonly hadPublic: boolean;
 }
 
-/** From level 4 on, an ACL counts only until its folder's ACLs are turned off. Where the level is raised meanwhile, it may outlive that. */
+/**
+ * From level 4 on, turning off a folder's ACLs invalidates them. If the level is raised during the run, an ACL may
+ * survive that.
+ */
 export function createPublicationModel({
   isUpgraded,
 }: {
@@ -54,7 +65,7 @@ function perform(
   const others = folders.filter((folder) => folder.client !== client);
   if (operation.type === "publish" && others.some(({ name }) => name === operation.name))
     return { state, result: "taken" };
-  // In this order, so that equal states are equal texts.
+  // The key order is fixed, so that equal states serialize to equal strings.
   const before: Folder = { client, name: undefined, opens: undefined, acl: "hidden", hadPublic: false, ...existing };
   const changed = applyOperation(before, operation);
   const all = [...others, changed.opens === "marked" ? changed : withoutAcls(changed, isUpgraded)];

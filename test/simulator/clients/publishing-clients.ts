@@ -1,3 +1,8 @@
+/**
+ * Clients that compete for public names and toggle the ACL of a published file, and anonymous readers of those files.
+ * Their combined history must be linearizable.
+ */
+
 import { hasCode } from "../../../node/base/errors.ts";
 import type { ClientId, NodeId, Version } from "../../../node/base/ids.ts";
 import { type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
@@ -18,10 +23,6 @@ const pollIntervalMs = 200;
 const timeoutMs = 120_000;
 const keepFormerMs = 3000;
 
-/**
- * Clients that publish a folder, each under the name that it can get, and let everyone read the file in it or not; and readers without
- * credentials. What they all see must be possible in one order.
- */
 export class PublishingClients {
   readonly #world: World;
   readonly #history: Invocation<PublicationOperation, PublicationResult>[] = [];
@@ -35,7 +36,7 @@ export class PublishingClients {
     await Promise.all(clients.map((label) => this.#runPublisher(label, isDone)));
   }
 
-  /** When all is quiet: every member shows the same. */
+  /** Reads every public name through every member, after the faults have healed. */
   async readFromAll(members: readonly NodeId[]): Promise<void> {
     const { timeline } = this.#world;
     for (const coordinator of members)
@@ -46,7 +47,7 @@ export class PublishingClients {
           assertCheck(
             "Liveness",
             timeline.nowMs < deadlineMs,
-            () => `${coordinator} does not tell everyone what ${publicName} shows`,
+            () => `${coordinator} does not serve an anonymous read of ${publicName}`,
           );
           await timeline.sleep(pollIntervalMs);
         }
@@ -93,7 +94,7 @@ export class PublishingClients {
           client.call((service, grant) => service.versions.revert({ grant, name, version })),
         );
       }
-      // Another door may be behind.
+      // Another coordinator may be lagging.
       await this.#readAnonymously(random.pick(nodes).id, random.pick(publicNames));
     }
   }
@@ -126,7 +127,7 @@ export class PublishingClients {
     return this.#perform("visitor", { type: "look", name: publicName }, send, (seen) => seen);
   }
 
-  /** As the S3 port asks for those who sign nothing. */
+  /** Reads the file as the S3 API does for an unsigned request. */
   async #visibilityOn(service: Service, publicName: PublicName): Promise<PublicationResult> {
     const grant = await service.publications.anonymousGrant(publicName);
     if (grant === undefined) return "nothing";
@@ -140,7 +141,7 @@ export class PublishingClients {
     }
   }
 
-  /** Its result; undefined: that is not known, or nothing was done. */
+  /** Performs and records an operation. Returns undefined if its outcome is unknown or it had no effect. */
   async #perform<T>(
     process: string,
     operation: PublicationOperation,

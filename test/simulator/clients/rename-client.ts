@@ -1,3 +1,5 @@
+/** A client that keeps renaming one file. Once deposited, the file must exist under exactly one name at all times. */
+
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
@@ -8,7 +10,6 @@ import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 const folder = "renamed/";
 const names = ["a", "b", "c"].map((name) => parseFileName(`${folder}${name}`));
 
-/** Gives one file another name again and again: once it was deposited, it is there at every moment, under one of them. */
 export async function runRenameClient(
   world: World,
   credentials: Credentials,
@@ -23,7 +24,7 @@ export async function runRenameClient(
   let deposited = await deposit();
   for (; deposited.type === "not-sent" && !isDone(); deposited = await deposit())
     await world.timeline.sleep(random.between(100, 1000));
-  // One that is still on its way might bring the file a second time.
+  // A deposit that is still in flight might create the file a second time.
   if (deposited.type !== "done") return;
   while (!isDone()) {
     await world.timeline.sleep(random.skewed(500));
@@ -36,7 +37,7 @@ export async function runRenameClient(
     assertCheck(
       "Renamed",
       exists,
-      () => `a file that was renamed is there as ${records.map(({ name }) => name).join() || "nothing"}`,
+      () => `the renamed file is listed as ${records.map(({ name }) => name).join() || "nothing"}`,
     );
     if (file === undefined) return;
     const newName = random.pick(names);

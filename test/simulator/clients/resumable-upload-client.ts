@@ -1,3 +1,7 @@
+/**
+ * A client that sends resumable uploads with pauses between the parts, and checks that no acknowledged part is lost.
+ */
+
 import { nodeOfUpload } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { UploadKey, UploadState } from "../../../node/storage/uploads/upload-holder.ts";
@@ -10,13 +14,10 @@ import { bytesOf, type CallResult, type Credentials, callNode, uploadPrefix } fr
 import { noPreconditions, singleChunk } from "./simulated-client.ts";
 
 const partsPerFile = 4;
-/** Far less than the time after which a node gives up a silent upload. */
+/** Much shorter than the time after which a node expires an idle upload. */
 const maxPauseMs = 8000;
 
-/**
- * Sends one file after the other in parts, with rests in between; a part that was acknowledged must be there afterwards. Notes each
- * as a deposit, whose outcome is known only where the node has said that the file is deposited.
- */
+/** Reports each upload as a deposit. Its outcome is known only if the node has confirmed that the file is deposited. */
 export async function uploadInParts(
   world: World,
   { clientId }: Credentials,
@@ -52,7 +53,7 @@ export async function uploadInParts(
   }
 }
 
-/** Whether the node has said that the file is deposited. */
+/** Returns whether the node confirmed that the file is deposited. */
 async function sendParts(
   world: World,
   key: UploadKey,
@@ -60,7 +61,7 @@ async function sendParts(
   random: SeededRandom,
   isDone: () => boolean,
 ): Promise<boolean> {
-  // Another door may believe that the upload's node is down, and begin anew; only the upload's own door knows.
+  // Another coordinator may consider the upload's node down and restart the upload. Only that node knows its state.
   const node = nodeOfUpload(key.uploadId);
   const grant = grantTo(key);
   let acknowledged = 0;
@@ -68,7 +69,7 @@ async function sendParts(
   let isGone = false;
   const checkStatus = (response: CallResult<UploadState>): boolean => {
     isGone = response.type === "failed" && response.error.code === "upload-not-found";
-    // With a node that is removed go its uploads. It may be back by now, with another disk.
+    // A removed node loses its uploads. It may have rejoined by now with a new disk.
     assertCheck(
       "Uploads",
       !isGone || world.plan.changesMembers,
@@ -77,7 +78,7 @@ async function sendParts(
     if (response.type !== "done") return false;
     const { offset, end } = response.value;
     assertCheck("Uploads", offset >= acknowledged || end !== undefined, () => {
-      return `${node} had ${acknowledged} bytes of upload ${key.uploadId}, and has ${offset}`;
+      return `${node} had ${acknowledged} bytes of upload ${key.uploadId}, but now has ${offset}`;
     });
     acknowledged = offset;
     isDeposited = end?.type === "deposited";

@@ -1,3 +1,9 @@
+/**
+ * A client with a versioned bucket, which gives each name a short version history and then leaves it alone. S3's
+ * listing of that history, including ids and times, must survive faults, the migration to level 4, full disks and an
+ * exceeded quota.
+ */
+
 import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { type FileName, parseFileName } from "../../../node/catalog/model/names.ts";
@@ -14,28 +20,24 @@ import { bytesOf, callNode } from "./call-node.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 
 const bucket = "versioned/";
-/** At the end a rule keeps nothing here, but each name has a version under legal hold. */
+/** At the end, a rule expires everything in this folder, but each name has a version under legal hold. */
 const heldFolder = `${bucket}held/`;
 const pollIntervalMs = 200;
-/** Two rounds of the leader's expiry and eviction. */
+/** Two passes of the leader's expiry and eviction. */
 const expiryWaitMs = 22_000;
 
-/** A line of S3's list of versions. */
+/** An entry in S3's version listing. */
 interface ListedVersion {
   readonly id: string;
   readonly isMarker: boolean;
   readonly at: number;
 }
 
-/**
- * A client with a versioned bucket. It gives each name a short history, and then leaves it alone. What S3 lists of that name stays
- * as it is, with ids and times: through faults, the migration to level 4, full disks and a quota that is too small.
- */
 export class S3VersioningClient {
   readonly #world: World;
   readonly #random: SeededRandom;
   #client: SimulatedClient | undefined;
-  /** Only names of which every change was acknowledged. */
+  /** Contains only names whose changes were all acknowledged. */
   readonly #listed = new Map<FileName, readonly ListedVersion[]>();
 
   constructor(world: World) {
@@ -58,7 +60,7 @@ export class S3VersioningClient {
     }
   }
 
-  /** When all is quiet. */
+  /** Call this after the faults have healed. */
   async verify(coordinator: NodeId | undefined): Promise<void> {
     const world = this.#world;
     const clientId = this.#client?.credentials.clientId;
@@ -71,7 +73,7 @@ export class S3VersioningClient {
     await world.timeline.sleep(expiryWaitMs);
     for (const name of this.#listed.keys())
       await waitUntil(world, `the versions of ${name} are listed`, settleTimeoutMs, () => this.#compare(name));
-    world.coverage.count("histories of S3 compared", this.#listed.size);
+    world.coverage.count("S3 version listings compared", this.#listed.size);
   }
 
   async #write(client: SimulatedClient, name: FileName): Promise<void> {
@@ -87,7 +89,7 @@ export class S3VersioningClient {
     assertCheck(
       "HistoryStays",
       kinds === `marker${",version".repeat(versions)}`,
-      () => `${name} was deleted, and has ${kinds}`,
+      () => `${name} was deleted, but its history is ${kinds}`,
     );
     if (!isHeld && this.#random.happens(0.5)) listing = await this.#undelete(name, listing);
     if (listing !== undefined) this.#listed.set(name, listing);
@@ -105,7 +107,7 @@ export class S3VersioningClient {
     );
     const listing = refusals?.size === 0 ? await this.#list(name) : undefined;
     if (listing === undefined) return undefined;
-    // Level 3 gives the version another time.
+    // Level 3 gives the restored version a new time.
     const comparable = (items: readonly ListedVersion[]) =>
       this.#world.plan.upgradesAfter === undefined ? items : items.map((item) => item.id);
     this.#assertSame(name, comparable(listing), comparable(versions));
@@ -114,11 +116,11 @@ export class S3VersioningClient {
     );
     const isBack =
       record === undefined || record.some((file) => file.name === name && versionIdOf(file) === versions[0]?.id);
-    assertCheck("HistoryStays", isBack, () => `${name} is not back after its delete marker was deleted`);
+    assertCheck("HistoryStays", isBack, () => `${name} is not restored after its delete marker was deleted`);
     return listing;
   }
 
-  /** False: there was no answer. */
+  /** Returns false if the listing failed. */
   async #compare(name: FileName): Promise<boolean> {
     const listing = await this.#list(name);
     if (listing !== undefined) this.#assertSame(name, listing, this.#listed.get(name));
@@ -127,7 +129,7 @@ export class S3VersioningClient {
 
   #assertSame(name: FileName, found: unknown, expected: unknown): void {
     assertCheck("HistoryStays", isDeepStrictEqual(found, expected), () => {
-      return `S3 lists ${name} as ${JSON.stringify(found)}, and not as ${JSON.stringify(expected)}`;
+      return `S3 lists ${name} as ${JSON.stringify(found)}, expected ${JSON.stringify(expected)}`;
     });
   }
 
@@ -146,7 +148,7 @@ export class S3VersioningClient {
     return (await this.#call((service, grant) => service.rules.set(grant, folder, change))) !== undefined;
   }
 
-  /** Undefined: there was no answer, or a refusal. */
+  /** Returns undefined if the call was refused or got no response. */
   async #call<T>(work: (service: Service, grant: Grant) => Promise<T>): Promise<T | undefined> {
     const response = await this.#client?.call(work);
     return response?.type === "done" ? response.value : undefined;

@@ -1,3 +1,5 @@
+/** A registered client that sends authenticated calls to simulated nodes. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { DepositRequest } from "../../../node/service/request/file-requests.ts";
@@ -11,14 +13,13 @@ import { type CallResult, type Credentials, callNode } from "./call-node.ts";
 const retryDelayMs = 200;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
-/** What a client sends in one piece; through any door, if left out. */
+/** A deposit sent as one chunk. The coordinator defaults to a random node. */
 interface DepositInput extends Partial<Pick<DepositRequest, "metadata">> {
   readonly name: string;
   readonly bytes: Uint8Array;
   readonly coordinator?: NodeId;
 }
 
-/** A client of the world, which asks any door for anything. */
 export class SimulatedClient {
   readonly credentials: Credentials;
   readonly #world: World;
@@ -30,7 +31,7 @@ export class SimulatedClient {
     this.credentials = credentials;
   }
 
-  /** A new one; undefined: no door answered before it was over. */
+  /** Registers a new client. Returns undefined if no attempt succeeded before `isDone`. */
   static async register(
     world: World,
     random: SeededRandom,

@@ -1,3 +1,8 @@
+/**
+ * A client that replaces, deletes and reverts one file. While a rule keeps noncurrent versions, every acknowledged
+ * version must be readable; once no rule does, they must all be deleted.
+ */
+
 import type { NodeId, Version } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
@@ -15,18 +20,14 @@ const name = parseFileName("history/a");
 const longRetentionMs = 1e12;
 const timeoutMs = 120_000;
 const pollIntervalMs = 200;
-/** Then versions are given up, the oldest first. */
+/** Under these faults, versions are evicted, oldest first. */
 const diskFillingFaults: readonly FaultName[] = ["fill a disk", "crowd a disk"];
 
-/**
- * A client of its own, one file of which is replaced, removed and brought back. While a rule keeps former versions, each content that a
- * node has acknowledged can be read; and once none does, nothing of them is left.
- */
 export class VersionHistoryClient {
   readonly #world: World;
   readonly #random: SeededRandom;
   #client: SimulatedClient | undefined;
-  /** What was acknowledged, by its version. */
+  /** The acknowledged value of each version. */
   readonly #contents = new Map<Version, string>();
 
   constructor(world: World) {
@@ -38,7 +39,7 @@ export class VersionHistoryClient {
     const { timeline, coverage } = this.#world;
     const random = this.#random;
     this.#client = await SimulatedClient.register(this.#world, random, isDone);
-    // An older release refuses rules until every node has the newer one.
+    // The cluster refuses rules until every node has been upgraded.
     while (!isDone() && !(await this.#setRetention(longRetentionMs))) await timeline.sleep(pollIntervalMs);
     for (let sent = 0; !isDone(); sent++) {
       await timeline.sleep(random.between(50, 400));
@@ -50,7 +51,7 @@ export class VersionHistoryClient {
     coverage.count("versions kept", this.#contents.size);
   }
 
-  /** When all is quiet. */
+  /** Call this after the faults have healed. */
   async verify(members: readonly NodeId[]): Promise<void> {
     const { plan, timeline } = this.#world;
     const client = this.#client;
@@ -71,10 +72,14 @@ export class VersionHistoryClient {
       }, this.#random.pick(members));
       return remaining === 0;
     };
-    await waitUntil(this.#world, "a rule keeps no version", settleTimeoutMs, () => this.#setRetention(0));
+    await waitUntil(this.#world, "version retention is turned off", settleTimeoutMs, () => this.#setRetention(0));
     while (!(await isFreed())) {
       restartExitedNodes(this.#world);
-      assertCheck("VersionsFreed", timeline.nowMs < deadlineMs, () => "former versions stay that no rule keeps");
+      assertCheck(
+        "VersionsFreed",
+        timeline.nowMs < deadlineMs,
+        () => "noncurrent versions remain although no rule keeps them",
+      );
       await timeline.sleep(pollIntervalMs);
     }
   }
@@ -84,21 +89,21 @@ export class VersionHistoryClient {
     if (response?.type === "done") this.#contents.set(response.value.record.version, value);
   }
 
-  /** It has another version then; while the answer is not known, either. */
+  /** A revert gives the content a new version. If its outcome is unknown, the content may have either version. */
   async #revert(): Promise<void> {
     if (this.#contents.size === 0) return;
     const [version, value] = this.#random.pick([...this.#contents]);
     this.#contents.delete(version);
     const record = await this.#call((service, grant) => service.versions.revert({ grant, name, version }));
     if (record !== undefined) this.#contents.set(record.version, value);
-    if (record !== undefined) this.#world.coverage.count("versions brought back");
+    if (record !== undefined) this.#world.coverage.count("versions reverted");
   }
 
   async #setRetention(keepFormerMs: number): Promise<boolean> {
     return (await this.#call((service, grant) => service.rules.set(grant, "", { keepFormerMs }))) !== undefined;
   }
 
-  /** Undefined: there was no answer, or a refusal. */
+  /** Returns undefined if the call was refused or got no response. */
   async #call<T>(work: (service: Service, grant: Grant) => Promise<T>, coordinator?: NodeId): Promise<T | undefined> {
     const response = await this.#client?.call(work, coordinator);
     return response?.type === "done" ? response.value : undefined;

@@ -1,3 +1,5 @@
+/** Runs the simulated clients, records their operations and results, and checks that history for linearizability. */
+
 import { hash } from "node:crypto";
 import type { Clock } from "../../../node/base/clock.ts";
 import { type DepositoError, hasCode } from "../../../node/base/errors.ts";
@@ -31,41 +33,40 @@ type Observation =
   | { readonly type: "unknown" }
   | { readonly type: "without-effect" };
 
-/** A client in the process of a door. */
+/** The context of a client's call inside the coordinator's process. */
 interface CallContext {
   readonly node: NodeId;
   readonly service: Service;
   readonly clock: Clock;
   readonly random: SeededRandom;
-  /** Where the client sends the request again until it has an answer. */
+  /** The idempotency key, if the client retries until it gets a response. */
   readonly key: string | undefined;
-  /** When it sent the request first. */
+  /** When the first attempt was sent. */
   readonly calledAt: number;
-  /** The version of the file that the client is shown. */
+  /** The file version returned to the client. */
   shown?: number;
 }
 
 const maxThinkMs = 1500;
 /** How often all clients try to create the same name. */
 const raceIntervalMs = 4000;
-/** Shorter windows forget a request before it is sent again. */
+/** With a shorter command window, a request is forgotten before it is retried. */
 const longWindowEntries = 1000;
 const unknown: Observation = { type: "unknown" };
 
-/** Clients at work, and the history of what each of them did and saw. */
 export class Workload {
   readonly history: Invocation[] = [];
   readonly versionHistoryClient: VersionHistoryClient;
-  /** Not in every world, like the next ones. */
+  /** This client and the next two are optional; the plan selects them. */
   readonly publishingClients: PublishingClients | undefined;
   readonly objectLockClient: ObjectLockClient | undefined;
   readonly s3VersioningClient: S3VersioningClient | undefined;
   readonly #world: World;
   readonly #credentials: Credentials;
   readonly #names: string[];
-  /** Files that are deposited once, and stay. */
+  /** Files whose content never changes. */
   readonly #stableNames: readonly string[];
-  /** Every value that was ever sent, by the digest of its bytes. */
+  /** Every value that was sent, by the SHA-256 of its content. */
   readonly #values = new Map<string, string>();
   readonly #uploaded: string[] = [];
   readonly #versionReads: VersionRead[] = [];
@@ -83,12 +84,11 @@ export class Workload {
     this.objectLockClient = others.includes("archivist") ? new ObjectLockClient(world) : undefined;
     this.s3VersioningClient = others.includes("versioner") ? new S3VersioningClient(world) : undefined;
     this.#names = Array.from({ length: world.plan.names }, (_, at) => `f${at + 1}`);
-    // A name that the older release does not know: it is refused until every node has the newer one.
+    // The older release does not support this name, so it is refused until every node has been upgraded.
     if (world.plan.upgradesAfter !== undefined) this.#names.push("folder/");
     this.#stableNames = Array.from({ length: world.plan.stableFiles }, (_, at) => `kept-${at + 1}`);
   }
 
-  /** All files, as a door shows them. */
   async listRecords(service: Service): Promise<readonly FileRecord[]> {
     const { clientId, secret } = this.#credentials;
     const grant = await service.authenticate({ clientId, secret });
@@ -105,12 +105,12 @@ export class Workload {
     return Array.from({ length: this.#races }, (_, at) => contested(at + 1));
   }
 
-  /** The names of files that were uploaded in parts, or were to be. */
+  /** The names of resumable uploads, whether or not they completed. */
   get uploaded(): readonly string[] {
     return this.#uploaded;
   }
 
-  /** Works until `end` is called; resolves when every client has its last answer. */
+  /** Runs until `end` is called, and resolves when every client's last call has finished. */
   async run(): Promise<void> {
     const { plan } = this.#world;
     const clients = Array.from({ length: plan.clients }, (_, at) => this.#runClient(`c${at + 1}`));
@@ -138,7 +138,7 @@ export class Workload {
     this.#isDone = true;
   }
 
-  /** One operation, recorded; its result, if it was learned. */
+  /** Performs and records one operation. Returns its result, if known. */
   async perform(
     process: string,
     node: NodeId,
@@ -151,7 +151,7 @@ export class Workload {
     const key = this.#drawIdempotencyKey(name, operation, random);
     const context: Pick<CallContext, "key" | "calledAt" | "shown"> = { key, calledAt };
     trace.record("call", process, node, name, operation.type, "value" in operation ? operation.value : "");
-    // The same request each time.
+    // Every retry must send the same request.
     const attemptRandom = () => (key === undefined ? random : new SeededRandom(this.#world.plan.seed, key));
     const send = (coordinator: NodeId) =>
       callNode(this.#world, coordinator, (service, clock) =>
@@ -166,7 +166,7 @@ export class Workload {
       await timeline.sleep(random.skewed(1000));
       const other = random.pick(this.#world.nodes).id;
       const response = await send(other);
-      // Where it is refused now, a former attempt may still be on its way.
+      // Even if a retry is refused, an earlier attempt may still be in flight.
       observation = response.type === "done" ? this.#interpret(response, operation, other) : unknown;
     }
     trace.record(
@@ -189,7 +189,7 @@ export class Workload {
     }
   }
 
-  /** What clients may rely on, held against all that they saw. */
+  /** Checks the recorded history against the guarantees that clients rely on. */
   verify(): void {
     this.publishingClients?.verify();
     const stale = findStaleRead(this.#versionReads);
@@ -209,7 +209,7 @@ export class Workload {
   async #runClient(process: string): Promise<void> {
     const { plan, timeline, nodes } = this.#world;
     const random = new SeededRandom(plan.seed, `client ${process}`);
-    /** What this client last saw or wrote under each name: what it compares with. */
+    /** The value that this client last read or wrote under each name, for compare-and-set. */
     const seen = new Map<string, string>();
     const isSticky = random.happens(0.5);
     let node = random.pick(nodes).id;
@@ -222,7 +222,7 @@ export class Workload {
         continue;
       }
       const name = random.pick(this.#names);
-      // A client that keeps to one door also keeps to a leader that is cut off.
+      // A sticky client keeps its coordinator, even if that is a partitioned leader.
       if (!isSticky || random.happens(0.02)) node = random.pick(nodes).id;
       if (random.happens(0.2)) {
         await this.#editOrList(process, node, name, random);
@@ -235,7 +235,7 @@ export class Workload {
     }
   }
 
-  /** Keeps one file: changes its count now and then, or sends the same bytes again, and seldom reads them. */
+  /** Works on one file: changes its replica count, deposits the same content again, and rarely reads it. */
   async #runStableFileClient(name: string): Promise<void> {
     const { plan, timeline, nodes } = this.#world;
     const random = new SeededRandom(plan.seed, `keeper ${name}`);
@@ -249,7 +249,7 @@ export class Workload {
     }
   }
 
-  /** Files that come in parts, which are read when all is quiet. */
+  /** Sends resumable uploads. The files are read back after the faults have healed. */
   async #runUploader(): Promise<void> {
     const onUpload = (upload: Invocation) => {
       this.#uploaded.push(upload.name);
@@ -259,17 +259,17 @@ export class Workload {
     await uploadInParts(this.#world, this.#credentials, () => this.#isDone, onUpload);
   }
 
-  /** Clients that come here at about the same time all try to create the same name, through any door. */
+  /** Several clients try to create the same name at about the same time, through random coordinators. */
   async #raceToCreate(process: string, number: number, random: SeededRandom): Promise<void> {
     this.#races = Math.max(this.#races, number);
     const coordinator = random.pick(this.#world.nodes).id;
     const value = `${process}-contest`;
     const result = await this.perform(process, coordinator, contested(number), { type: "create", value }, random);
-    if (result?.type === "deposited") this.#world.coverage.count("contests won");
-    if (result?.type === "precondition-failed") this.#world.coverage.count("contests lost");
+    if (result?.type === "deposited") this.#world.coverage.count("create races won");
+    if (result?.type === "precondition-failed") this.#world.coverage.count("create races lost");
   }
 
-  /** Nearly every value is new, so that each read tells which deposit it saw. */
+  /** Nearly every value is unique, so that each read identifies the deposit that it saw. */
   #chooseOperation(process: string, expected: string | undefined, random: SeededRandom): FileOperation {
     const roll = random.next();
     this.#sent += 1;
@@ -281,7 +281,7 @@ export class Workload {
     return expected === undefined ? { type: "deposit", value } : { type: "compare-and-set", expected, value };
   }
 
-  /** Requests outside the model of a file: their errors are checked against the contract, and the versions that they show. */
+  /** Sends requests that the file model does not cover. Only their error codes and returned versions are checked. */
   async #editOrList(process: string, node: NodeId, name: string, random: SeededRandom): Promise<void> {
     const { clientId, secret } = this.#credentials;
     const replicas = this.#drawReplicas(random);
@@ -307,7 +307,10 @@ export class Workload {
       this.#failContract(node, "edit or list", response.error);
   }
 
-  /** For half of the changes, which are sent again until their outcome is known, and count once. Keepers send anew. */
+  /**
+   * Half of the writes get an idempotency key and are retried if their outcome is unknown. Writes to stable files get
+   * none.
+   */
   #drawIdempotencyKey(name: string, operation: FileOperation, random: SeededRandom): string | undefined {
     if (this.#stableNames.includes(name)) return undefined;
     const { commandWindowEntries } = this.#world.plan.tuning;
@@ -317,7 +320,9 @@ export class Workload {
     return `request-${this.#keys}`;
   }
 
-  /** As a door does it for each change: begun by what its node has applied, and decided by the log. */
+  /**
+   * Authenticates as the API does for a write: optimistically against the local catalog, and finally through the log.
+   */
   async #requestContext(
     { service, key }: Pick<CallContext, "service" | "key">,
     name: string,
@@ -377,14 +382,14 @@ export class Workload {
     coverage.count("deposits acknowledged");
     if (bytes.length > 65_536) coverage.count("bytes streamed");
     if (record.blob.sha256 !== sha256)
-      throw new Violation("Oracle", `a deposit of ${sha256} answered ${record.blob.sha256}`);
+      throw new Violation("Oracle", `a deposit of ${sha256} returned ${record.blob.sha256}`);
     this.#world.checks.onAcknowledged(record, calledAt);
-    // Bytes that were lost with their disks are stored anew when they come again.
+    // If the content was lost with its disks, depositing it again stores it again and reports `replaced`.
     const isSame = outcome === "replicas-changed" || (outcome === "replaced" && this.#stableNames.includes(name));
     return { type: "deposited", how: isSame ? "unchanged" : outcome };
   }
 
-  /** The value that stands there, told by the digest; every byte that came is held against it. */
+  /** Identifies the file's value by its hash, and compares every received byte with that value. */
   async #retrieve(context: CallContext, name: string): Promise<string> {
     const { node, service, random } = context;
     const { record, read } = await service.retrieve(await service.authenticate(this.#credentials), parseFileName(name));
@@ -398,7 +403,7 @@ export class Workload {
     try {
       for await (const chunk of read({ start, end }, new AbortController().signal)) {
         if (!content.subarray(at, at + chunk.length).equals(chunk))
-          throw new Violation("Oracle", `wrong bytes of ${name} from ${at} on`);
+          throw new Violation("Oracle", `wrong bytes in ${name} at offset ${at}`);
         at += chunk.length;
       }
     } catch (error) {
@@ -451,7 +456,7 @@ export class Workload {
 
   #failContract(node: NodeId, what: string, error: DepositoError): Observation {
     this.#world.fail(
-      new Violation("Contract", `${what} through ${node} was answered ${error.code}: ${error.message}`, {
+      new Violation("Contract", `${what} through ${node} failed with ${error.code}: ${error.message}`, {
         cause: error,
       }),
     );
@@ -463,7 +468,7 @@ function contested(number: number): string {
   return `contest-${number}`;
 }
 
-/** A body as it comes in: in a few pieces, sometimes slowly. */
+/** Yields a request body in chunks, sometimes slowly. */
 async function* chunkedBody(bytes: Buffer, clock: Clock, random: SeededRandom): AsyncGenerator<Uint8Array> {
   const isSlow = random.happens(0.1);
   const chunkBytes = random.pick([1 << 12, 1 << 16, 1 << 20]);

@@ -1,3 +1,8 @@
+/**
+ * Records which writes a node's stores have acknowledged and which were in flight, across crashes. After a crash, the
+ * stores must hold all acknowledged writes, and besides them only writes that were in flight.
+ */
+
 import assert from "node:assert/strict";
 import type { BlobId } from "../../../node/base/ids.ts";
 import type { Entry, HardState } from "../../../node/raft/types.ts";
@@ -6,46 +11,43 @@ import { readBack, rejectsWith, type TestBlob } from "../../storage/blobs/builde
 import { base, contentOf, lineOf, vote } from "../../storage/support.ts";
 import { rowsAfter, rowsOf } from "../../storage/workload.ts";
 
-/** A change of the log that was asked for and not yet acknowledged. */
+/** A log write that was requested but not yet acknowledged. */
 export type LogStep =
   | { readonly type: "persist"; readonly hardState: HardState | undefined; readonly append: readonly Entry[] }
   | { readonly type: "replace"; readonly index: number }; // by a snapshot
 
-/** What was asked for a blob and, of what was answered, the last. */
+/** The last operation on a blob, in flight or acknowledged. */
 export type BlobState = "storing" | "kept" | "removing" | "removed";
 
-/**
- * What a disk has acknowledged to its user, through all crashes, and what was under way: the only things it may hold
- * when it is opened again. Turn n is entry n + 1 of the log and a write of the catalog (workload.ts).
- */
+/** Sequence number n stands for log entry n + 1 and the corresponding catalog write (see `disk-workload.ts`). */
 export class AckHistory {
   hardState: HardState = vote(base.term);
-  /** The text of each entry ever acknowledged that was not replaced. */
+  /** The text of each acknowledged entry that was not replaced. */
   readonly entryTexts = new Map<number, string>();
-  /** The texts of all others. */
+  /** The texts of the replaced entries. */
   readonly replacedEntryTexts = new Set<string>();
   lastIndex: number = base.index;
-  /** Up to here it may be trimmed. */
+  /** The log may be trimmed up to this index. */
   logBase: number = base.index;
   logInFlight: LogStep | undefined;
-  /** The catalog stands after one of these turns: the last one synced, and those after it. */
+  /** The sequence numbers that the catalog may be at: the last synced one and all later ones. */
   possibleSequences: number[] = [0];
-  /** After these it stood once; only damage can bring one of them back. */
+  /** Sequence numbers that the catalog had earlier. Only damage can bring one back. */
   readonly previousSequences = new Set<number>();
-  /** The last of them that was acknowledged: a kill loses only what came after it. */
+  /** The last acknowledged sequence number. A kill loses only later writes. */
   ackedSequence = 0;
-  /** Since the disk was last compared with this history. */
+  /** Whether the power was cut since the last `check`. */
   hadPowerCut = false;
   readonly blobs = new Map<BlobId, { readonly blob: TestBlob; readonly state: BlobState }>();
-  /** Those whose state is `keptBlobs`; what removes one takes it out. */
+  /** The blobs in state `kept`. A caller that removes a blob takes it out of this list. */
   keptBlobs: TestBlob[] = [];
 
-  /** The term of an entry that is there, or was before it was trimmed. */
+  /** The term of an existing or trimmed entry. */
   termOf(index: number): number {
     return Number(/\/(\d+)/.exec(this.entryTexts.get(index) ?? "/1")?.[1]);
   }
 
-  /** The catalog is synced after this turn. */
+  /** Records that the catalog is synced at this sequence number. */
   recordCatalogSync(sequence: number): void {
     for (const previous of this.possibleSequences) this.previousSequences.add(previous);
     this.possibleSequences = [sequence];
@@ -56,7 +58,6 @@ export class AckHistory {
     if (state === "kept") this.keptBlobs.push(blob);
   }
 
-  /** A log step was acknowledged. */
   recordLogAck(step: LogStep): void {
     this.logInFlight = undefined;
     if (step.type === "replace") {
@@ -72,9 +73,9 @@ export class AckHistory {
     }
   }
 
-  /** Compares what was found with what may be there, and goes on from it. */
+  /** Checks the reopened stores against the history, then adopts their state as the new baseline. */
   async check({ log, catalog }: OpenedStores, blobs: BlobStore): Promise<void> {
-    assert.equal(log.recovered.lostAcks, false, "promises are called lost");
+    assert.equal(log.recovered.lostAcks, false, "the log reports lost acknowledgements");
     assert.ok(catalog !== undefined, "the catalog is lost");
     const rows = await rowsOf(catalog);
     const applied = rows.get("applied") ?? "";
@@ -82,10 +83,13 @@ export class AckHistory {
     const { possibleSequences, ackedSequence, hadPowerCut } = this;
     assert.ok(
       possibleSequences.includes(sequence),
-      `the catalog is after turn ${sequence}, none of ${possibleSequences.join()}`,
+      `the catalog is at sequence ${sequence}, expected one of ${possibleSequences.join()}`,
     );
     if (!hadPowerCut)
-      assert.ok(sequence >= ackedSequence, `a kill took turns behind ${sequence}, ${ackedSequence} was there`);
+      assert.ok(
+        sequence >= ackedSequence,
+        `a kill lost the writes after ${sequence}, although ${ackedSequence} was acknowledged`,
+      );
     assert.deepEqual(rows, rowsAfter(sequence).set("applied", applied));
     this.recordCatalogSync(sequence);
     this.ackedSequence = sequence;
@@ -98,7 +102,7 @@ export class AckHistory {
     const { hardState, lastIndex } = log.recovered;
     const step = this.logInFlight;
     if (step !== undefined && (await this.#isPersisted(step, log))) this.recordLogAck(step);
-    assert.equal(lastIndex, this.lastIndex, "where the log ends");
+    assert.equal(lastIndex, this.lastIndex, "the last index of the log");
     if (step?.type === "persist" && step.hardState?.term === hardState.term) this.hardState = step.hardState;
     this.logInFlight = undefined;
     assert.deepEqual(hardState, this.hardState);
@@ -120,15 +124,15 @@ export class AckHistory {
   async #checkBlobs(blobs: BlobStore): Promise<void> {
     const listed = new Set((await blobs.list(undefined, 1_000_000)).map(({ blobId }) => blobId));
     for (const blobId of listed)
-      assert.ok(this.blobs.has(blobId), `blob ${blobId} is there, and was never stored or is removed`);
+      assert.ok(this.blobs.has(blobId), `blob ${blobId} exists, but was never stored or was removed`);
     this.keptBlobs = [];
     for (const [blobId, { blob, state }] of this.blobs) {
       const exists = listed.has(blobId);
-      if (state === "kept") assert.ok(exists, `blob ${blobId} was acknowledged and is gone`);
-      if (state === "removed") assert.ok(!exists, `blob ${blobId} was removed and is there`);
-      if (exists) assert.ok((await readBack(blobs, blobId)).equals(blob.bytes), `blob ${blobId} has other bytes`);
+      if (state === "kept") assert.ok(exists, `blob ${blobId} was acknowledged but is missing`);
+      if (state === "removed") assert.ok(!exists, `blob ${blobId} was removed but exists`);
+      if (exists) assert.ok((await readBack(blobs, blobId)).equals(blob.bytes), `blob ${blobId} has the wrong content`);
       else await rejectsWith("blob-not-found", blobs.open(blobId));
-      // What was found is synced by now, and what was not cannot come back.
+      // A blob that was found is synced by now, and a missing one cannot reappear.
       if (exists) this.recordBlob(blob, "kept");
       else this.blobs.delete(blobId);
     }

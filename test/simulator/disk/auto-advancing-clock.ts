@@ -1,6 +1,7 @@
+/** A virtual clock that jumps to the next timer whenever the event loop is idle, for tests that only await. */
+
 import type { Clock } from "../../../node/base/clock.ts";
 
-/** A clock that jumps to the next timer whenever nothing else runs: virtual time, for tests that only await. */
 export class AutoAdvancingClock implements Clock {
   #nowMs = 0;
   #timers: { readonly dueMs: number; readonly task: () => void }[] = [];
@@ -31,7 +32,7 @@ export class AutoAdvancingClock implements Clock {
   #advance(): void {
     if (this.#isAdvancing || this.#timers.length === 0) return;
     this.#isAdvancing = true;
-    // After all microtasks, so that what the last timer started has done its work.
+    // Wait for all microtasks, so that the work started by the last timer has run.
     setImmediate(() => {
       this.#isAdvancing = false;
       const timer = this.#timers.shift();

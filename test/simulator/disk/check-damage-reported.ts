@@ -1,3 +1,8 @@
+/**
+ * Checks the guarantee for damaged disks: the stores never return wrong data, and never lose acknowledged data without
+ * reporting it.
+ */
+
 import assert from "node:assert/strict";
 import { hasCode } from "../../../node/base/errors.ts";
 import { logIndex } from "../../../node/base/ids.ts";
@@ -9,14 +14,15 @@ import { rowsAfter } from "../../storage/workload.ts";
 import type { AckHistory } from "./ack-history.ts";
 import { smallBlobBytes } from "./disk-workload.ts";
 
-/** The kind of store in which damage was met. */
+/** The kind of store in which damage was detected. */
 export type DamagedStore = "log" | "hard-state" | "catalog" | "blob";
 
 /**
- * The law of a damaged disk: nothing wrong is handed out, and nothing acknowledged is missing without being said to be. For
- * stores that were opened after a kill. Returns what was said to be damaged. `saysSkipped`: whether the segments were said to have a part
- * that cannot be read: a small blob may be missing then. `isIndexDamaged`: only their index says which small blobs were removed, so these may
- * be there again. Both are found when the node compares its disk with the catalog.
+ * Checks stores that were reopened after a kill, and returns those that reported damage.
+ *
+ * With `saysSkipped`, part of a segment was reported unreadable, so a small blob may be missing. With `isIndexDamaged`,
+ * removed small blobs may reappear, because only the segment index records removals. A node detects both when it
+ * reconciles its disk with the catalog.
  */
 export async function checkDamageReported(
   history: AckHistory,
@@ -30,18 +36,18 @@ export async function checkDamageReported(
   else await checkCatalog(history, stores.catalog, stores.log.recovered.base.index, damaged);
   for (const [blobId, { blob, state }] of history.blobs) {
     try {
-      assert.ok((await readBack(blobs, blobId)).equals(blob.bytes), `blob ${blobId} has other bytes`);
+      assert.ok((await readBack(blobs, blobId)).equals(blob.bytes), `blob ${blobId} has the wrong content`);
       if (state !== "removed") continue;
-      assert.ok(isIndexDamaged && blob.info.sizeBytes <= smallBlobBytes, `blob ${blobId} was removed and is there`);
+      assert.ok(isIndexDamaged && blob.info.sizeBytes <= smallBlobBytes, `blob ${blobId} was removed but exists`);
       const listed = await blobs.list(undefined, 1_000_000);
       assert.ok(
         listed.some((listedBlob) => listedBlob.blobId === blobId),
-        `blob ${blobId} is back, and garbage collection does not see it`,
+        `blob ${blobId} has reappeared, but garbage collection does not see it`,
       );
     } catch (error) {
       if (hasCode(error, "blob-damaged") || (reportsSkipped && hasCode(error, "blob-not-found"))) damaged.add("blob");
       else if (!hasCode(error, "blob-not-found")) throw error;
-      else assert.notEqual(state, "kept", `blob ${blobId} was acknowledged and is gone`);
+      else assert.notEqual(state, "kept", `blob ${blobId} was acknowledged but is missing`);
     }
   }
   return damaged;
@@ -63,19 +69,23 @@ async function checkLog(history: AckHistory, log: LogStore, damaged: Set<Damaged
   for (const [offset, line] of read.entries()) {
     const index = base.index + 1 + offset;
     const isExpected = [history.entryTexts.get(index), inFlight.get(logIndex(index))].includes(line);
-    // The write that replaced this entry may be lost: the old entry may show as long as the log says that it is in doubt.
+    // The write that replaced this entry may be lost. The old entry is allowed if the log reports lost
+    // acknowledgements.
     const isStale = lostAcks && history.replacedEntryTexts.has(line);
     assert.ok(isExpected || isStale, `entry ${index} is ${line}`);
   }
   if (lostAcks || isReplaced || isNew) return;
-  // Entries that a leader was about to have replaced were never promised to a leader that counts them.
+  // No leader counts an acknowledgement of entries that were about to be replaced.
   const first = step?.type === "persist" ? step.append[0]?.index : undefined;
   const acknowledged = Math.min(history.lastIndex, (first ?? Number.POSITIVE_INFINITY) - 1);
   const isInRange = acknowledged <= lastIndex && lastIndex <= history.lastIndex;
-  assert.ok(isInRange, `the log ends at ${lastIndex} of ${acknowledged} to ${history.lastIndex}, and says nothing`);
+  assert.ok(
+    isInRange,
+    `the log ends at ${lastIndex}, expected ${acknowledged} to ${history.lastIndex}, and reports no damage`,
+  );
 }
 
-/** Reads on until the end, or until the store says that it is damaged. */
+/** Reads to the end of the log, or until the store reports damage. */
 async function readUntilDamage(log: LogStore, from: number, damaged: Set<DamagedStore>): Promise<string[]> {
   const lines: string[] = [];
   try {
@@ -91,7 +101,7 @@ async function readUntilDamage(log: LogStore, from: number, damaged: Set<Damaged
   }
 }
 
-/** The state after one of its writes, though not always the last: the log must have the rest. */
+/** The catalog must reflect one of its writes, not necessarily the last. The log must hold the remaining entries. */
 async function checkCatalog(
   history: AckHistory,
   catalog: CatalogReader,
@@ -105,15 +115,15 @@ async function checkCatalog(
   if (!history.possibleSequences.includes(sequence)) damaged.add("catalog");
   assert.ok(
     history.possibleSequences.includes(sequence) || history.previousSequences.has(sequence),
-    `the catalog is after turn ${sequence}`,
+    `the catalog is at sequence ${sequence}`,
   );
-  assert.ok(logBase <= sequence + 1, `the log begins at ${logBase}, the catalog ends with turn ${sequence}`);
+  assert.ok(logBase <= sequence + 1, `the log starts at ${logBase}, but the catalog is at sequence ${sequence}`);
   const rows = rowsAfter(sequence);
   const isExpected = (key: string, value: Uint8Array | undefined) =>
     key === "applied" || rows.get(key) === (value && Buffer.from(value).toString());
   for (const key of rows.keys()) {
     const value = await read(key);
-    assert.ok(value === "damaged" || isExpected(key, value), `row ${key} after turn ${sequence}`);
+    assert.ok(value === "damaged" || isExpected(key, value), `row ${key} at sequence ${sequence}`);
   }
   const range = { from: Buffer.alloc(0), before: Buffer.of(0xff), limit: 100_000 };
   const all = await orDamaged(damaged, () => catalog.range(range));

@@ -9,10 +9,10 @@ import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(4, 60);
 const crashesPerSeed = 6;
-/** Those that found something, also in the short form. */
+/** Seeds that once found a bug. The short test run includes them too. */
 const regressionSeeds = [46];
 
-/** Processes one after the other on one disk, each ended by a crash at a moment that the seed decides. */
+/** Runs several processes in sequence on one disk, and crashes each at a time chosen by the seed. */
 async function crashRepeatedly(
   seed: number,
 ): Promise<{ readonly disk: SimulatedDisk; readonly trace: readonly string[] }> {
@@ -38,7 +38,7 @@ async function crashRepeatedly(
         history,
         onOpen: () => trace.push(`${clock.monotonicMs()} open`),
       });
-      // A process that meets a failure ends there; its crash comes all the same.
+      // A process stops working at its first disk failure, but is still crashed at the scheduled time.
       await Promise.race([ended.promise, working.then(() => ended.promise)]);
       const crash = random() < 0.7 ? "power-cut" : "kill";
       history.hadPowerCut ||= crash === "power-cut";
@@ -55,12 +55,12 @@ async function crashRepeatedly(
       runDiskWorkload({ disk: disk.boot(), random, history, onOpen: () => end.resolve() }),
     ]);
   } finally {
-    disk.crash("kill"); // also of a process that has lost something, or it would go on for ever
+    disk.crash("kill"); // also after a failed check, or the workload would run forever
   }
   return { disk, trace };
 }
 
-test("simulated disk: after every crash, all that was acknowledged is there, and beside it at most what was under way", async (t) => {
+test("simulated disk: after every crash, the stores hold all acknowledged writes, and otherwise only in-flight writes", async (t) => {
   const reached = new Map<string, number>();
   for (const seed of new Set([...Array.from({ length: seeds }, (_, index) => index + 1), ...regressionSeeds])) {
     const { disk } = await crashRepeatedly(seed).catch((error: unknown) => {
@@ -71,7 +71,7 @@ test("simulated disk: after every crash, all that was acknowledged is there, and
   t.diagnostic(JSON.stringify(Object.fromEntries(reached)));
 });
 
-test("simulated disk: a seed gives the same crashes and the same disk, bit for bit", async () => {
+test("simulated disk: the same seed gives identical crashes and identical disk contents", async () => {
   for (const seed of [3, 44, 505].slice(0, examples(1, 3))) {
     const [one, other] = [await crashRepeatedly(seed), await crashRepeatedly(seed)];
     assert.deepEqual(one.trace, other.trace);

@@ -13,7 +13,7 @@ import { SimulatedDisk } from "./simulated-disk.ts";
 
 const seeds = examples(5, 60);
 
-/** A disk that was worked on for a while, and then killed. */
+/** Runs the workload on a new disk for a while, then kills the process. */
 async function createUsedDisk(seed: number, beforeKill: (disk: SimulatedDisk) => void) {
   const random = seeded(seed);
   const clock = new AutoAdvancingClock();
@@ -32,7 +32,7 @@ async function createUsedDisk(seed: number, beforeKill: (disk: SimulatedDisk) =>
   return { disk, history, random };
 }
 
-/** Nothing else can be the matter with these disks: what is said to be unreadable now is what was flipped. */
+/** Treats unreadable blobs as damaged, because a flipped bit is the only possible cause on these disks. */
 function unreadableAsDamaged(blobs: BlobStore): BlobStore {
   const open: BlobStore["open"] = async (blobId) => {
     try {
@@ -47,7 +47,7 @@ function unreadableAsDamaged(blobs: BlobStore): BlobStore {
 
 const kinds = [/\/hard-state$/, /\/log-\d+$/, /\/catalog-\d+$/, /\/blobs\//, /\/segments\//, /\/segment-index$/];
 
-/** Flips one bit of something that the seed chooses, as often of each kind; what it was. */
+/** Flips one random bit, choosing each kind of file equally often. Returns the path. */
 function flipSomething(disk: SimulatedDisk, random: () => number): string {
   for (;;) {
     const kind = kinds[Math.floor(random() * kinds.length)];
@@ -59,7 +59,7 @@ function flipSomething(disk: SimulatedDisk, random: () => number): string {
   }
 }
 
-test("simulated disk: a bit flipped at rest is never handed out, and what it cost is never missing in silence", async (t) => {
+test("simulated disk: after a bit flip at rest, corrupt data is never returned and any loss is reported", async (t) => {
   const damageCounts = new Map<DamagedStore | "nothing", number>();
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { disk, history, random } = await createUsedDisk(seed, () => undefined);
@@ -67,7 +67,7 @@ test("simulated disk: a bit flipped at rest is never handed out, and what it cos
     try {
       const { logger, messages } = recordingLogger("warn");
       const { stores, blobs } = await openAll(disk.boot(), logger);
-      const saysSkipped = messages.some((line) => line.includes("a part of a segment cannot be read"));
+      const saysSkipped = messages.some((line) => line.includes("part of a segment is unreadable"));
       const isIndexDamaged = flipped.endsWith("/segment-index");
       const found = await checkDamageReported(history, stores, unreadableAsDamaged(blobs), {
         saysSkipped,
@@ -84,7 +84,7 @@ test("simulated disk: a bit flipped at rest is never handed out, and what it cos
   assert.ok(damageCounts.size >= examples(2, 4), JSON.stringify([...damageCounts]));
 });
 
-test("simulated disk: rows and blobs that go bad while they are in use are not handed out", async (t) => {
+test("simulated disk: rows and blobs that are corrupted while the stores are open are never returned", async (t) => {
   const damageCounts = new Map<DamagedStore | "nothing", number>();
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { disk, history, random } = await createUsedDisk(seed, () => undefined);
@@ -101,10 +101,10 @@ test("simulated disk: rows and blobs that go bad while they are in use are not h
   assert.ok(damageCounts.size >= examples(2, 4), JSON.stringify([...damageCounts]));
 });
 
-test("simulated disk: a slot of the hard state that was written to the wrong page costs no vote and no promise", async (t) => {
+test("simulated disk: a misdirected write of a hard-state slot loses no vote and no acknowledgement", async (t) => {
   let misdirected = 0;
   let lostAckStarts = 0;
-  // In about every second world nothing is written to it in time.
+  // In about half of the seeds, the hard state is not written before the kill.
   for (let seed = 1; seed <= 2 * seeds; seed += 1) {
     const { disk, history } = await createUsedDisk(seed, (running) => running.misdirectNextWrite("/hard-state"));
     misdirected += disk.events.countOf("write-misdirected");
@@ -114,6 +114,6 @@ test("simulated disk: a slot of the hard state that was written to the wrong pag
     if (stores.log.recovered.lostAcks) lostAckStarts += 1;
     disk.crash("kill");
   }
-  t.diagnostic(`${lostAckStarts} of ${misdirected} were met on the next start`);
+  t.diagnostic(`${lostAckStarts} of ${misdirected} were detected at the next start`);
   assert.ok(lostAckStarts > seeds / 6 && misdirected > seeds / 2, `${lostAckStarts} of ${misdirected}`);
 });

@@ -1,15 +1,16 @@
-/** What a simulated disk did to its user, and the states that it came to. */
+/** The faults and states that a simulated disk counts for the coverage report. */
+
 export const diskEvents = [
   "power-cut",
   "kill",
-  "page-lost", // a page fell back to what was synced
-  "write-torn", // a part of the last write
-  "name-lost", // a name fell back to what was synced
-  "batch-lost", // a batch of a LevelDB
-  "batch-hole", // with a later one still there
+  "page-lost", // a page reverted to its synced content
+  "write-torn", // only part of the last write survived
+  "name-lost", // a directory entry reverted to its synced state
+  "batch-lost", // a LevelDB batch
+  "batch-hole", // a lost batch, followed by one that survived
   "level-cut",
   "level-half-removed",
-  "level-damaged", // found on opening
+  "level-damaged", // detected when the LevelDB is opened
   "sync-failed",
   "write-failed",
   "disk-full",
@@ -21,7 +22,7 @@ export const diskEvents = [
 ] as const;
 export type DiskEvent = (typeof diskEvents)[number];
 
-/** How often each event came. */
+/** Counts the occurrences of each event. */
 export class DiskEvents {
   readonly #counts = new Map<DiskEvent, number>();
 

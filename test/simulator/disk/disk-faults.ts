@@ -1,11 +1,11 @@
-/** What shall fail once, and where. */
+/** One-shot disk faults, each of which fires at the next matching operation. */
+
 export interface ArmedFault {
   readonly on: "sync" | "write" | "misdirect";
-  /** Part of the path of the file or LevelDB; empty: anything. */
+  /** A substring of the path of the file or LevelDB. The empty string matches everything. */
   readonly path: string;
 }
 
-/** Faults that wait for their moment. */
 export class ArmedFaults {
   readonly #armed: ArmedFault[] = [];
 
@@ -17,7 +17,7 @@ export class ArmedFaults {
     this.#armed.length = 0;
   }
 
-  /** Whether one was armed for this; it is not any more. */
+  /** Consumes a matching fault, and returns whether there was one. */
   take(on: ArmedFault["on"], path: string): boolean {
     const index = this.#armed.findIndex((fault) => fault.on === on && path.includes(fault.path));
     if (index >= 0) this.#armed.splice(index, 1);
@@ -25,7 +25,7 @@ export class ArmedFaults {
   }
 }
 
-/** The error that the system gives for `code`. */
+/** Creates an error like that of a failed system call. */
 export function systemError(code: string, what: string): Error {
   return Object.assign(new Error(`${code}: ${what}`), { code });
 }

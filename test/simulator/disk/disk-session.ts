@@ -1,3 +1,5 @@
+/** Implements `StorageDisk` for one process on a simulated disk. */
+
 import {
   type DiskLock,
   type DiskSpace,
@@ -18,8 +20,8 @@ import { SimulatedLevelDbHandle } from "./simulated-leveldb-handle.ts";
 type Access = "read" | "write" | "update" | "synced";
 
 /**
- * The disk as one process sees it. Every call ends at a moment that the clock gives; once the session is off,
- * none ends any more and none has an effect, also those that are made later.
+ * The clock determines when each call completes. After a crash, pending and later calls never complete and have no
+ * further effect.
  */
 export class DiskSession implements StorageDisk {
   readonly machine: Machine;
@@ -31,7 +33,7 @@ export class DiskSession implements StorageDisk {
     this.machine = machine;
   }
 
-  /** Takes as long as the work does; the effect comes at the end. */
+  /** Waits for the operation's latency, then applies the effect. */
   perform<T>(operation: DiskOperation, effect: () => T): Promise<T> {
     if (this.isCrashed) return new Promise<never>(() => undefined);
     const { clock, latency, random, slowness: latencyFactor } = this.machine;
@@ -47,7 +49,7 @@ export class DiskSession implements StorageDisk {
     });
   }
 
-  /** Like `perform`, with the effect at its beginning or at its end: an interrupted caller does not know whether it was. */
+  /** Like `perform`, but applies the effect at random before or after the wait, so a crash leaves the outcome open. */
   mutate<T>(operation: DiskOperation, effect: () => T): Promise<T> {
     if (this.isCrashed || this.machine.random() < 0.5) return this.perform(operation, effect);
     let value: T;
@@ -226,7 +228,7 @@ export class DiskSession implements StorageDisk {
 
   async createLevelDb(path: string): Promise<LevelDbHandle> {
     const db = new SimulatedLevelDb();
-    db.damage = "it was never quite there";
+    db.damage = "creation did not complete";
     const directory = await this.mutate("names", () => {
       const location = this.machine.tree.locate(path);
       if (location.directory.get(location.name) !== undefined) throw systemError("EEXIST", path);
@@ -268,7 +270,10 @@ export class DiskSession implements StorageDisk {
     });
   }
 
-  /** A folder whose `CURRENT` is no LevelDB's is a damaged one. @throws what the system says, also of a missing `CURRENT` */
+  /**
+   * A folder with an invalid `CURRENT` counts as a damaged LevelDB.
+   * @throws a system error, including for a missing `CURRENT`
+   */
   #levelDbAt(path: string): SimulatedLevelDb {
     this.#requireReadable(path);
     const inode = this.machine.tree.lookup(path);
@@ -276,11 +281,11 @@ export class DiskSession implements StorageDisk {
     if (inode?.type === "file") throw systemError("ENOTDIR", path);
     if (inode?.get("CURRENT") === undefined) throw systemError("ENOENT", `${path}/CURRENT`);
     const damaged = new SimulatedLevelDb();
-    damaged.damage = "CURRENT names nothing";
+    damaged.damage = "CURRENT is invalid";
     return damaged;
   }
 
-  /** What was changed before the call is durable when it resolves. */
+  /** Changes made before the call are durable when it resolves. */
   #sync(path: string, inode: SimulatedFile | SimulatedDirectory): Promise<void> {
     const { faults, events } = this.machine;
     const finish = startSync(inode);
@@ -311,7 +316,7 @@ export class DiskSession implements StorageDisk {
     if (inode !== undefined) tree.onUnlinked(inode);
   }
 
-  /** @throws what the system says */
+  /** @throws a system error if a read failure is injected for the path */
   #requireReadable(path: string): void {
     if (this.machine.refusals.size === 0) return;
     for (const [part, code] of this.machine.refusals) {
@@ -353,7 +358,7 @@ export class DiskSession implements StorageDisk {
   }
 }
 
-/** Begins a sync; the result ends it. */
+/** Starts a sync, and returns the function that completes it. */
 function startSync(inode: SimulatedFile | SimulatedDirectory): (hasFailed: boolean) => void {
   if (inode.type === "file") {
     const through = inode.beginSync();

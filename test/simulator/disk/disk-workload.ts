@@ -1,3 +1,5 @@
+/** A random workload on a node's log, catalog and blob store, for the crash and damage tests. */
+
 import { hash } from "node:crypto";
 import type { Random } from "../../../node/base/clock.ts";
 import { hasCode } from "../../../node/base/errors.ts";
@@ -12,24 +14,23 @@ import { appliedRow, base, entry, founding, openDirectory, position, vote } from
 import { rowsAfter, writesOf } from "../../storage/workload.ts";
 import type { AckHistory, BlobState } from "./ack-history.ts";
 
-/** What one process does on a disk, until the disk ends it. */
 export interface DiskWorkloadOptions {
   readonly disk: StorageDisk;
   readonly random: Random;
   readonly history: AckHistory;
-  /** Told once the history was found whole. */
+  /** Called once the reopened stores have passed the check against the history. */
   readonly onOpen: () => void;
 }
 
 const path = "/n1";
-/** Blobs of up to so many bytes lie in segments. */
+/** Blobs up to this size are stored in segments. */
 export const smallBlobBytes = 10_000;
 const incarnation = "11111111-1111-4111-8111-111111111111" as Incarnation;
 
-/** Further attempts of a caller that goes on after its disk has failed; none of them may be acknowledged. */
+/** How often the writer keeps trying after a disk failure. None of these attempts may be acknowledged. */
 const attemptsAfterFailure = 20;
 
-/** Opens everything, compares it with the history, and works at random; ends only when the disk has failed. */
+/** Opens the stores, checks them against the history, and writes at random. Returns only after a disk failure. */
 export async function runDiskWorkload(options: DiskWorkloadOptions): Promise<void> {
   const { disk, history, onOpen } = options;
   try {
@@ -42,7 +43,7 @@ export async function runDiskWorkload(options: DiskWorkloadOptions): Promise<voi
   }
 }
 
-/** Opens a node's stores and blobs, and founds what is blank. */
+/** Opens a node's stores and blobs, and bootstraps a blank directory. */
 export async function openAll(
   disk: StorageDisk,
   logger: Logger = silentLogger,
@@ -54,13 +55,13 @@ export async function openAll(
   const { boots } = directory;
   const segments = { ...tinySegments, limitBytes: smallBlobBytes };
   const location = { dataDir: path, boots, disk };
-  // The process goes on after a failure, as it is tested here that later calls are refused.
+  // The process continues after a failure, to test that later calls are refused.
   const onFatal = () => undefined;
   const parts = { ...location, logger, metrics: undefined, segments, onFatal };
   return { stores, blobs: await openBlobStore(parts) };
 }
 
-/** The one owner of log and catalog. */
+/** The only writer of the log and the catalog. */
 class LogAndCatalogWriter {
   readonly #random: Random;
   readonly #history: AckHistory;
@@ -98,7 +99,7 @@ class LogAndCatalogWriter {
     else await this.#install();
   }
 
-  /** Appends from `first` on; what lies there is replaced, by a new term. */
+  /** Appends from index `first`. Existing entries there are replaced with entries of a new term. */
   async #append(first: number): Promise<void> {
     const isReplaced = first <= this.#history.lastIndex;
     if (isReplaced || this.#random() < 0.1) this.#term += 1;
@@ -132,7 +133,7 @@ class LogAndCatalogWriter {
     if (sync) history.recordCatalogSync(to);
   }
 
-  /** Forgets entries whose turns are synced in the catalog. */
+  /** Trims log entries whose writes are synced in the catalog. */
   async #trim(): Promise<void> {
     const history = this.#history;
     const to = this.#between(history.logBase, Math.max(history.logBase, (history.possibleSequences[0] ?? 0) + 1));
@@ -141,7 +142,7 @@ class LogAndCatalogWriter {
     await this.#stores.log.trim(position(to, history.termOf(to)));
   }
 
-  /** A snapshot from elsewhere takes the place of the catalog, and then of the log. */
+  /** Installs a snapshot: replaces the catalog, then resets the log. */
   async #install(): Promise<void> {
     const history = this.#history;
     const sequence = history.lastIndex + Math.floor(this.#random() * 5);
@@ -161,13 +162,13 @@ class LogAndCatalogWriter {
     history.recordLogAck(step);
   }
 
-  /** A whole number from `low` to `high`. */
+  /** A random integer from `low` to `high`, inclusive. */
   #between(low: number, high: number): number {
     return low + Math.floor(this.#random() * (high - low + 1));
   }
 }
 
-/** A refusal for lack of room leaves the catalog and the log as they are. */
+/** A write refused for lack of space leaves the catalog and the log unchanged. */
 function ignoreNoSpace(error: unknown): undefined {
   if (!hasCode(error, "not-enough-space")) throw error;
   return undefined;
@@ -195,7 +196,7 @@ async function storeBlobs({ random, history }: DiskWorkloadOptions, store: BlobS
       await store.remove(blobs.map(({ info }) => info.blobId));
       record(blobs, "removed");
     } catch (error) {
-      // A disk may be too full to begin the segment that the removal is to stand in.
+      // The disk may be too full to create the segment that would record the removal.
       if (!hasCode(error, "not-enough-space")) throw error;
       record(blobs, "kept");
     }
@@ -213,7 +214,7 @@ async function storeBlobs({ random, history }: DiskWorkloadOptions, store: BlobS
   return await Promise.race([writeLoop(), writeLoop()]);
 }
 
-/** A blob that the seed decides; few shelves, so that they are shared. */
+/** A random blob. Ids fall into only three shard directories, so that blobs share them. */
 function randomBlob(random: Random): TestBlob {
   const bytes = Buffer.alloc(Math.floor(random() ** 3 * 40_000), `${random()}`);
   const digits = () =>

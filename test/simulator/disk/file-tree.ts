@@ -1,10 +1,11 @@
+/** The directory tree of a simulated disk and its space accounting. Both persist across crashes. */
+
 import { invariant } from "../../../node/base/invariant.ts";
 import { systemError } from "./disk-faults.ts";
 import { type Inode, SimulatedDirectory } from "./simulated-directory.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
 import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
 
-/** What stays when the machine is off: the tree of names, and how full it is. */
 export class FileTree {
   readonly root = new SimulatedDirectory();
   capacityBytes = Number.POSITIVE_INFINITY;
@@ -14,7 +15,7 @@ export class FileTree {
     return Math.max(0, this.capacityBytes - this.usedBytes);
   }
 
-  /** What bears the name; undefined when nothing does. @throws `ENOTDIR` */
+  /** The inode at `path`, or undefined if it does not exist. @throws `ENOTDIR` */
   lookup(path: string): Inode | undefined {
     let inode: Inode = this.root;
     for (const name of partsOf(path)) {
@@ -34,7 +35,7 @@ export class FileTree {
     return inode;
   }
 
-  /** Where the name of `path` is, or would be. */
+  /** The parent directory and base name of `path`, which need not exist. */
   locate(path: string): { readonly directory: SimulatedDirectory; readonly name: string } {
     const parts = partsOf(path);
     const name = parts.pop();
@@ -42,7 +43,7 @@ export class FileTree {
     return { directory: this.directory(parts.join("/")), name };
   }
 
-  /** Takes room, and says how much of it there was not. */
+  /** Allocates as much as fits, and returns the number of bytes that did not fit. */
   allocate(bytes: number): number {
     const missing = Math.max(0, bytes - this.freeBytes);
     this.usedBytes += bytes - missing;
@@ -53,14 +54,14 @@ export class FileTree {
     this.usedBytes -= bytes;
   }
 
-  /** A thing has lost a name. Its room is free unless it has another. */
+  /** Frees the space of an unlinked inode, unless it has another hard link. */
   onUnlinked(inode: Inode): void {
     if (inode.type === "directory") for (const [, child] of inode) this.onUnlinked(child);
     else if (inode.type === "level" || !inode.wasLinked || this.contents().every((entry) => entry.inode !== inode))
       this.release(sizeOf(inode));
   }
 
-  /** Every file and LevelDB that has a name, in the order of the names. */
+  /** All linked files and LevelDBs, sorted by name. */
   contents(): { readonly path: string; readonly inode: SimulatedFile | SimulatedLevelDb }[] {
     const found: { readonly path: string; readonly inode: SimulatedFile | SimulatedLevelDb }[] = [];
     const walk = (directory: SimulatedDirectory, path: string) => {
@@ -73,7 +74,6 @@ export class FileTree {
     return found;
   }
 
-  /** Counts anew what is taken. */
   recountUsage(): void {
     this.usedBytes = [...new Set(this.contents().map(({ inode }) => inode))].reduce(
       (sum, inode) => sum + sizeOf(inode),
@@ -82,7 +82,7 @@ export class FileTree {
   }
 }
 
-/** What a thing, with all in it, takes on the disk. */
+/** The disk usage of an inode, including its children. */
 export function sizeOf(inode: Inode): number {
   switch (inode.type) {
     case "file":

@@ -1,3 +1,5 @@
+/** The state of a simulated disk that is shared by its sessions and open LevelDBs. */
+
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/model/types.ts";
 import type { DiskEvents } from "./disk-events.ts";
@@ -6,28 +8,27 @@ import type { DiskLatency } from "./disk-latency.ts";
 import type { FileTree } from "./file-tree.ts";
 import type { Inode } from "./simulated-directory.ts";
 
-/** Told what a process does to its files. */
+/** Observes a process's deletions and LevelDB writes. */
 export interface DiskWitness {
-  /** A file is about to go. */
+  /** Called before a file is deleted. */
   removing(path: string): void;
   removed(path: string): void;
-  /** A LevelDB is about to take a batch. */
+  /** Called before a batch is written to a LevelDB. */
   writingRows(path: string, writes: readonly Write[]): void;
 }
 
-/** What a session, and the LevelDBs opened in it, share with the machine. */
 export interface Machine {
   readonly clock: Pick<Clock, "after">;
   readonly random: Random;
   readonly tree: FileTree;
   readonly faults: ArmedFaults;
-  /** What cannot be read, by a part of its path, and what the system says of it. */
+  /** Injected read failures: maps a path substring to a system error code. */
   readonly refusals: Map<string, string>;
   readonly events: DiskEvents;
   readonly latency: DiskLatency;
-  /** Every latency is so many times as long. */
+  /** The factor applied to every latency. */
   slowness: number;
-  /** Bytes of a file of a LevelDB's write-ahead log, before another one is begun. */
+  /** The size at which a LevelDB starts a new write-ahead log file. */
   readonly walBytes: number;
   readonly witness: DiskWitness;
   /** Folders that are locked. */

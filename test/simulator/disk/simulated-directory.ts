@@ -1,18 +1,19 @@
+/** A simulated directory: its visible entries, and the unsynced changes that a power cut may undo. */
+
 import type { Random } from "../../../node/base/clock.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
 import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
 
 export type Inode = SimulatedFile | SimulatedDirectory | SimulatedLevelDb;
 
-/** One name given, taken away, or given to something else. */
+/** A directory entry that was created, removed or replaced. */
 export interface NameChange {
   readonly name: string;
   readonly before: Inode | undefined;
-  /** A sync of it failed: it is never written any more, and no later sync tells. */
+  /** After a failed sync, the change is never written, and later syncs report no error. */
   syncFailed: boolean;
 }
 
-/** The names in one directory, as processes see them, and the changes since they were synced. */
 export class SimulatedDirectory {
   readonly type = "directory";
   readonly #names = new Map<string, Inode>();
@@ -35,18 +36,18 @@ export class SimulatedDirectory {
     this.#put(name, inode);
   }
 
-  /** The name stands for something else from now on, as after a mount: no power cut takes it back. */
+  /** Sets an entry as a mount does: a power cut does not undo it. */
   mount(name: string, inode: Inode | undefined): void {
     this.#changes = this.#changes.filter((change) => change.name !== name);
     this.#put(name, inode);
   }
 
-  /** The name stands for something else for the moment. */
+  /** Sets an entry without recording a change. The caller must restore it. */
   setTemporarily(name: string, inode: Inode | undefined): void {
     this.#put(name, inode);
   }
 
-  /** Takes in what only the other one has, as a copy by hand does. */
+  /** Adds the entries that exist only in `other`, recursively, as a manual copy would. */
   merge(other: SimulatedDirectory): void {
     for (const [name, inode] of other.#names) {
       const existing = this.#names.get(name);
@@ -55,7 +56,9 @@ export class SimulatedDirectory {
     }
   }
 
-  /** What the name may stand for after a power cut: what it stands for now, and before each change that was not synced. */
+  /**
+   * The inodes that the name may refer to after a power cut: the current one, and the one before each unsynced change.
+   */
   possibleAfterPowerCut(name: string): readonly (Inode | undefined)[] {
     return [this.#names.get(name), ...this.#changes.flatMap((entry) => (entry.name === name ? [entry.before] : []))];
   }
@@ -66,7 +69,7 @@ export class SimulatedDirectory {
 
   endSync(through: NameChange | undefined): void {
     const synced = this.#changesThrough(through);
-    // Whatever became of one change of a name, the next one that is written stands in its place.
+    // A later synced change of the same name supersedes a change whose sync failed.
     const isSuperseded = ({ name }: NameChange, index: number) =>
       synced.slice(index + 1).some((later) => later.name === name && !later.syncFailed);
     this.#changes.splice(
@@ -80,7 +83,10 @@ export class SimulatedDirectory {
     for (const change of this.#changesThrough(through)) change.syncFailed = true;
   }
 
-  /** The power is gone: each name that was not synced falls back, with chance `lossRate` for each step; what fell back. */
+  /**
+   * Simulates a power cut: undoes unsynced changes, newest first, each with probability `lossRate`. Returns the
+   * reverted entries.
+   */
   loseUnsynced(random: Random, lossRate: number): { readonly name: string; readonly inode: Inode | undefined }[] {
     const survivors = new Set<string>();
     const lost = new Map<string, Inode | undefined>();

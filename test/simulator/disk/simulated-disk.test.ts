@@ -20,7 +20,7 @@ async function syncNames(disk: StorageDisk): Promise<void> {
   await disk.syncDirectory(root);
 }
 
-/** A file that holds `oldPage`, all of it synced; its descriptor. */
+/** Creates a fully synced file that holds `oldPage`, and returns its descriptor. */
 async function syncedFile(disk: StorageDisk): Promise<number> {
   const fd = await disk.create("/file");
   await disk.write(fd, [oldPage], 0);
@@ -29,7 +29,7 @@ async function syncedFile(disk: StorageDisk): Promise<number> {
   return fd;
 }
 
-/** What of the file's page is left after each of many power cuts. */
+/** Runs `work` and cuts the power for many seeds. Returns the states in which the file's page was found. */
 async function afterPowerCuts(
   work: (disk: StorageDisk, machine: SimulatedDisk) => Promise<void>,
 ): Promise<Set<string>> {
@@ -44,7 +44,7 @@ async function afterPowerCuts(
   return found;
 }
 
-test("simulated disk: a page that was not synced is old, new or torn after a power cut, and one that was is new", async () => {
+test("simulated disk: after a power cut, an unsynced page is old, new or torn, and a synced page is new", async () => {
   const unsynced = await afterPowerCuts(async (disk) => {
     await disk.write(await syncedFile(disk), [newPage], 0);
   });
@@ -57,7 +57,7 @@ test("simulated disk: a page that was not synced is old, new or torn after a pow
   assert.deepEqual([...synced], ["young"]);
 });
 
-test("simulated disk: what a failed sync was for may be lost although later syncs succeed, until it is written anew", async () => {
+test("simulated disk: after a failed sync, a page can be lost despite later successful syncs, until it is rewritten", async () => {
   const failing = async (disk: StorageDisk, machine: SimulatedDisk): Promise<number> => {
     const fd = await syncedFile(disk);
     await disk.write(fd, [newPage], 0);
@@ -75,7 +75,7 @@ test("simulated disk: what a failed sync was for may be lost although later sync
   assert.deepEqual([...rewritten], ["young"]);
 });
 
-test("simulated disk: a sync covers what was written before it began, and nothing after", async () => {
+test("simulated disk: a sync covers only the writes made before it started", async () => {
   const found = await afterPowerCuts(async (disk) => {
     const fd = await syncedFile(disk);
     const syncing = disk.syncFile(fd);
@@ -85,7 +85,7 @@ test("simulated disk: a sync covers what was written before it began, and nothin
   assert.ok(found.has("old"));
 });
 
-test("simulated disk: a name that was not synced is there or not after a power cut; a kill takes nothing", async () => {
+test("simulated disk: an unsynced directory entry may be lost in a power cut, but survives a kill", async () => {
   const found = new Set<boolean>();
   for (const seed of seeds) {
     for (const how of ["power-cut", "kill"] as const) {
@@ -100,7 +100,7 @@ test("simulated disk: a name that was not synced is there or not after a power c
   assert.equal(found.size, 2);
 });
 
-test("simulated disk: no call of a process that crashed ends any more, or has an effect", async () => {
+test("simulated disk: calls from a crashed process never complete and have no effect", async () => {
   const { disk } = newDisk();
   const before = disk.boot();
   const db = await before.createLevelDb("/level", memory);
@@ -120,7 +120,7 @@ test("simulated disk: no call of a process that crashed ends any more, or has an
   assert.deepEqual(ended, []);
 });
 
-test("simulated disk: batches that were not synced may be missing in the middle, and a cut leaves the beginning", async () => {
+test("simulated disk: a power cut can leave gaps among unsynced batches, and repair keeps the prefix before the first gap", async () => {
   let holes = 0;
   for (const seed of seeds) {
     const { disk } = newDisk(seed);
@@ -145,7 +145,7 @@ test("simulated disk: batches that were not synced may be missing in the middle,
   assert.ok(holes > 3, `${holes} holes`);
 });
 
-test("simulated disk: a LevelDB of which a write failed takes all further ones, and keeps none of them", async () => {
+test("simulated disk: after a failed write, a LevelDB accepts further writes but persists none", async () => {
   const { disk } = newDisk();
   const db = await disk.boot().createLevelDb("/level", memory);
   const put = (key: number) => db.write([{ key: Buffer.of(key), value: Buffer.of(key) }], { sync: true });
@@ -161,7 +161,7 @@ test("simulated disk: a LevelDB of which a write failed takes all further ones, 
   assert.equal(rebooted.get(Buffer.of(3)), undefined);
 });
 
-test("simulated disk: a full one takes what fits, what is in place can be written over, and removing makes room", async () => {
+test("simulated disk: a full disk writes what fits, allows overwrites, and regains space when a file is deleted", async () => {
   const { disk } = newDisk();
   const booted = disk.boot();
   const fd = await syncedFile(booted);
@@ -175,7 +175,7 @@ test("simulated disk: a full one takes what fits, what is in place can be writte
   assert.equal((await booted.space("/")).freeBytes, 5096);
 });
 
-test("simulated disk: everything takes so many times as long on one that is slow", async () => {
+test("simulated disk: slowDown multiplies all latencies by its factor", async () => {
   const measureDuration = async (times: number): Promise<number> => {
     const { clock, disk } = newDisk();
     disk.slowDown(times);

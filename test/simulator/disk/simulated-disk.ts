@@ -1,3 +1,5 @@
+/** An in-memory disk that distinguishes written from synced data, with crashes and injectable faults. */
+
 import type { Clock, Random } from "../../../node/base/clock.ts";
 import { invariant } from "../../../node/base/invariant.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
@@ -13,15 +15,15 @@ import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
 import { keyToString } from "./sorted-rows.ts";
 
 export interface SimulatedDiskOptions {
-  /** Gives the moment at which each call ends; nothing else ever waits. */
+  /** Schedules the completion of each call. The disk waits on nothing else. */
   readonly clock: Pick<Clock, "after">;
-  /** Everything that is left to chance; the same numbers give the same disk, bit for bit. */
+  /** The only source of randomness. The same numbers give an identical disk. */
   readonly random: Random;
   readonly latency?: Partial<DiskLatency>;
-  /** Room for files and rows; undefined: without end. */
+  /** The capacity for files and rows; unlimited by default. */
   readonly capacityBytes?: number;
   readonly observer?: Partial<DiskWitness>;
-  /** How much of a LevelDB's write-ahead log goes into one file; a table takes its place a while later. */
+  /** The size of a LevelDB's write-ahead log files. A full file is flushed to a table after a delay. */
   readonly walBytes?: number;
 }
 
@@ -29,31 +31,31 @@ export interface SimulatedDiskOptions {
 export interface DiskEntry {
   readonly path: string;
   readonly type: "file" | "level";
-  /** Where a bit of it can be flipped: its bytes, or its rows. */
+  /** The number of positions that `flip` accepts: the bytes of a file, or the rows of a LevelDB. */
   readonly flipPositions: number;
 }
 
 /**
- * A disk in memory that tells what is written from what is synced.
+ * A disk that runs one process at a time.
  *
- *   boot() ──► a StorageDisk for one process ──► crash(): no call of that process ends any more
- *     ▲                                                       │ what was not synced may be gone, torn, or have holes
+ *   boot() ──► a StorageDisk for one process ──► crash(): that process's calls never complete
+ *     ▲                                                       │ unsynced data may be lost, torn, or have holes
  *     └───────────────────────────────────────────────────────┘
  *
- * | what was not synced | after a power cut |
+ * | unsynced data | after a power cut |
  * | --- | --- |
- * | pages of a file | each of 4 KiB by itself old or new, the last write torn between sectors of 512 bytes, the file shorter |
- * | names of a directory | each by itself old or new; so a renamed file has the old name, the new one, both or neither |
- * | batches of a LevelDB | a beginning of them, or pieces with holes between; `repairLevelDb` makes a beginning of it |
+ * | file pages | each 4 KiB page is old or new; the last write may be torn at a 512-byte sector; the file may shrink |
+ * | directory entries | each is old or new, so a renamed file has the old name, the new one, both or neither |
+ * | LevelDB batches | a prefix survives, or a subset with holes, which `repairLevelDb` truncates to a prefix |
  *
- * A failed sync condemns what it was for: later syncs succeed, and it is gone all the same. A LevelDB of which one write
- * failed takes all further ones and keeps none.
+ * Data whose sync failed is never persisted, although later syncs succeed. After a failed write, a LevelDB accepts
+ * further writes but persists none.
  */
 export class SimulatedDisk {
   readonly events = new DiskEvents();
   readonly #machine: Machine;
   #session: DiskSession | undefined;
-  /** Folders that were taken away, by their paths. */
+  /** Unmounted folders, by path. */
   readonly #unmounted = new Map<string, SimulatedDirectory>();
 
   constructor(options: SimulatedDiskOptions) {
@@ -74,7 +76,7 @@ export class SimulatedDisk {
     if (capacityBytes !== undefined) this.#machine.tree.capacityBytes = capacityBytes;
   }
 
-  /** The disk, as the process sees it that starts now; the one before must have crashed, or have let go of everything. */
+  /** Returns the disk for a new process. The previous process must have crashed or released all its locks. */
   boot(): StorageDisk {
     invariant(this.#machine.locked.size === 0, () => "a process still has a folder locked");
     this.#endSession();
@@ -82,7 +84,7 @@ export class SimulatedDisk {
     return this.#session;
   }
 
-  /** Ends the process that runs on it. `power-cut`: what was not synced may be lost; `kill`: nothing written is. */
+  /** Ends the current process. A `power-cut` may lose unsynced data; a `kill` loses nothing that was written. */
   crash(how: "power-cut" | "kill"): void {
     this.events.record(how);
     this.#endSession();
@@ -92,27 +94,27 @@ export class SimulatedDisk {
     tree.recountUsage();
   }
 
-  /** The next sync of something whose path has `path` in it fails, and what it was for is lost with the power. */
+  /** Fails the next sync of a path that contains `path`. A power cut can then lose the data that it covered. */
   failNextSync(path = ""): void {
     this.#machine.faults.arm({ on: "sync", path });
   }
 
-  /** The next write to something whose path has `path` in it fails. */
+  /** Fails the next write to a path that contains `path`. */
   failNextWrite(path = ""): void {
     this.#machine.faults.arm({ on: "write", path });
   }
 
-  /** The next write to a file of more than a page, whose path has `path` in it, lands a page beside its place. */
+  /** Shifts the next write to a path that contains `path` by one page, if the file has at least two pages. */
   misdirectNextWrite(path: string): void {
     this.#machine.faults.arm({ on: "misdirect", path });
   }
 
-  /** Nothing is armed any more. */
+  /** Cancels all armed faults. */
   clearFaults(): void {
     this.#machine.faults.clear();
   }
 
-  /** Nothing whose path has `path` in it can be read until `restoreReads`: the system answers with `code`. Nothing is lost by that. */
+  /** Fails reads of paths that contain `path` with `code`, until `restoreReads`. No data is lost. */
   failReads(path: string, code: string): void {
     this.#machine.refusals.set(path, code);
   }
@@ -121,7 +123,9 @@ export class SimulatedDisk {
     this.#machine.refusals.clear();
   }
 
-  /** Takes a folder away, with all that is in it; the result puts it back, together with what was written in its place. */
+  /**
+   * Unmounts a folder. The returned function remounts it, and merges in what was written at that path in the meantime.
+   */
   unmount(path: string): (() => void) | undefined {
     const { tree } = this.#machine;
     const { directory, name } = tree.locate(path);
@@ -138,12 +142,11 @@ export class SimulatedDisk {
     };
   }
 
-  /** Leaves room for so many bytes. */
+  /** Sets the capacity so that `leaveBytes` remain free. */
   fill(leaveBytes: number): void {
     this.#machine.tree.capacityBytes = this.#machine.tree.usedBytes + leaveBytes;
   }
 
-  /** The size of the disk from now on. */
   set capacityBytes(bytes: number) {
     this.#machine.tree.capacityBytes = bytes;
   }
@@ -152,18 +155,18 @@ export class SimulatedDisk {
     return this.#machine.tree.usedBytes;
   }
 
-  /** What lies at `path` takes so much. */
+  /** The disk usage of `path`. */
   bytesAt(path: string): number {
     const inode = this.#machine.tree.lookup(path);
     return inode === undefined ? 0 : sizeOf(inode);
   }
 
-  /** Everything takes `times` as long from now on. */
+  /** Sets the factor applied to every latency. */
   slowDown(times: number): void {
     this.#machine.slowness = times;
   }
 
-  /** Files and LevelDBs, in the order of their paths. */
+  /** All files and LevelDBs, sorted by path. */
   contents(): readonly DiskEntry[] {
     return this.#machine.tree.contents().map(({ path, inode }) => ({
       path,
@@ -172,24 +175,24 @@ export class SimulatedDisk {
     }));
   }
 
-  /** Whether the file is linked under another name as well. */
+  /** Whether the file has another hard link. */
   hasOtherLink(path: string): boolean {
     const { tree } = this.#machine;
     const file = tree.lookup(path);
     return tree.contents().some((entry) => entry.inode === file && entry.path !== path);
   }
 
-  /** Paths of the LevelDBs in a folder whose names begin with `prefix`, in their order. */
+  /** The sorted paths of the LevelDBs in a folder whose names start with `prefix`. */
   levelDbsIn(folder: string, prefix: string): readonly string[] {
     return this.#pathsOfType(folder, "level").filter((path) => path.startsWith(`${folder}/${prefix}`));
   }
 
-  /** Paths of the files in a folder, in their order. */
+  /** The sorted paths of the files in a folder. */
   filesIn(folder: string): readonly string[] {
     return this.#pathsOfType(folder, "file");
   }
 
-  /** Whether `predicate` finds it: as things are, or with every folder that was taken away in its place. */
+  /** Whether `predicate` holds, either now or with all unmounted folders temporarily remounted. */
   testIncludingUnmounted(predicate: () => boolean): boolean {
     const { tree } = this.#machine;
     if (predicate()) return true;
@@ -204,51 +207,51 @@ export class SimulatedDisk {
     }
   }
 
-  /** What a file holds after a power cut that takes everything that was not synced; undefined where its name may go. */
+  /** The file's content if a power cut lost all unsynced data; undefined if its directory entry is not durable. */
   durableFile(path: string): Buffer | undefined {
     const [inode, ...others] = new Set(this.#possibleAfterPowerCut(path));
     return inode?.type === "file" && others.length === 0 ? inode.durableBytes() : undefined;
   }
 
-  /** What a file holds, as processes see it until its next change; undefined when it is not there. */
+  /** The file's content as processes see it, valid until its next change; undefined if it does not exist. */
   visibleFile(path: string): Buffer | undefined {
     const inode = this.#machine.tree.lookup(path);
     return inode?.type === "file" ? inode.bytes : undefined;
   }
 
-  /** The rows of the LevelDB of that path, as its process sees them; none when there is none. */
+  /** The rows of a LevelDB as its process sees them; empty if it does not exist. */
   rowsOf(path: string): readonly Row[] {
     const inode = this.#machine.tree.lookup(path);
     return inode?.type === "level" ? [...inode.rows.all()] : [];
   }
 
-  /** One of them. */
+  /** The value of one row, as the process sees it. */
   rowOf(path: string, key: Uint8Array): Uint8Array | undefined {
     const inode = this.#machine.tree.lookup(path);
     return inode?.type === "level" ? inode.rows.get(keyToString(key))?.value : undefined;
   }
 
-  /** Whether a whole file of that path, this one or the one that it replaces, is there after a power cut. */
+  /** Whether a complete file exists at `path` after any power cut: the current file or one that it replaced. */
   isDurable(path: string): boolean {
     return this.#possibleAfterPowerCut(path).every((inode) => inode?.type === "file" && inode.isDurable);
   }
 
-  /** What the file of that path holds after a power cut that takes everything that was not synced. */
+  /** The file's content if a power cut lost all its unsynced pages. */
   durableBytes(path: string): Buffer | undefined {
     const inode = this.#machine.tree.lookup(path);
     return inode?.type === "file" ? inode.durableBytes() : undefined;
   }
 
-  /** What a row of the LevelDB of that path holds after a power cut that takes everything that was not synced. */
+  /** The row's value if a power cut lost all unsynced batches. */
   durableRow(path: string, key: Uint8Array): Uint8Array | undefined {
     const inode = this.#machine.tree.lookup(path);
     return inode?.type === "level" ? inode.durableRow(keyToString(key))?.value : undefined;
   }
 
   /**
-   * Flips one bit where it lies: in a file at `at`, or of a row of a LevelDB, the `at`-th. A damaged table serves the wrong value
-   * until it is opened again, and is then refused; damage in the write-ahead log is met at the next start. False: nothing
-   * lies there.
+   * Flips one bit in byte `at` of a file, or in row number `at` of a LevelDB. A damaged table returns the wrong value,
+   * and the LevelDB cannot be reopened. Damage in the write-ahead log is detected at the next start. Returns false if
+   * the position does not exist.
    */
   flip(path: string, at: number, bit: number): boolean {
     const inode = this.#machine.tree.lookup(path);
@@ -264,7 +267,7 @@ export class SimulatedDisk {
     return names.sort().map((name) => `${folder}/${name}`);
   }
 
-  /** What the path may stand for after a power cut. */
+  /** The inodes that the path may refer to after a power cut. */
   #possibleAfterPowerCut(path: string): readonly (Inode | undefined)[] {
     let inodes: readonly (Inode | undefined)[] = [this.#machine.tree.root];
     for (const name of path.split("/").filter((part) => part !== ""))
@@ -308,7 +311,7 @@ export class SimulatedDisk {
     }
   }
 
-  /** A LevelDB that was being removed: its files go one after the other. */
+  /** Deleting a LevelDB is not atomic, so one whose deletion is undone may lack some of its files. */
   #maybeHalfRemove(db: SimulatedLevelDb): void {
     if (this.#machine.random() < 0.5) return;
     db.damage = "CURRENT is gone";

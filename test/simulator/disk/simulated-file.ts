@@ -1,33 +1,38 @@
+/** A simulated file whose unsynced pages can be lost or torn in a power cut. */
+
 import type { Random } from "../../../node/base/clock.ts";
 
-/** What a page cache holds, or loses, at once. */
+/** The unit in which the page cache holds and loses data. */
 export const pageBytes = 4096;
-/** What a disk writes whole or not at all. */
+/** The unit that a disk writes atomically. */
 export const sectorBytes = 512;
 
-/** Writes between two syncs: of each page they touched, what it held before; undefined: the file ended before it. */
+/**
+ * The writes between two syncs: the previous content of each page that they touched, or undefined past the old end of
+ * file.
+ */
 export interface UnsyncedLayer {
   readonly before: Map<number, Buffer | undefined>;
   readonly sizeBefore: number;
   last: { readonly from: number; readonly to: number };
-  /** A sync of it failed: it is never written any more, and no later sync tells. */
+  /** After a failed sync, the layer is never written, and later syncs report no error. */
   syncFailed: boolean;
 }
 
-/** How a file lost what was not synced. */
+/** What a file lost in a power cut. */
 export interface FileLoss {
   readonly pages: number;
   readonly isTorn: boolean;
 }
 
 /**
- * The bytes of one file, as processes see them, and what is needed to take away again what was not synced:
+ * Holds the content that processes see, and undo layers for the unsynced writes:
  *
- *   synced ◄── layer ◄── layer ◄── seen       a layer: the pages as they were before the writes between two syncs
+ *   synced ◄── layer ◄── layer ◄── visible    a layer: the pages as they were before the writes between two syncs
  */
 export class SimulatedFile {
   readonly type = "file";
-  /** Whether it may have several names. */
+  /** Whether the file may have several hard links. */
   wasLinked = false;
   #bytes = Buffer.alloc(0);
   #size = 0;
@@ -38,7 +43,7 @@ export class SimulatedFile {
     return this.#size;
   }
 
-  /** As they are until the next change. */
+  /** A view that is valid until the next change. */
   get bytes(): Buffer {
     return this.#bytes.subarray(0, this.#size);
   }
@@ -62,12 +67,12 @@ export class SimulatedFile {
     }
   }
 
-  /** Whether a power cut leaves every byte as it is. */
+  /** Whether all writes are synced. */
   get isDurable(): boolean {
     return this.#layers.length === 0;
   }
 
-  /** The bytes as they are after a power cut that takes everything that was not synced. */
+  /** The content if a power cut lost all unsynced writes. */
   durableBytes(): Buffer {
     const bytes = Buffer.from(this.#bytes.subarray(0, this.#size));
     for (const { before } of this.#layers.toReversed())
@@ -78,7 +83,7 @@ export class SimulatedFile {
     return bytes.subarray(0, this.#layers[0]?.sizeBefore ?? this.#size);
   }
 
-  /** A sync covers what was written before it began. */
+  /** A sync covers only the writes made before it started. */
   beginSync(): UnsyncedLayer | undefined {
     this.#topIsSealed = true;
     return this.#layers.at(-1);
@@ -89,7 +94,7 @@ export class SimulatedFile {
     const keep: UnsyncedLayer[] = [];
     for (const [index, layer] of synced.entries()) {
       if (!layer.syncFailed) continue;
-      // Only a page that was written anew, and then synced, is safe again.
+      // A page becomes durable again only once it is rewritten and synced.
       for (const later of synced.slice(index + 1)) {
         if (!later.syncFailed) for (const page of later.before.keys()) layer.before.delete(page);
       }
@@ -102,7 +107,7 @@ export class SimulatedFile {
     for (const layer of this.#layersThrough(through)) layer.syncFailed = true;
   }
 
-  /** The power is gone: each page that was not synced falls back, with chance `lossRate` for each step. */
+  /** Simulates a power cut: reverts each unsynced page layer by layer, each with probability `lossRate`. */
   loseUnsynced(random: Random, lossRate: number): FileLoss {
     const newest = this.#layers.at(-1);
     const oldest = this.#layers[0];
@@ -164,10 +169,10 @@ export class SimulatedFile {
       : Buffer.from(this.#bytes.subarray(from, Math.min(from + pageBytes, this.#size)));
   }
 
-  /** Puts back what the page at `pageStart` held, from `from` on. */
+  /** Restores the previous content of the page at `pageStart`, starting at offset `from`. */
   #restore(pageStart: number, from: number, previous: Buffer | undefined): void {
     this.#bytes.fill(0, from, pageStart + pageBytes);
-    // A page at the end of the file may have held less.
+    // The last page of the file may have been shorter.
     if (previous !== undefined && from - pageStart < previous.length)
       previous.copy(this.#bytes, from, from - pageStart);
   }
@@ -182,7 +187,7 @@ export class SimulatedFile {
   }
 }
 
-/** Where the last write ends that was under way; behind its end when it is whole. */
+/** The offset at which the last write is torn; infinity if it is complete. */
 function drawTearOffset({ last: { from, to } }: UnsyncedLayer, random: Random): number {
   if (random() < 0.5) return Number.POSITIVE_INFINITY;
   const sector = Math.floor((from + random() * (to - from)) / sectorBytes);

@@ -1,3 +1,5 @@
+/** Implements `LevelDbHandle` on a simulated LevelDB, with latencies and injected faults. */
+
 import type { Write } from "../../../node/catalog/model/types.ts";
 import {
   type KeyRange,
@@ -22,7 +24,7 @@ interface DiskSession {
 
 const rowsPerGroup = 1000;
 
-/** Reads of rows that may be closed under the reader. */
+/** Reads rows from a LevelDB or snapshot that may be closed during a read. */
 class RowsReader implements LevelDbReader {
   readonly #session: DiskSession;
   readonly #rows: SortedRows;
@@ -71,7 +73,7 @@ class RowsReader implements LevelDbReader {
   }
 }
 
-/** An open LevelDB of a simulated disk. Writes, syncs and the closing take effect one after the other. */
+/** Writes, syncs and `close` take effect in the order of the calls. */
 export class SimulatedLevelDbHandle implements LevelDbHandle {
   readonly #session: DiskSession;
   readonly #path: string;
@@ -139,7 +141,7 @@ export class SimulatedLevelDbHandle implements LevelDbHandle {
     await queued;
   }
 
-  /** The batch is in the log at once, and durable at the end: an interrupted caller does not know whether it is. */
+  /** The batch enters the log at once and is durable only on completion, so a crash leaves the outcome open. */
   #writeSynced(writes: readonly Write[]): Promise<void> {
     if (this.#session.isCrashed) return this.#session.perform("sync", () => undefined);
     this.#applyBatch(writes);

@@ -1,3 +1,5 @@
+/** Models a LevelDB's tables and write-ahead log, and what they lose in a crash. */
+
 import type { Random } from "../../../node/base/clock.ts";
 import type { Write } from "../../../node/catalog/model/types.ts";
 import type { Row, WalTruncation } from "../../../node/storage/disk/storage-disk.ts";
@@ -10,44 +12,44 @@ export interface WalBatch {
     readonly before: Row | undefined;
     readonly after: Row | undefined;
   }[];
-  /** They go on from batch to batch. */
+  /** The sequence number of the batch. */
   readonly number: number;
   readonly bytes: number;
-  /** Number of the file of the log that it was written to. */
+  /** The number of the log file that holds the batch. */
   readonly file: number;
   state: "taken" | "synced" | "condemned" | "damaged" | "lost";
 }
 
-/** What a LevelDB lost of its batches when the power was cut. */
+/** What a LevelDB lost in a power cut. */
 export interface BatchLoss {
   readonly batches: number;
   readonly isHole: boolean;
 }
 
 /**
- * One LevelDB at rest or in use. Its tables are the rows without what the write-ahead log did to them:
+ * An open or closed LevelDB. Its tables are the rows without the changes in the write-ahead log:
  *
- *   tables ── batch ── batch │ batch ── batch     │ another file of the log is begun; a sync of LevelDB syncs only the newest
- *   durable   durable only once synced, or once a table has taken their place
+ *   tables ── batch ── batch │ batch ── batch     │ a new log file starts; LevelDB syncs only the newest file
+ *   durable   durable only once synced or flushed to a table
  *
- * While it is in use, the rows have all batches in them; at rest, none.
+ * While it is open, `rows` includes all batches. While it is closed, `rows` includes none.
  */
 export class SimulatedLevelDb {
   readonly type = "level";
   rows = new SortedRows();
-  /** What it takes on the disk; tables are packed only when it is opened. */
+  /** Its disk usage. Tables are compacted only on opening. */
   sizeBytes = 0;
   isOpen = false;
-  /** Why its files cannot be opened. */
+  /** The reason why it cannot be opened, if any. */
   damage: string | undefined;
   #batches: WalBatch[] = [];
   #batchCount = 0;
   #file = 1;
   #fileBytes = 0;
-  /** After a failed write: it takes everything and keeps nothing. */
+  /** Set by a failed write. Further writes are accepted but not persisted. */
   #isPoisoned = false;
 
-  /** The rows get the batch; nothing is synced. Tells which file of the log has become full with it. */
+  /** Applies a batch without syncing. If that fills the current log file, returns the file's number. */
   applyBatch(writes: readonly Write[], fileBytes: number): { readonly fullFile: number | undefined } {
     const changes = writes.map((write) => {
       const key = keyToString(write.key);
@@ -69,7 +71,7 @@ export class SimulatedLevelDb {
     return { fullFile: file };
   }
 
-  /** The row as it is after a power cut that takes every batch that was not synced, each by itself. */
+  /** The row if a power cut lost every unsynced batch. */
   durableRow(key: string): Row | undefined {
     let durable: { readonly row: Row | undefined } | undefined;
     for (const { state, changes } of this.#batches) {
@@ -86,7 +88,7 @@ export class SimulatedLevelDb {
     return this.#batches.at(-1);
   }
 
-  /** As LevelDB does it: of the file that the batch is in, and not of those before. */
+  /** Syncs only the log file that holds the batch, and no earlier file, as LevelDB does. */
   syncFileOf(batch: WalBatch): void {
     this.#sync(batch, (candidate) => candidate.file === batch.file);
   }
@@ -95,7 +97,7 @@ export class SimulatedLevelDb {
     if (batch !== undefined) this.#sync(batch, () => true);
   }
 
-  /** A table has taken the place of the files up to `file`. */
+  /** Flushes the log files up to number `file` to a table. */
   flush(file: number): void {
     if (!this.#isPoisoned) this.#batches = this.#batches.filter((batch) => batch.file > file);
   }
@@ -104,12 +106,12 @@ export class SimulatedLevelDb {
     this.#isPoisoned = true;
   }
 
-  /** It is not open any more; the batches wait in the log, but for those that never came there. */
+  /** Closes the LevelDB. Its batches stay in the log, except those accepted after a failed write. */
   close(): void {
     if (!this.isOpen) return;
     this.isOpen = false;
     this.#isPoisoned = false;
-    // Readers of the one that was open go on seeing what they saw.
+    // Existing readers keep their view of the rows.
     this.rows = this.rows.snapshot();
     for (const { changes } of this.#batches.toReversed()) {
       for (const { key, before } of changes.toReversed()) this.rows.set(key, before);
@@ -117,7 +119,7 @@ export class SimulatedLevelDb {
     this.#batches = this.#batches.filter(({ state }) => state !== "condemned");
   }
 
-  /** The power is gone, while it rests: of what was not synced the beginning stays, or pieces with holes between them. */
+  /** Simulates a power cut while closed: keeps either a prefix of the unsynced batches, or a subset with holes. */
   loseUnsynced(random: Random, lossRate: number): BatchLoss {
     const unsynced = this.#batches.filter(({ state }) => state === "taken");
     const asPrefix = random() < 0.5;
@@ -135,7 +137,7 @@ export class SimulatedLevelDb {
     return { batches: lost, isHole: this.#batches.some(({ state }) => state === "lost") };
   }
 
-  /** Takes the batches away that follow the first one that is lost or damaged. */
+  /** Truncates the log at the first lost or damaged batch. */
   truncateWal(path: string): WalTruncation | undefined {
     const index = this.#batches.findIndex(({ state }) => state === "lost" || state === "damaged");
     if (index < 0) return undefined;
@@ -145,7 +147,7 @@ export class SimulatedLevelDb {
     return { path, keptBytes: sum(this.#batches), lostBytes: sum(removed), finding, removed: [] };
   }
 
-  /** What is in the log becomes a table; what is lost or damaged in it is skipped. */
+  /** Replays the log into the tables, skipping lost and damaged batches. */
   open(): void {
     for (const { state, changes } of this.#batches) {
       if (state === "lost" || state === "damaged") continue;
@@ -156,12 +158,12 @@ export class SimulatedLevelDb {
     this.sizeBytes = sizeOfWrites(this.rows.all());
   }
 
-  /** Places where a row lies: as a row, or in a batch of the log. */
+  /** The keys in `rows` and in the log's batches, with duplicates. */
   get keys(): readonly string[] {
     return [...this.rows.keys, ...this.#batches.flatMap(({ changes }) => changes.map(({ key }) => key))];
   }
 
-  /** Flips a bit of the row where it lies: in a table, which is served as it is, or in the log, which is read at the next start. */
+  /** Flips a bit of a row. A damaged table is served unchecked; a damaged log is read only at the next start. */
   flip(key: string, bit: number): "table" | "log" | undefined {
     const batch = this.#batches.findLast(({ changes }) => changes.some((change) => change.key === key));
     if (batch !== undefined) {
@@ -186,7 +188,7 @@ export class SimulatedLevelDb {
   }
 }
 
-/** What rows or writes take on a disk. */
+/** The disk usage of rows or writes. */
 export function sizeOfWrites(writes: Iterable<Write>): number {
   let bytes = 32;
   for (const { key, value } of writes) bytes += 16 + key.length + (value?.length ?? 0);

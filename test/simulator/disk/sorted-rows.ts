@@ -1,11 +1,12 @@
+/** A sorted in-memory key-value map with copy-on-write snapshots. */
+
 import type { KeyRange, Row } from "../../../node/storage/disk/storage-disk.ts";
 
-/** The key as text that sorts like its bytes. */
+/** Converts a key to a string that sorts like its bytes. */
 export function keyToString(key: Uint8Array): string {
   return Buffer.prototype.latin1Slice.call(key, 0, key.length);
 }
 
-/** The rows of a key-value store in memory, in key order, with cheap copies. */
 export class SortedRows {
   #byKey: Map<string, Row>;
   #keys: string[];
@@ -16,7 +17,7 @@ export class SortedRows {
     this.#keys = keys;
   }
 
-  /** In order. */
+  /** Sorted. */
   get keys(): readonly string[] {
     return this.#keys;
   }
@@ -25,7 +26,7 @@ export class SortedRows {
     return this.#byKey.get(key);
   }
 
-  /** Puts a row there, or takes it away. */
+  /** Stores a row, or deletes it if `row` is undefined. */
   set(key: string, row: Row | undefined): void {
     if (this.#shared) {
       this.#byKey = new Map(this.#byKey);
@@ -60,7 +61,7 @@ export class SortedRows {
     return rows;
   }
 
-  /** A copy of the present content; the rows are shared until the next change here. */
+  /** A copy that shares its rows with this map until this map's next change. */
   snapshot(): SortedRows {
     this.#shared = true;
     return new SortedRows(this.#byKey, this.#keys);
@@ -72,7 +73,7 @@ export class SortedRows {
     else this.#keys.splice(this.#lowerBound(key), 0, key);
   }
 
-  /** Where the key is, or would be. */
+  /** The index of the key, or where it would be inserted. */
   #lowerBound(key: string): number {
     let from = 0;
     let to = this.#keys.length;

@@ -1,3 +1,5 @@
+/** Maps each fault name to its implementation. */
+
 import { setClock } from "./clocks.ts";
 import { failReads, rotCopy, unmountFolder } from "./copies.ts";
 import {
@@ -42,7 +44,6 @@ import {
 } from "./processes.ts";
 import { strandLeader } from "./strand-leader.ts";
 
-/** Each kind of fault by its name. */
 export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "kill one node": killOne,
   "kill several nodes": killSeveral,

@@ -1,3 +1,5 @@
+/** Faults that corrupt single copies of files, or temporarily hide parts of a data directory. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
@@ -7,8 +9,8 @@ import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
 /**
- * One bit of one copy goes bad where it lies, and no node notices. Any copy of any file, as long as another good one is left:
- * whatever the group does to the file from then on, it has to find that one.
+ * Silently flips one bit in any copy of any file, provided that another intact copy remains. Whatever the cluster then
+ * does to the file, it must find the intact copy.
  */
 export const rotCopy: Fault = {
   inject(world, random) {
@@ -17,7 +19,7 @@ export const rotCopy: Fault = {
   },
 };
 
-/** False where the file has no copy to spare now. */
+/** Returns false if the file has no spare copy. */
 export function rotCopyOf(world: World, file: FileRecord, random: SeededRandom): boolean {
   const { blobId } = file.blob;
   const holders = world.checks.copies.holdersOf(blobId);
@@ -28,7 +30,10 @@ export function rotCopyOf(world: World, file: FileRecord, random: SeededRandom):
   return true;
 }
 
-/** Whether no node is about to delete its copy: it has already proved that another one is good, and that must stay true. */
+/**
+ * Whether no node is about to delete its copy. Such a node already has proof of another intact copy, which must stay
+ * valid.
+ */
 function hasNoPendingDeletion(world: World, { blob, holders }: FileRecord, holderIds: readonly NodeId[]): boolean {
   return holderIds.every((id) => {
     if (!holders.some(({ node, state }) => node === id && state === "present")) return false;
@@ -38,12 +43,12 @@ function hasNoPendingDeletion(world: World, { blob, holders }: FileRecord, holde
       const { catalog } = replication;
       return catalog === undefined || readReplica(catalog, id, blob.blobId)?.state === "present";
     } catch {
-      return false; // another catalog is being put in place, and may tell it to delete its copy
+      return false; // a new catalog is being installed, which may tell the node to delete its copy
     }
   });
 }
 
-/** Parts of a data directory, and what a system says of those that it does not show: a cable, a path that is switched over, rights. */
+/** Parts of a data directory that become unreadable, as with a loose cable, a path failover or wrong permissions. */
 const unreadablePaths = [
   ["/segments"],
   ["/segments/0"],
@@ -56,7 +61,7 @@ const unreadablePaths = [
 ];
 const codes = ["EIO", "EACCES", "ESTALE", "ETIMEDOUT"];
 
-/** The disk does not show something for a while, to a process that runs or to one that starts. Nothing of it is lost. */
+/** Reads fail for a while, in a running or a starting process. No data is lost. */
 export const failReads: Fault = {
   inject(world, random) {
     const nodes = random.happens(0.3) ? world.nodes : [random.pick(world.nodes)];
@@ -76,7 +81,7 @@ export const failReads: Fault = {
   },
 };
 
-/** A volume is not mounted for one start, or a copy of a data directory goes in two steps. */
+/** A folder is missing for one start, as when a volume is not mounted or a data directory is copied in two steps. */
 export const unmountFolder: Fault = {
   inject(world, random) {
     const nodes = random.happens(0.3) ? world.nodes : [random.pick(world.nodes)];

@@ -1,7 +1,8 @@
+/** Selects the nodes that may lose data: a minority that stays the same for the whole run. */
+
 import type { Plan } from "../plan.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 
-/** Which nodes may lose what they hold: the same ones all along, and never a majority. */
 export class DamagedNodes<Node> {
   readonly #candidates: readonly Node[];
 

@@ -1,3 +1,5 @@
+/** Disk faults: full and slow disks, failed writes and syncs, bit flips, and wiped data directories. */
+
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import { capacityBytes, type SimulatedNode } from "../runtime/simulated-node.ts";
 import type { Fault } from "./fault.ts";
@@ -13,7 +15,7 @@ export const fillDisk: Fault = {
   },
 };
 
-/** Others have far more room than this node, for long enough that its replicas begin to move to them. */
+/** Leaves one node with far less free space than the others, for long enough that its replicas start to move. */
 export const shrinkDisk: Fault = {
   inject(world, random) {
     const { disk } = random.pick(world.nodes);
@@ -38,12 +40,12 @@ export const slowDisk: Fault = {
   },
 };
 
-/** Parts of the data directory whose syncs or writes may fail; the first is any. */
+/** Parts of the data directory whose syncs or writes may fail. The empty string matches any path. */
 const failingPaths = ["", "/log-", "/catalog-", "/hard-state", "/blobs", "/stage", "/segments/", "/segment-index"];
 
 /**
- * One sync fails; the process notices, and is started again when the fault is undone. What the sync was for is still read
- * back from the cache, and no later sync writes it: so this is damage as well, that only a power cut shows.
+ * One sync fails. The process exits, and is restarted when the fault heals. The data stays readable from the page cache
+ * but is never written, so this counts as damage, which only a power cut reveals.
  */
 export const failSync: Fault = {
   inject(world, random) {
@@ -58,7 +60,7 @@ export const failSync: Fault = {
   },
 };
 
-/** One write fails, and the process ends; nothing that was acknowledged is lost with it, so this is no damage. */
+/** One write fails and the process exits. No acknowledged data is lost, so this does not count as damage. */
 export const failWrite: Fault = {
   inject(world, random) {
     const node = random.pick(world.nodes);
@@ -72,8 +74,8 @@ export const failWrite: Fault = {
 };
 
 /**
- * Damages what lies on the disk of one node. Only a minority of the nodes ever has a bad disk in one world, since no more
- * is promised: two bad disks of three may both have held what was acknowledged.
+ * Damages data on one node's disk. Only a minority of the nodes is damaged in a run, because deposito guarantees no
+ * more: two damaged disks out of three may have held the only copies of an acknowledged write.
  */
 function damageFault(damage: (node: SimulatedNode, random: SeededRandom) => boolean): Fault {
   return {
@@ -97,7 +99,9 @@ function bitFlipper(part: RegExp): (node: SimulatedNode, random: SeededRandom) =
 
 export const flipBlob = damageFault(bitFlipper(/\/(blobs|segments)\/|\/segment-index$/));
 
-/** In the newest segment, which is all that tells of its blobs after a power cut: the index was not synced for them. */
+/**
+ * Flips a bit in the newest segment. After a power cut it is the only record of its blobs, as the index was not synced.
+ */
 export const flipNewestAndLosePower: Fault = {
   inject(world, random) {
     const node = world.damagedNodes.choose(random);
@@ -119,7 +123,10 @@ export const misdirectWrite = damageFault(({ disk }, random) => {
   return true;
 });
 
-/** The directory is emptied while the process is down: its peers must not take what comes back for the node they knew. */
+/**
+ * Wipes the data directory while the process is down. The peers must not accept the restarted node as the one they
+ * knew.
+ */
 export const emptyDirectory: Fault = {
   inject(world, random) {
     const node = world.damagedNodes.choose(random);

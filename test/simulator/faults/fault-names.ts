@@ -1,4 +1,6 @@
-/** Every kind of fault, in the order in which they are drawn: new ones come last, so that old seeds stay what they were. */
+/** The names of all faults. */
+
+/** In the order in which they are drawn. Append new names, so that existing seeds keep their faults. */
 export const faultNames = [
   "kill one node",
   "kill several nodes",

@@ -1,8 +1,9 @@
+/** The interface that every injectable fault implements. */
+
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 
-/** One way to hurt the world. */
 export interface Fault {
-  /** Strikes, and answers how to undo it; undefined when it could not strike now. */
+  /** Injects the fault and returns a function that heals it, or undefined if the fault does not apply right now. */
   inject(world: World, random: SeededRandom): (() => void) | undefined;
 }

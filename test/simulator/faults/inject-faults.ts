@@ -1,3 +1,5 @@
+/** Injects the plan's faults at random times, several at once. */
+
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 import { faultsByName } from "./all-faults.ts";
@@ -5,10 +7,10 @@ import type { FaultName } from "./fault-names.ts";
 
 const maxConcurrentFaults = 3;
 
-/** Strikes again and again until `deadlineMs`, several faults at once; each is undone after a while, all of them at the end. */
+/** Injects faults until `deadlineMs`. Each is healed after a while, and at the deadline at the latest. */
 export async function injectFaultsUntil(world: World, deadlineMs: number): Promise<void> {
   const { plan, timeline } = world;
-  /** Each kind draws from a stream of its own, so that taking one away leaves the others as they were. */
+  // Each kind of fault has its own random stream, so that omitting one leaves the others unchanged.
   await Promise.all(plan.faults.map((name) => injectRepeatedly(world, name, deadlineMs)));
   await timeline.sleep(Math.max(0, deadlineMs - timeline.nowMs));
 }

@@ -1,3 +1,8 @@
+/**
+ * Operator actions: transferring leadership, and adding, removing and draining nodes. They are injected like faults, so
+ * that they happen at the worst moments.
+ */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import type { Service } from "../../../node/service/service.ts";
@@ -7,27 +12,25 @@ import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 import { leaderOf } from "./processes.ts";
 
-/** So often an operator tries, and waits so long in between. */
+/** How often an operator tries a change, and the delay between attempts. */
 const maxAttempts = 8;
 const retryDelayMs = 500;
-
-/** What operators do is no fault, but it comes among faults, at the worst moments. */
 
 export const transferLeadership: Fault = {
   inject(world, random) {
     const coordinator = random.pick(world.nodes).id;
     const to = random.pick(world.nodes).id;
     void callNode(world, coordinator, (service) => service.moveLeadership(to)).then(({ type }) => {
-      if (type === "done") world.coverage.count("leadership handed over");
-      if (type === "failed") world.coverage.count("handover refused");
+      if (type === "done") world.coverage.count("leadership transferred");
+      if (type === "failed") world.coverage.count("leadership transfer refused");
     });
     return () => undefined;
   },
 };
 
 /**
- * A blank node is started and added. One that was removed comes back as blank as that, but only once it has ended for that
- * reason itself: a door that is behind leaves out members that came since, and theirs is not the directory to empty.
+ * Starts a blank node and adds it. A removed node is wiped and added again, but only after it has exited because of its
+ * removal: a lagging coordinator omits recently added members, whose directories must not be wiped.
  */
 export const addNode: Fault = {
   inject(world, random) {
@@ -52,7 +55,9 @@ async function add(world: World, coordinator: NodeId): Promise<void> {
   world.coverage.count("nodes added");
 }
 
-/** What is asked for among the faults may be granted after them: the members are not known before `change` has ended. */
+/**
+ * A change requested during the faults may complete after them, so the membership is unknown until `change` settles.
+ */
 async function trackOperation(world: World, change: Promise<void>): Promise<void> {
   world.membershipChangesInFlight += 1;
   try {
@@ -62,7 +67,7 @@ async function trackOperation(world: World, change: Promise<void>): Promise<void
   }
 }
 
-/** A node that only starts cannot be added yet, and while another one comes or goes nothing can be done. */
+/** Retries while the node to add is still starting, or another membership change is in progress. */
 async function retryChange(
   world: World,
   coordinator: NodeId,
@@ -79,14 +84,14 @@ async function retryChange(
   return "refused";
 }
 
-/** Gives a removed node a blank disk; the checkers forget what it promised. */
+/** Gives a removed node a blank disk, and makes the checkers forget its acknowledgements. */
 function resetNode(world: World, node: SimulatedNode): void {
   node.crash("kill");
   node.replaceDisk();
   world.checks.forget(node.id);
 }
 
-/** Never so many that a file could not have the replicas that clients ask for. */
+/** Always leaves enough nodes for the replica counts that clients request. */
 export const removeNode: Fault = {
   inject(world, random) {
     if (!world.plan.changesMembers) return undefined;
@@ -115,14 +120,14 @@ async function remove(
   if (outcome === "done") world.coverage.count("nodes removed");
 }
 
-/** Removes a node that never comes back, giving up what only it has; whether the group accepted that. */
+/** Removes a node that will never return, accepting the loss of its data. Returns whether the removal succeeded. */
 export async function removeLostNode(world: World, coordinator: NodeId, lost: NodeId): Promise<boolean> {
   return (
     (await callNode(world, coordinator, (service) => service.removeMember(lost, { acceptLoss: true }))).type === "done"
   );
 }
 
-/** A node is to be emptied, and perhaps not after all. */
+/** Drains a node, and sometimes cancels the drain. */
 export const drainNode: Fault = {
   inject(world, random) {
     if (!world.plan.changesMembers) return undefined;
@@ -152,13 +157,16 @@ async function cancelDrain(world: World, coordinator: NodeId, node: NodeId): Pro
   return (await callNode(world, coordinator, (service) => service.drainMember(node, { cancel: true }))).type === "done";
 }
 
-/** Ends every drain that a door knows of. */
+/** Cancels every drain that the coordinator knows of. */
 export async function cancelDrains(world: World, coordinator: NodeId): Promise<void> {
   for (const { id, state } of (await fetchMembers(world, coordinator)) ?? [])
     if (state === "draining") await cancelDrain(world, coordinator, id);
 }
 
-/** A node, where there are more of them than a file may want replicas; undefined where there are not, or no door answers. */
+/**
+ * Picks a node if there are more nodes than the highest replica count. Returns undefined otherwise, or if the call
+ * fails.
+ */
 async function chooseSpare(world: World, coordinator: NodeId, roll: number): Promise<MemberRecord | undefined> {
   const members = await fetchMembers(world, coordinator);
   const storing = members?.filter(({ state }) => state === "member") ?? [];

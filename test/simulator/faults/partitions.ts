@@ -1,3 +1,5 @@
+/** Network faults: partitions, one-way cuts and added latency. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { callNode } from "../clients/call-node.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
@@ -53,7 +55,7 @@ export const partitionIntoHalves = partitionFault((world, random) => {
   return directionsBetween(ids.slice(0, half), ids.slice(half));
 });
 
-/** What one node sends, or what it should receive, is lost; the other way stays. */
+/** Drops either the outgoing or the incoming traffic of one node. */
 export const cutOneWay = partitionFault((world, random) => {
   const node = random.pick(nodeIds(world));
   const sends = random.happens(0.5);
@@ -66,19 +68,19 @@ export const cutOnePair = partitionFault((world, random) => {
   return one === undefined || other === undefined ? [] : directionsBetween([one], [other]);
 });
 
-/** One node still reaches all others; the others are in two camps that only meet in it. */
+/** Splits the nodes into two sides, except for one node that still reaches all others. */
 export const partitionWithBridge = partitionFault((world, random) => {
   const [, ...ids] = random.shuffled(nodeIds(world));
   const half = Math.ceil(ids.length / 2);
   return directionsBetween(ids.slice(0, half), ids.slice(half));
 });
 
-/** When a client asks a leader that does not know yet that it was replaced. */
+/** The delays after which a client calls the leader that does not yet know that it was replaced. */
 const requestDelaysMs = [20, 60, 120, 200, 300] as const;
 
 /**
- * A leader hands over, and hears nothing from that moment on: until its own clock says otherwise, it takes itself for the
- * leader while another one leads. It must answer no read from its old state meanwhile.
+ * A leader transfers leadership and receives nothing from then on. Until it times out, it considers itself the leader
+ * while another node leads. It must not serve stale reads in that time.
  */
 export const cutInboundAfterTransfer: Fault = {
   inject(world, random) {

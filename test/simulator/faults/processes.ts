@@ -1,10 +1,12 @@
+/** Process faults: kills, power cuts, graceful stops and pauses. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { SimulatedNode } from "../runtime/simulated-node.ts";
 import type { World } from "../world.ts";
 import type { Fault } from "./fault.ts";
 
-/** The node that leads as far as the doors tell, the newest term deciding. */
+/** The node that considers itself the leader in the highest term, among the nodes whose API is open. */
 export function leaderOf(world: World): SimulatedNode | undefined {
   let newest: { readonly term: number; readonly id: NodeId } | undefined;
   for (const [id, { options }] of world.hosts.apis) {
@@ -35,7 +37,7 @@ export const killSeveral = crashFault((world, random) =>
   random.shuffled(world.nodes).slice(0, 1 + random.int(world.nodes.length - 1)),
 );
 export const killAll = crashFault((world) => world.nodes);
-/** Longer than the grace: its replicas are made elsewhere, or begin to be. */
+/** Keeps a node down for longer than the grace period, so that its replicas start to be repaired on other nodes. */
 export const killBeyondGrace: Fault = {
   inject(world, random) {
     const node = random.pick(world.nodes);

@@ -1,15 +1,17 @@
+/** The fault that leaves a partitioned leader with uncommitted entries. */
+
 import { callNode } from "../clients/call-node.ts";
 import type { Fault } from "./fault.ts";
 import { directionsBetween, nodeIds } from "./partitions.ts";
 import { leaderOf } from "./processes.ts";
 
-/** Clients keep asking the leader until it finds out, after an election timeout, that it was replaced. */
+/** Clients keep calling the leader until it finds out, after an election timeout, that it was replaced. */
 const requestIntervalMs = 20;
 const requestWindowMs = 480;
 
 /**
- * The leader is cut off while clients ask it, until others lead: the entries that it alone has will be overwritten. Its
- * disk may stand still meanwhile, so that it learns that they are written when they are gone from its log.
+ * Partitions the leader while clients call it, until another node leads and its uncommitted entries get overwritten.
+ * Its disk may also stall, so that their sync completes only after they are gone from its log.
  */
 export const strandLeader: Fault = {
   inject(world, random) {

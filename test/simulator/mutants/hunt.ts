@@ -1,25 +1,28 @@
+/** Runs the simulator against one planted bug, and reports which seed and check detected it. */
+
 import { execFile } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import type { CheckName } from "../checkers/violation.ts";
 import type { Mutant } from "./mutant.ts";
 
-/** How a mutant was found; undefined: it survived. */
 export interface Detection {
-  /** So many seeds it took. */
+  /** The first seed that detected the mutant, which is also the number of seeds tried. */
   readonly seed: number;
-  /** One of those that its mutant names. */
+  /** One of the mutant's `foundBy` checks. */
   readonly check: CheckName;
   readonly message: string;
 }
 
-/** A mutant must be found within so many seeds. */
+/** A mutant must be detected within this many seeds. */
 export const maxSeeds = 100;
 
 const child = fileURLToPath(new URL("mutant-child.ts", import.meta.url));
 const run = promisify(execFile);
 
-/** Looks for one planted bug, in a process of its own: a changed module cannot be loaded twice. */
+/**
+ * Uses a child process, because a module cannot be loaded again with changes. Returns undefined if the mutant survives.
+ */
 export async function detectMutant(
   { name, foundBy }: Mutant,
   seeds: number = maxSeeds,

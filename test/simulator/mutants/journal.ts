@@ -1,9 +1,10 @@
+/** Planted bugs in the journal of recent commands. */
+
 import type { Mutant } from "./mutant.ts";
 
-/** Bugs in the journal of recent commands. */
 export const journalMutants: readonly Mutant[] = [
   {
-    name: "journal: the index is not built at a start",
+    name: "journal: the index is not built at startup",
     foundBy: ["DecidedOnce", "EqualCatalogs"],
     edits: [
       {
@@ -14,7 +15,7 @@ export const journalMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "journal: an apply does not know its own commands",
+    name: "journal: commands of the current batch are not indexed",
     foundBy: ["DecidedOnce", "EqualCatalogs"],
     edits: [{ file: "catalog/journal/journal.ts", from: "this.#added.set(id, index);", to: "" }],
   },

@@ -1,8 +1,9 @@
+/** Planted bugs in linked blobs, which consist of hard links to their parts. */
+
 import type { Mutant } from "./mutant.ts";
 
 const multipartDefaults = { others: ["joiner"], durationMs: 4000 } as const;
 
-/** Bugs in blobs that consist of their parts. */
 export const linkedBlobMutants: readonly Mutant[] = [
   {
     name: "linked blob: its folder is not synced",

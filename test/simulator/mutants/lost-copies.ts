@@ -1,16 +1,17 @@
+/** Planted bugs that destroy the last intact copy of a file. They need runs in which any copy may be damaged. */
+
 import type { Mutant } from "./mutant.ts";
 
-/** A sealed segment goes by what the index says of it, without having been compared. */
+/** Makes compaction trust the index about a sealed segment, without comparing the two. */
 const skipSegmentReconciliation = {
   file: "storage/blobs/segments/segment-compactor.ts",
   from: "const { reindexed, blobIds, hasLiveRecords } = await reconcileSegment(\n      this.#options,\n      segment,\n      this.#stopping.signal,\n    );\n    if (reindexed > 0) return;",
   to: "const blobIds: BlobId[] = [];\n    const hasLiveRecords = recordBytes > 0;",
 };
 
-/** Known ways to destroy the last good copy of a file. They show where any copy may be hurt. */
 export const lostCopyMutants: readonly Mutant[] = [
   {
-    name: "a replica goes by the word of a record that another is present",
+    name: "a replica is deleted without proof because the record lists another as present",
     hurtsCopies: true,
     durationMs: 8000,
     foundBy: ["LastCopy"],
@@ -23,7 +24,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "identical bytes are not stored though no holder has them any more",
+    name: "identical content is not stored again although no holder has an intact copy",
     hurtsCopies: true,
     foundBy: ["LastCopy"],
     edits: [
@@ -35,7 +36,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "what tells of a sealed segment is written over its first record",
+    name: "the footer of a sealed segment overwrites its first record",
     hurtsCopies: true,
     durationMs: 4000,
     foundBy: ["NothingLost"],
@@ -48,7 +49,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "what no row names after a restore goes without a proof",
+    name: "blobs that are unreferenced after a restore are deleted without proof",
     hurtsCopies: true,
     restores: true,
     durationMs: 8000,
@@ -62,10 +63,10 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "segments that were away for one start are taken for needless",
+    name: "segments that were unmounted for one start are treated as garbage",
     hurtsCopies: true,
     durationMs: 8000,
-    // The first segment that goes mostly has replicas that are counted on, but not the last ones.
+    // The first deleted segment usually holds replicas that are listed as present, but not last copies.
     foundBy: ["LastCopy", "OnlySyncedReplicas"],
     edits: [
       skipSegmentReconciliation,
@@ -74,12 +75,12 @@ export const lostCopyMutants: readonly Mutant[] = [
         from: "if (!names.includes(basename(segmentIndex))) return;",
         to: "if (!names.includes(basename(segments))) await disk.removeTree(segmentIndex);\n  return;",
       },
-      // Or the next start would replay them all, and know them again.
+      // Otherwise the next start would replay all segments and index them again.
       { file: "storage/blobs/segments/segment-recovery.ts", from: " && !files.mayBeUnmounted", to: "" },
     ],
   },
   {
-    name: "a segment that cannot be read now is taken for an empty one",
+    name: "a temporarily unreadable segment is treated as empty",
     hurtsCopies: true,
     durationMs: 2000,
     foundBy: ["LastCopy"],
@@ -93,7 +94,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a LevelDB that cannot be read now is taken for a damaged one",
+    name: "a temporarily unreadable LevelDB is treated as damaged",
     hurtsCopies: true,
     durationMs: 8000,
     foundBy: ["LastCopy", "Liveness"],
@@ -105,7 +106,7 @@ export const lostCopyMutants: readonly Mutant[] = [
       },
       {
         file: "storage/catalog/catalog-generations.ts",
-        from: "await context.failStop.guard(unreadableAtStartMessage(path), () => context.disk.repairLevelDb(path));",
+        from: "await context.failStop.guard(unreadableAtStartMessage(path), () =>\n    context.disk.repairLevelDb(path),\n  );",
         to: "await context.disk.repairLevelDb(path).catch(() => undefined);",
       },
     ],

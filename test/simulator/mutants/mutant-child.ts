@@ -1,9 +1,12 @@
+/**
+ * The child process of `hunt.ts`. It plants one bug, runs seeds until an expected check fails, and prints the result to
+ * stdout.
+ */
+
 import type { Detection } from "./hunt.ts";
 import type { Mutant } from "./mutant.ts";
 import { mutants } from "./mutants.ts";
 import { applyMutant } from "./plant.ts";
-
-// Plays seeds with one bug planted until one of the checks that count finds it, and tells on stdout which; started by `hunt.ts`.
 
 const [name, maxSeeds, foundBy = "[]"] = process.argv.slice(2);
 const expectedChecks = new Set(JSON.parse(foundBy) as Mutant["foundBy"]);
@@ -11,7 +14,7 @@ const mutant = mutants.find((candidate) => candidate.name === name);
 if (mutant === undefined) throw new Error(`no mutant ${name}`);
 const { isApplied } = applyMutant(mutant);
 const { runSeed } = await import("../run-seed.ts");
-if (!isApplied()) throw new Error(`the simulator does not load what "${name}" changes`);
+if (!isApplied()) throw new Error(`the simulator does not load every file that "${name}" changes`);
 
 const { nodes, hurtsCopies = false, others = [], upgrades, upgradesFrom, restores, fault, durationMs } = mutant;
 let found: Detection | undefined;

@@ -1,35 +1,36 @@
+/** Describes a mutant: a bug planted in the production code, which the simulator must detect. */
+
 import type { CheckName } from "../checkers/violation.ts";
 import type { FaultName } from "../faults/fault-names.ts";
 import type { OptionalClientName } from "../plan.ts";
 
-/** One line of production code, and the wrong one in its place. */
+/** Replaces a piece of production code with a faulty version. */
 interface Edit {
-  /** Below `node/`. */
+  /** Relative to `node/`. */
   readonly file: string;
   readonly from: string;
   readonly to: string;
 }
 
-/** A bug that the simulator must find. */
 export interface Mutant {
   readonly name: string;
-  /** The checks that must find it. Another failure proves nothing: the planted change may have caused it directly. */
+  /** The checks that count as detection. Any other failure proves nothing, as the edit itself may have caused it. */
   readonly foundBy: readonly CheckName[];
-  /** Three are too few for it to show; as each seed draws, if left out. */
+  /** Set if three nodes are too few to expose the bug. By default the seed decides. */
   readonly nodes?: 5;
-  /** Looked for in worlds in which any copy may be hurt; in others, if left out. */
+  /** Whether to use runs in which any copy may be damaged. Defaults to false. */
   readonly hurtsCopies?: boolean;
-  /** Where many short worlds meet it sooner than few long ones; as each seed draws, if left out. */
+  /** Set if many short runs expose the bug sooner than a few long ones. By default the seed decides. */
   readonly durationMs?: number;
-  /** It shows while a group is upgraded. */
+  /** Whether the runs include a rolling upgrade. */
   readonly upgrades?: boolean;
-  /** It shows in an upgrade from this level. */
+  /** The bug needs an upgrade from this level. */
   readonly upgradesFrom?: number;
-  /** It shows what these clients do; none of them is there, if left out. */
+  /** The optional clients needed to expose the bug. Defaults to none. */
   readonly others?: readonly OptionalClientName[];
-  /** It shows after a group was restored. */
+  /** The bug needs a restore from a backup. */
   readonly restores?: boolean;
-  /** It shows only after this fault, which few worlds have. */
+  /** The bug needs this fault, which few seeds draw. */
   readonly fault?: FaultName;
   readonly edits: readonly Edit[];
 }

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { detectMutant } from "./hunt.ts";
 import { mutants } from "./mutants.ts";
 
-test("Mutants: what only other checks find is not found", async () => {
-  const early = mutants.find(({ name }) => name === "a vote leaves before it is durable");
+test("Mutants: a failure of a check that is not in foundBy does not count as detection", async () => {
+  const early = mutants.find(({ name }) => name === "a vote is sent before it is durable");
   assert.ok(early !== undefined);
   assert.equal(await detectMutant({ ...early, foundBy: ["Network"] }, 2), undefined);
 });

@@ -7,7 +7,7 @@ import { mutants } from "./mutants.ts";
 
 const nodeFolder = fileURLToPath(new URL("../../../node/", import.meta.url));
 
-test("Mutants: every line that one changes is in the code, once", () => {
+test("Mutants: the text that each edit replaces occurs exactly once in the source", () => {
   for (const { name, edits } of mutants)
     for (const { file, from } of edits) {
       const times = readFileSync(`${nodeFolder}${file}`, "utf8").split(from).length - 1;
@@ -15,15 +15,15 @@ test("Mutants: every line that one changes is in the code, once", () => {
     }
 });
 
-test("Mutants: each says which checks see it, and an exception is none of them", () => {
+test("Mutants: each mutant lists the checks that detect it, and NoBug is not among them", () => {
   for (const { name, foundBy } of mutants) {
     assert.ok(foundBy.length > 0, name);
     assert.equal(foundBy.includes("NoBug"), false, name);
   }
 });
 
-test("Mutants: one is planted and found", async () => {
-  const early = mutants.find(({ name }) => name === "an acknowledgement leaves before the sync");
+test("Mutants: the simulator detects a planted bug", async () => {
+  const early = mutants.find(({ name }) => name === "an acknowledgement is sent before the sync");
   assert.ok(early !== undefined);
   const caught = await detectMutant(early);
   assert.ok(caught !== undefined && early.foundBy.includes(caught.check));

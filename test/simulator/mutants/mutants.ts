@@ -1,3 +1,7 @@
+/**
+ * All mutants: known bugs in consensus, storage and replication, each planted in the production code as it is loaded.
+ */
+
 import type { CheckName } from "../checkers/violation.ts";
 import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
@@ -5,7 +9,7 @@ import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
 import { storedModelMutants } from "./stored-model.ts";
 
-/** What was committed or acknowledged is lost, or another thing in its place. */
+/** The checks that detect a lost or replaced committed entry. */
 const lostCommitChecks: readonly CheckName[] = [
   "CommittedStays",
   "DurableMajority",
@@ -16,17 +20,16 @@ const lostCommitChecks: readonly CheckName[] = [
   "StateMachineSafety",
 ];
 const staleReadChecks: readonly CheckName[] = ["LinearizableReads", "Linearizable", "MonotonicReads"];
-/** Bytes that a record names are gone. */
+/** The checks that detect a missing blob that a record lists as present. */
 const lostBlobChecks: readonly CheckName[] = ["OnlySyncedReplicas"];
 
-/** Known ways to get consensus, disks and replicas wrong, each planted in the production code itself when it is loaded. */
 export const mutants: readonly Mutant[] = [
   ...lostCopyMutants,
   ...storedModelMutants,
   ...journalMutants,
   ...linkedBlobMutants,
   {
-    name: "an entry of an older term is committed by counting (figure 8)",
+    name: "an entry of an older term is committed by counting replicas (figure 8)",
     foundBy: ["CommitOwnTerm", ...lostCommitChecks],
     edits: [
       {
@@ -37,7 +40,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a vote leaves before it is durable",
+    name: "a vote is sent before it is durable",
     foundBy: ["VoteAfterSync", "OneVotePerTerm", "ElectionSafety"],
     edits: [
       {
@@ -48,7 +51,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "term and vote are two writes, and the vote is the later one",
+    name: "the term and the vote are written separately, the vote last",
     foundBy: ["VoteAfterSync", "OneVotePerTerm", "ElectionSafety"],
     edits: [
       {
@@ -59,7 +62,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a slot of the hard state is written and not synced",
+    name: "a hard-state slot is written but not synced",
     foundBy: ["VoteAfterSync", "OneVotePerTerm", "ElectionSafety", "PromisesSurvive"],
     edits: [
       {
@@ -70,7 +73,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "an acknowledgement leaves before the sync",
+    name: "an acknowledgement is sent before the sync",
     foundBy: ["AckAfterSync", "VoteAfterSync", "PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
@@ -97,7 +100,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "reads are served before an entry of the own term is committed",
+    name: "reads are served before an entry of the current term is committed",
     foundBy: staleReadChecks,
     edits: [
       {
@@ -108,7 +111,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a read position is used again after a restart",
+    name: "a read position is reused after a restart",
     foundBy: ["ReadPositions", ...staleReadChecks],
     edits: [
       {
@@ -154,7 +157,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a duplicate append truncates what was acknowledged since",
+    name: "a duplicate append truncates entries that were acknowledged since",
     foundBy: ["OnlyConflictsTruncate", ...lostCommitChecks],
     edits: [
       {
@@ -176,7 +179,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a silent node holds up no level",
+    name: "an unreachable node does not block raising the level",
     upgrades: true,
     foundBy: ["KnownLevel"],
     edits: [
@@ -185,7 +188,7 @@ export const mutants: readonly Mutant[] = [
         from: 'if (state === "lost") continue;',
         to: 'if (state === "lost" || gossipOf(id)?.alive !== true) continue;',
       },
-      // Or the leader would still wait until all have been up for a while.
+      // Otherwise the leader would still wait until all nodes have been up for a while.
       { file: "maintenance/leader/cluster-level.ts", from: "const level = allAlive ?", to: "const level = true ?" },
       {
         file: "maintenance/leader/cluster-level.ts",
@@ -195,7 +198,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a door orders what its group does not know yet",
+    name: "a coordinator proposes a command above the cluster's level",
     upgrades: true,
     foundBy: ["KnownLevel"],
     edits: [
@@ -219,7 +222,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a row has a new field before its group has the level for it",
+    name: "a row gets a new field before the cluster's level allows it",
     upgrades: true,
     foundBy: ["KnownLevel"],
     edits: [
@@ -244,7 +247,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a removed node still counts where the level is raised",
+    name: "a removed node still blocks raising the level",
     upgrades: true,
     foundBy: ["Liveness"],
     edits: [
@@ -258,7 +261,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a former version is over when it ends",
+    name: "a version expires as soon as it becomes noncurrent",
     durationMs: 4000,
     foundBy: ["VersionsKept"],
     edits: [
@@ -270,7 +273,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "former versions stay when no rule keeps them any more",
+    name: "noncurrent versions remain although no rule keeps them",
     durationMs: 4000,
     foundBy: ["VersionsFreed"],
     edits: [
@@ -282,7 +285,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "If-None-Match is only decided by the door",
+    name: "If-None-Match is checked only by the coordinator",
     foundBy: ["SoleWinner", "Linearizable"],
     edits: [
       {
@@ -293,7 +296,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a door shows a record as it was when it was read last",
+    name: "a coordinator returns the record from its previous read",
     foundBy: ["MonotonicReads", "Linearizable"],
     edits: [
       {
@@ -307,7 +310,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a read does not wait until this node has applied so far",
+    name: "a read does not wait until the node has applied the read index",
     foundBy: ["Contract", ...staleReadChecks],
     edits: [
       {
@@ -318,7 +321,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "copies are collected behind a late command",
+    name: "copies are discarded while their command may still commit",
     foundBy: lostBlobChecks,
     edits: [
       {
@@ -329,7 +332,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "orphaned blobs are collected behind a late command",
+    name: "orphaned blobs are collected while their command may still commit",
     foundBy: lostBlobChecks,
     edits: [
       {
@@ -340,7 +343,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a fence is taken for applied when it is only proposed",
+    name: "a fence is treated as applied when it is only proposed",
     foundBy: lostBlobChecks,
     edits: [
       {
@@ -371,7 +374,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a deposit is accepted with a single copy, whatever its count",
+    name: "a deposit is accepted with a single copy regardless of its replica count",
     foundBy: ["EnoughCopies"],
     edits: [
       {
@@ -382,7 +385,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a file that a restored group has not found yet counts as missing",
+    name: "a file whose replicas a restored cluster has not located yet is reported as not found",
     hurtsCopies: true,
     restores: true,
     durationMs: 4000,
@@ -396,7 +399,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a file that was uploaded in parts has a wrong last byte",
+    name: "a resumable upload is deposited with a wrong last byte",
     hurtsCopies: true,
     foundBy: ["Oracle"],
     edits: [
@@ -408,7 +411,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a file is called lost whose node does not answer",
+    name: "a file is reported as lost when its holder is unreachable",
     hurtsCopies: true,
     foundBy: ["LostIsLost"],
     edits: [
@@ -420,7 +423,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a door lists the files as they were when it was asked last",
+    name: "a coordinator returns the listing from its previous request",
     foundBy: ["MonotonicReads"],
     edits: [
       {
@@ -436,7 +439,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a list goes on with the files of the next client",
+    name: "a listing continues into the next client's files",
     foundBy: ["Private"],
     edits: [
       {
@@ -447,7 +450,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a public name goes to whoever asks last",
+    name: "a public name goes to the last client that requests it",
     others: ["publishers"],
     durationMs: 4000,
     foundBy: ["OneOwner", "Published"],
@@ -460,7 +463,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "everyone is shown what is public by a door that is behind",
+    name: "a lagging coordinator serves anonymous reads from its stale catalog",
     others: ["publishers"],
     durationMs: 4000,
     foundBy: ["Published"],
@@ -469,7 +472,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a locked version ends with its rule",
+    name: "a locked noncurrent version is deleted when its rule expires it",
     others: ["archivist"],
     durationMs: 4000,
     foundBy: ["LocksHold"],
@@ -482,7 +485,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a locked file leaves no version where no rule keeps any",
+    name: "a locked file is not kept as a version unless a rule keeps versions",
     others: ["archivist"],
     durationMs: 4000,
     foundBy: ["LocksHold"],
@@ -495,7 +498,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a file is called safe by replicas on nodes that are away",
+    name: "a file is reported as safe by counting replicas on nodes that are away",
     foundBy: ["SafeIsSafe"],
     edits: [
       {
@@ -506,7 +509,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "one request in fifty is forgotten",
+    name: "one request in fifty never completes",
     durationMs: 4000,
     foundBy: ["Answered"],
     edits: [
@@ -531,7 +534,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a replica on a silent node is dropped before another is made",
+    name: "a replica on an unreachable node is dropped before another is created",
     foundBy: ["AddBeforeDrop"],
     edits: [
       {
@@ -542,7 +545,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "replicas of a silent node are not made elsewhere",
+    name: "replicas on an unreachable node are not repaired on other nodes",
     foundBy: ["Liveness"],
     edits: [
       {
@@ -553,7 +556,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "replicas that lie in one zone stay there",
+    name: "replicas in a single zone are not spread over zones",
     foundBy: ["Liveness"],
     edits: [
       {
@@ -564,7 +567,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a replica without room keeps room from being made",
+    name: "a replica that does not fit on a full disk blocks rebalancing",
     foundBy: ["Liveness"],
     edits: [
       {
@@ -575,7 +578,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a newer catalog is installed beside the outdated one without a look at the room",
+    name: "a newer catalog is installed next to the outdated one without checking free space",
     foundBy: ["Liveness"],
     durationMs: 4000,
     edits: [
@@ -592,7 +595,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "an outdated catalog stays though it leaves no room for a newer one",
+    name: "an outdated catalog is kept although it leaves no space for a newer one",
     foundBy: ["Liveness"],
     durationMs: 4000,
     edits: [
@@ -604,7 +607,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a node that is back is not noticed",
+    name: "a node stays marked as away after it returns",
     foundBy: ["Liveness"],
     edits: [
       {
@@ -626,7 +629,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "what is left of a segment is not waited for before the segment goes",
+    name: "a compacted segment is deleted before its live blobs have been moved",
     foundBy: ["OnlySyncedReplicas"],
     edits: [
       {
@@ -647,7 +650,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a replay ends at the first damaged record",
+    name: "segment replay stops at the first damaged record",
     fault: "flip a bit and lose power",
     foundBy: ["FoundAgain"],
     edits: [
@@ -659,7 +662,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "the name of a blob is not synced",
+    name: "the directory entry of a blob is not synced",
     foundBy: ["OnlySyncedReplicas"],
     edits: [
       {
@@ -670,7 +673,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a log shorter than promised is trusted",
+    name: "a log that is shorter than its acknowledged position is trusted",
     foundBy: ["PromisesSurvive", ...lostCommitChecks],
     edits: [
       {
@@ -681,7 +684,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "an entry is applied before it is on the own disk",
+    name: "an entry is applied before it is on the local disk",
     foundBy: ["ApplyAfterSync"],
     edits: [
       {
@@ -692,7 +695,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "a node that lost promises votes for one that lacks them",
+    name: "a node that lost acknowledged entries votes for a candidate that lacks them",
     foundBy: ["NoDoubtfulVote"],
     edits: [
       {
@@ -703,7 +706,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "heartbeats and pings wait behind an append, however long its link takes",
+    name: "heartbeats and pings queue behind an append on a slow link",
     foundBy: ["Liveness"],
     durationMs: 4000,
     edits: [
@@ -736,7 +739,7 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "the configuration is lost under a snapshot",
+    name: "the configuration in an installed snapshot is ignored",
     foundBy: ["ConfigurationKept"],
     edits: [
       {

@@ -1,3 +1,5 @@
+/** Plants a mutant by rewriting the source of production modules as they are loaded. */
+
 import { registerHooks } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Mutant } from "./mutant.ts";
@@ -5,8 +7,8 @@ import type { Mutant } from "./mutant.ts";
 const nodeFolder = fileURLToPath(new URL("../../../node/", import.meta.url));
 
 /**
- * Changes the source of production modules as they are loaded from now on, in this process only.
- * @throws when a line is not there any more, once and only once: the mutant must follow the code.
+ * Affects only modules that this process loads after the call.
+ * @throws on loading a module in which an edit's `from` does not occur exactly once; the mutant must then be updated.
  */
 export function applyMutant(mutant: Mutant): { readonly isApplied: () => boolean } {
   const pending = new Set(mutant.edits);
@@ -18,7 +20,7 @@ export function applyMutant(mutant: Mutant): { readonly isApplied: () => boolean
       let source = Buffer.from(loaded.source as string | Uint8Array).toString("utf8");
       for (const edit of edits) {
         if (source.split(edit.from).length !== 2)
-          throw new Error(`node/${edit.file} has no such line once: ${edit.from}`);
+          throw new Error(`node/${edit.file} does not contain this text exactly once: ${edit.from}`);
         source = source.replace(edit.from, () => edit.to);
         pending.delete(edit);
       }

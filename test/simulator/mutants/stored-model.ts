@@ -1,12 +1,13 @@
+/** Planted bugs in the version history and ACL rules of level 4, and in the migration to that level. */
+
 import type { Mutant } from "./mutant.ts";
 
 const versioningDefaults = { others: ["versioner"], durationMs: 4000, foundBy: ["HistoryStays"] } as const;
 const migrationDefaults = { ...versioningDefaults, upgradesFrom: 3, durationMs: 8000 } as const;
 
-/** Bugs in the rules of level 4, and in the migration to it. */
 export const storedModelMutants: readonly Mutant[] = [
   {
-    name: "history: versions of S3 are evicted for space",
+    name: "history: S3 versions are evicted to free space",
     ...versioningDefaults,
     edits: [
       {
@@ -46,7 +47,7 @@ export const storedModelMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "history: the migration forgets the rules",
+    name: "history: the migration drops folder rules",
     ...migrationDefaults,
     foundBy: ["HistoryStays", "VersionsKept"],
     edits: [
@@ -58,7 +59,7 @@ export const storedModelMutants: readonly Mutant[] = [
     ],
   },
   {
-    name: "history: an ACL outlives the end of its publication",
+    name: "history: an ACL stays valid after its folder is unpublished",
     others: ["publishers"],
     upgrades: false,
     durationMs: 8000,

@@ -1,3 +1,5 @@
+/** Simulates dialing a peer, including the handshake in which each side checks the other's identity. */
+
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { PeerDirectory } from "../../../node/peers/peer-directory.ts";
@@ -11,7 +13,9 @@ import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 /** How long a caller waits for a connection. */
 const connectTimeoutMs = 3000;
 
-/** Opens a connection to the process that answers at an address, which `accept` serves, once each end has accepted the other. */
+/**
+ * Connects to the process that listens at an address. If it admits the caller, `accept` sets up the connection there.
+ */
 export function connect<T>(
   hosts: SimulatedHosts,
   process: SimulatedProcess,
@@ -26,7 +30,7 @@ export function connect<T>(
     reject(new DepositoError("peer-unreachable", `node ${host}: ${reason}`, { cause }));
   };
   let isSettled = false;
-  const cancel = process.clock.after(connectTimeoutMs, () => fail("does not answer"));
+  const cancel = process.clock.after(connectTimeoutMs, () => fail("does not respond"));
   const abort = () => reject(signal.reason);
   signal.addEventListener("abort", abort);
   const respond = (task: () => void) => hosts.links.deliver(host, process.node, () => process.run(task));
@@ -35,7 +39,7 @@ export function connect<T>(
     const port = hosts.ports.get(host);
     if (port === undefined) return respond(() => fail("connection refused", "ECONNREFUSED"));
     port.process.run(() => {
-      if (process.isDead) return; // the other process was paused meanwhile
+      if (process.isDead) return; // the caller exited while the listening process was paused
       const caller = { nodeId, incarnation, clusterId, to };
       const refusal = refusalFor(port.options, port.membership, caller, purpose);
       if (refusal !== undefined) return respond(() => reject(errorOfRefusal(`node ${host}`, refusal)));
@@ -43,7 +47,7 @@ export function connect<T>(
       const remoteIncarnation = port.options.directory.self.incarnation;
       respond(() => {
         if (to !== undefined && !directory.isMember(to, remoteIncarnation)) {
-          reject(new DepositoError("not-a-member", `what answered in place of ${host} is another`));
+          reject(new DepositoError("not-a-member", `the node at ${host} is not the expected member`));
           isSettled = true;
         }
         if (isSettled) close();

@@ -1,3 +1,5 @@
+/** Simulated connections for calls between peers. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { PeerClientOptions } from "../../../node/peers/peer-client.ts";
 import { serveCaller } from "../../../node/peers/peer-port.ts";
@@ -8,12 +10,12 @@ import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import { connect } from "./connect.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
-/** After so long a silence an end gives the line up. */
+/** An endpoint closes the connection after this much silence. */
 const idleTimeoutMs = 120_000;
 
 /**
- * One end of a connection for calls: frames go both ways, each way in order. It breaks when one of the two processes ends,
- * or by a lot.
+ * One endpoint. Frames arrive in order in each direction. The connection breaks when either process exits, or at
+ * random.
  */
 export class SimulatedConnection implements PeerConnection {
   readonly #hosts: SimulatedHosts;
@@ -22,12 +24,12 @@ export class SimulatedConnection implements PeerConnection {
   #peer: SimulatedConnection | undefined;
   #events: ConnectionEvents | undefined;
   #isClosed = false;
-  /** A frame is lost for good, so that nothing behind it can arrive. */
+  /** A frame was lost permanently, so no later frame can arrive. */
   #isStuck = false;
   #lastArrivalMs = 0;
   #lastWrite: Promise<void> = Promise.resolve();
   readonly #closed = Promise.withResolvers<void>();
-  /** Calls sent here that were not answered yet. */
+  /** The number of calls sent on this endpoint that await a response. */
   pendingCalls = 0;
 
   constructor(hosts: SimulatedHosts, process: SimulatedProcess) {
@@ -93,12 +95,12 @@ export class SimulatedConnection implements PeerConnection {
     if (other !== undefined) this.#transmit(this, other, () => other.#disconnect("closed the connection"));
   }
 
-  /** Where a cut takes it for good, the other side finds out by the silence. */
+  /** If a partition drops the packet permanently, the receiver notices only through its idle timeout. */
   #transmit(from: SimulatedConnection, to: SimulatedConnection, task: () => void, sizeBytes = 0): number {
     const { links, timeline } = this.#hosts;
     const lost = () => {
       from.#isStuck = true;
-      timeline.after(idleTimeoutMs, () => to.#disconnect("is silent"));
+      timeline.after(idleTimeoutMs, () => to.#disconnect("timed out"));
     };
     const packet = { sizeBytes, notBeforeMs: from.#lastArrivalMs, task, lost };
     return links.send(from.#process.node, to.#process.node, packet).arrivesMs;
@@ -123,7 +125,7 @@ export class SimulatedConnection implements PeerConnection {
   }
 }
 
-/** Dials the processes of one world; `opened` is told of each line. */
+/** Creates a `Dial` for simulated processes. `onOpened` is called for each new connection. */
 export function simulatedDial(
   hosts: SimulatedHosts,
   process: SimulatedProcess,

@@ -1,3 +1,5 @@
+/** The shared state of the simulated network: its links, and the listeners on each host. */
+
 import type { ApiOptions } from "../../../node/api/options.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { PeerPortOptions } from "../../../node/peers/peer-port.ts";
@@ -11,36 +13,36 @@ import type { Timeline } from "../runtime/timeline.ts";
 import type { Trace } from "../runtime/trace.ts";
 import type { Links, NetworkProfile } from "./links.ts";
 
-/** A process that answers peers. */
+/** A process that listens for peers. */
 export interface PeerPort {
   readonly process: SimulatedProcess;
   readonly membership: PeerAuthenticator;
   readonly options: PeerPortOptions;
-  /** What callers have open here. */
+  /** The open incoming connections. */
   readonly connections: Set<PeerConnection>;
 }
 
-/** A process that answers clients. */
+/** A process that listens for clients. */
 export interface ApiListener {
   readonly process: SimulatedProcess;
   readonly options: ApiOptions;
 }
 
-/** All hosts of one world, what listens on each, and the ways between them. A node's host has the node's name. */
+/** Each host is named after its node. */
 export interface SimulatedHosts {
   readonly timeline: Timeline;
   readonly links: Links;
   readonly random: SeededRandom;
-  /** Replaced once by better ones, for the quiet end. */
+  /** Replaced by a fault-free profile for the final checks. */
   profile: NetworkProfile;
-  /** How long a closing door takes to finish its requests. */
+  /** How long a closing API takes to finish its requests. */
   drainMs: number;
   readonly coverage: Coverage;
   readonly trace: Trace;
   readonly ports: Map<NodeId, PeerPort>;
   readonly apis: Map<NodeId, ApiListener>;
-  /** A frame leaves its node: whatever it promises is promised now. */
+  /** Called when a frame leaves its node. From then on, the vote or acknowledgement in it is binding. */
   readonly onSent: (from: NodeId, to: NodeId, frame: PeerFrame) => void;
-  /** Something that production would log as a bug. */
+  /** Called for an error that production would log as a bug. */
   readonly onBug: (where: string, error: unknown) => void;
 }

@@ -1,43 +1,47 @@
+/** Simulates the links between hosts: latency, bandwidth and partitions. Each direction can be cut separately. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { Timeline } from "../runtime/timeline.ts";
 
-/** Bytes on their way, or something that has no size. */
+/** Data in transit, or an event of size zero. */
 interface Packet {
   readonly sizeBytes: number;
-  /** When what was sent before on the same connection arrives. */
+  /** The arrival time of the previous packet on the same connection. */
   readonly notBeforeMs: number;
   readonly task: () => void;
-  /** Called in place of `task` where a cut takes it for good. */
+  /** Called instead of `task` if a partition drops the packet permanently. */
   readonly lost: () => void;
 }
 
-/** How the network of one world behaves besides its faults. */
+/** The network's behaviour in one run, apart from injected faults. */
 export interface NetworkProfile {
-  /** One way; most messages take about this long, few a hundred times that. */
+  /** The median one-way delay. A few messages take up to a hundred times as long. */
   readonly typicalDelayMs: number;
-  /** What each way between two hosts carries: bytes take their time, one after the other, whichever connection they are of. */
+  /** The bandwidth in each direction between two hosts, shared by all their connections. */
   readonly bytesPerMs: number;
-  /** Besides `typicalDelayMs`. */
+  /** A fixed latency in addition to `typicalDelayMs`. */
   readonly roundTripMs: number;
-  /** How many frames of streams get lost, come twice, or are overtaken. Streams do none of it; consensus bears all. */
+  /**
+   * The probabilities that a stream frame is lost, duplicated or reordered. Real streams do none of this, but consensus
+   * must tolerate it.
+   */
   readonly frameLoss: number;
   readonly frameDuplication: number;
   readonly frameReordering: number;
-  /** Share of the pieces of calls at which their connection breaks. */
+  /** The probability that a call's connection breaks, per frame. */
   readonly callBreakRate: number;
-  /** Whether what meets a cut arrives when it is mended, as TCP has it, or never. */
+  /** Whether packets blocked by a partition arrive once it heals, as with TCP, or are dropped. */
   readonly buffersDuringCuts: boolean;
 }
 
-/** Which ways between hosts are open, and how long they take. Each way of a pair is cut by itself. */
 export class Links {
   readonly #timeline: Timeline;
   readonly #random: SeededRandom;
   readonly #profile: NetworkProfile;
   readonly #cuts = new Map<string, number>();
   readonly #extraLatencyMs = new Map<NodeId, number>();
-  /** Until when what was sent takes to leave, for each way. */
+  /** When each direction finishes transmitting its queued bytes. */
   readonly #busyUntilMs = new Map<string, number>();
   #stalled: { readonly from: string; readonly to: string; readonly task: () => void }[] = [];
 
@@ -51,7 +55,7 @@ export class Links {
     return this.#cuts.size === 0 || !this.#cuts.has(`${from} ${to}`);
   }
 
-  /** Cuts one way; several cuts of one way are mended one by one. */
+  /** Cuts one direction. Cuts are counted, so each needs its own `heal`. */
   cut(from: NodeId, to: NodeId): void {
     const key = `${from} ${to}`;
     this.#cuts.set(key, (this.#cuts.get(key) ?? 0) + 1);
@@ -65,7 +69,7 @@ export class Links {
     this.#releaseStalled();
   }
 
-  /** Everything from and to the node takes so much longer. */
+  /** Adds latency to all traffic from and to the node. */
   addLatency(node: NodeId, byMs: number): void {
     this.#extraLatencyMs.set(node, byMs);
   }
@@ -85,12 +89,12 @@ export class Links {
     return extraMs + this.#profile.roundTripMs / 2 + this.#random.skewed(this.#profile.typicalDelayMs);
   }
 
-  /** Brings `task` to the other side; through a cut it comes late, or never. */
+  /** Runs `task` after the link's delay. A partition delays it further, or drops it. */
   deliver(from: string, to: string, task: () => void): void {
     this.send(from, to, { sizeBytes: 0, notBeforeMs: 0, task, lost: () => {} });
   }
 
-  /** The same for bytes: when they have left, and when they arrive at the earliest. */
+  /** Like `deliver`, for a packet with a size. Returns when it finishes sending, and its earliest arrival time. */
   send(from: string, to: string, packet: Packet): { readonly sentMs: number; readonly arrivesMs: number } {
     const { sizeBytes, notBeforeMs, task, lost } = packet;
     const direction = `${from} ${to}`;

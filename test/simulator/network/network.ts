@@ -1,3 +1,5 @@
+/** Implements a node's `Network` interface on the simulated hosts. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
 import { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
@@ -7,11 +9,11 @@ import type { PeerPort, SimulatedHosts } from "./hosts.ts";
 import { SimulatedPeerClient } from "./peer-client.ts";
 import { SimulatedStreams } from "./streams.ts";
 
-/** The network as one process sees it; all it opened is gone with it. */
+/** Everything that the process opens is closed when it exits. */
 export function createNetwork(hosts: SimulatedHosts, process: SimulatedProcess): Network {
   const { node } = process;
   return {
-    // Nothing in the simulator asks whether a node is ready.
+    // Nothing in the simulator calls the startup server.
     openStartupServer: async () => async () => undefined,
     openPeerPort: async (_at, portOptions) => {
       const options = { ...portOptions, logger: reportErrorsAsBugs(hosts, portOptions.logger, node) };
@@ -19,7 +21,7 @@ export function createNetwork(hosts: SimulatedHosts, process: SimulatedProcess):
       hosts.ports.set(node, port);
       const close = () => {
         if (hosts.ports.get(node) === port) hosts.ports.delete(node);
-        // A node may be run again in the same process.
+        // A node may restart within the same process.
         for (const connection of port.connections) connection.close();
       };
       process.onExit(close);
@@ -38,14 +40,14 @@ export function createNetwork(hosts: SimulatedHosts, process: SimulatedProcess):
         if (drainMs > 0) await new Promise<void>((resolve) => process.clock.after(drainMs, resolve));
       };
     },
-    // Its clients speak to the depot itself.
+    // Simulated clients call the service directly.
     openS3Api: async () => async () => undefined,
     peerClient: (options) => new SimulatedPeerClient(hosts, process, options),
     peerStreams: (options) => new SimulatedStreams(hosts, process, options),
   };
 }
 
-/** What a call logs as an error is a mistake of the code, unless its node is stopping. */
+/** Reports errors logged by peer calls as bugs, except the aborts that occur when a node stops. */
 function reportErrorsAsBugs(hosts: SimulatedHosts, logger: Logger, node: NodeId): Logger {
   const error = ({ err }: { readonly err?: unknown }) => {
     const isAbort = err instanceof DOMException && err.name === "AbortError";

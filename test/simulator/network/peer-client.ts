@@ -1,3 +1,5 @@
+/** Runs the production peer client over simulated connections, and counts events for the coverage report. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { type PeerClientOptions, RpcPeerClient } from "../../../node/peers/peer-client.ts";
 import type { SnapshotChunk, SnapshotCursor } from "../../../node/peers/types.ts";
@@ -5,11 +7,10 @@ import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import { type SimulatedConnection, simulatedDial } from "./connection.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
-/** The production calls over simulated lines; counts what a run should have met. */
 export class SimulatedPeerClient extends RpcPeerClient {
   readonly #hosts: SimulatedHosts;
   readonly #connections: Map<NodeId, Set<SimulatedConnection>>;
-  /** The place in a snapshot at which a transfer broke last. */
+  /** The cursor at which a snapshot transfer last failed. */
   #brokenCursor: string | undefined;
 
   constructor(hosts: SimulatedHosts, process: SimulatedProcess, options: PeerClientOptions) {
@@ -40,7 +41,7 @@ export class SimulatedPeerClient extends RpcPeerClient {
     const hasPendingCalls = [...(this.#connections.get(peer) ?? [])].some(
       ({ isClosed, pendingCalls }) => !isClosed && pendingCalls > 0,
     );
-    if (hasPendingCalls) this.#hosts.coverage.count("calls to a silent node given up");
+    if (hasPendingCalls) this.#hosts.coverage.count("calls to a silent node aborted");
     super.abortCalls(peer);
   }
 }

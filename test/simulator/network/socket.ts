@@ -1,15 +1,17 @@
+/** A simulated TCP socket, for the production code's peer streams. */
+
 import { Duplex } from "node:stream";
 import type { SimulatedProcess } from "../runtime/simulated-process.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 
-/** What an operating system takes before it makes a process wait. */
+/** How much the operating system buffers before it applies backpressure. */
 const sendBufferBytes = 128 * 1024;
-/** Connections over one link take turns after so much. */
+/** Connections that share a link are interleaved in packets of this size. */
 const packetBytes = 16 * 1024;
 
 /**
- * One end of a connection, as production code has it: bytes go both ways, each way in order, at the pace of their link. It
- * closes when one of the two processes ends, and notices nothing of a cut but the silence.
+ * One endpoint. Bytes arrive in order in each direction, at the link's bandwidth. The socket closes when either process
+ * exits. A partition causes only silence.
  */
 export class SimulatedSocket extends Duplex {
   readonly #hosts: SimulatedHosts;
@@ -18,7 +20,7 @@ export class SimulatedSocket extends Duplex {
   #queue: Buffer[] = [];
   #queuedBytes = 0;
   #isSending = false;
-  /** A part is lost for good, so nothing behind it can arrive. */
+  /** A packet was lost permanently, so no later packet can arrive. */
   #isStuck = false;
   #lastArrivalMs = 0;
   #writeCallback: (() => void) | undefined;
@@ -75,7 +77,7 @@ export class SimulatedSocket extends Duplex {
     });
   }
 
-  /** When the bytes have left. */
+  /** Returns the time at which the bytes finish sending. */
   #transmit(sizeBytes: number, arrived: (other: SimulatedSocket) => void): number {
     const other = this.#peer;
     if (other === undefined) return this.#hosts.timeline.nowMs;

@@ -1,3 +1,8 @@
+/**
+ * Runs the production peer streams over simulated sockets. Frames are dropped, duplicated or reordered before they
+ * enter a stream: real streams do none of this, but consensus must tolerate it.
+ */
+
 import type { Duplex } from "node:stream";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { PeerStreamsOptions } from "../../../node/peers/streams/outgoing-stream.ts";
@@ -13,10 +18,6 @@ import { connect } from "./connect.ts";
 import type { SimulatedHosts } from "./hosts.ts";
 import { SimulatedSocket } from "./socket.ts";
 
-/**
- * The production streams over simulated sockets. Frames get lost, come twice or are overtaken before they are handed over: streams
- * do none of it, and consensus bears all.
- */
 export class SimulatedStreams implements AcceptingPeerStreams {
   readonly #hosts: SimulatedHosts;
   readonly #process: SimulatedProcess;
@@ -62,7 +63,7 @@ export class SimulatedStreams implements AcceptingPeerStreams {
     const bytes = Buffer.concat(encodeStreamFrame(frame));
     const [received] = new FrameDecoder().push(bytes).frames;
     const roundTrips = received !== undefined && decodeStreamFrame(received).type === frame.type;
-    assertCheck("Codec", roundTrips, () => `a frame of ${self} does not decode`);
+    assertCheck("Codec", roundTrips, () => `a frame from ${self} cannot be decoded`);
     trace.recordFrame(bytes, () => `${self} > ${to} ${frame.type === "raft" ? frame.message.type : frame.type}`);
     this.#hosts.onSent(self, to, frame);
     if (profile.frameLoss > 0 && random.happens(profile.frameLoss)) {
@@ -71,11 +72,11 @@ export class SimulatedStreams implements AcceptingPeerStreams {
     }
     if (profile.frameDuplication > 0 && random.happens(profile.frameDuplication)) {
       coverage.fault("frame duplicated");
-      // The second copy comes some time later: right behind the first it hardly ever does harm.
+      // Delay the duplicate, because one that directly follows the original rarely does harm.
       this.#sendLater(to, frame, 100);
     }
     if (profile.frameReordering > 0 && random.happens(profile.frameReordering)) {
-      coverage.fault("frame overtaken");
+      coverage.fault("frame reordered");
       this.#sendLater(to, frame, 20);
       return true;
     }

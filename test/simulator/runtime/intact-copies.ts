@@ -1,27 +1,31 @@
+/** Finds intact copies of blobs by inspecting a simulated disk directly. */
+
 import type { BlobId } from "../../../node/base/ids.ts";
 import { extentsOf, flattenLinked, isIntact } from "../../support/encoded-replica.ts";
 import { indexKeyOf, isRemoved, lastRecordOf, removedIn } from "../../support/segment-records.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";
 
-/** Where the bytes of a copy lie. */
 export interface CopyLocation {
   readonly path: string;
   readonly offsetBytes: number;
-  /** Of header, bytes and table. */
+  /** Includes the header, the content and the table. */
   readonly lengthBytes: number;
 }
 
 /** What does not count as a copy. */
 export interface Exclusions {
-  /** A file that counts as gone. */
+  /** A file to ignore. */
   readonly without?: string | undefined;
-  /** Copies that the node had removed, by `locationKey`: its index forgets that with the segment of the last one. */
+  /**
+   * Copies that the node has removed, by `locationKey`. Its index forgets a removal once the segment with the last copy
+   * is deleted.
+   */
   readonly removed?: ReadonlySet<string>;
 }
 
 /**
- * Where a copy of the blob lies below `folder` with every byte as it was written, though the node's index may not know of it; undefined:
- * nowhere, or it was removed.
+ * Finds an intact copy of the blob under `folder`, even if the node's index does not list it. Returns undefined if
+ * there is none, or if it was removed.
  */
 export function findIntactCopy(
   disk: SimulatedDisk,
@@ -48,13 +52,13 @@ export function findIntactCopy(
   return undefined;
 }
 
-/** Where the bytes of the linked copy at `path` lie; none for any other copy. */
+/** The locations of the extents of the linked copy at `path`; empty for any other copy. */
 export function extentLocations(disk: SimulatedDisk, path: string): readonly CopyLocation[] {
   const extents = extentsOf(disk.visibleFile(path) ?? Buffer.alloc(0)) ?? [];
   return extents.map(({ name, ...bytes }) => ({ path: `${path}.links/${name}`, ...bytes }));
 }
 
-/** Whether a copy in a file of its own outlives a power cut, with the extents of a linked one. */
+/** Whether a copy in its own file, including any linked extents, would survive a power cut. */
 export function isDurableCopy(disk: SimulatedDisk, path: string): boolean {
   const isDurable = ({ path: file, offsetBytes, lengthBytes }: CopyLocation) => {
     const [durable, visible] = [disk.durableFile(file), disk.visibleFile(file)].map((bytes) =>

@@ -1,8 +1,10 @@
+/** Deterministic random numbers for the simulator. */
+
 import type { RandomSource } from "../../../node/base/random-source.ts";
 
 /**
- * Seeded chance. Each purpose has a stream of its own, so that drawing one lot more for one purpose leaves all the others
- * as they were: a fault taken away does not change the workload.
+ * Each purpose has its own stream, so that an extra draw for one purpose leaves the others unchanged. For example,
+ * omitting a fault does not change the workload.
  */
 export class SeededRandom {
   #state: number;
@@ -23,7 +25,7 @@ export class SeededRandom {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number in [0, below). */
+  /** An integer in [0, bound). */
   int(bound: number): number {
     return Math.floor(this.next() * bound);
   }
@@ -42,7 +44,7 @@ export class SeededRandom {
     return chosen;
   }
 
-  /** Mostly short, now and then long: `typical` in the middle, a hundred times that at the end. */
+  /** A long-tailed value with median `typical`, and at most a hundred times that. */
   skewed(typical: number): number {
     const offset = 2 * this.next() - 1;
     return typical * Math.exp(4.6 * offset * offset * offset);
@@ -58,7 +60,7 @@ export class SeededRandom {
   }
 }
 
-/** What a simulated node draws its identifiers and delays from. */
+/** The source from which a simulated node draws its identifiers and delays. */
 export function toRandomSource(random: SeededRandom): RandomSource {
   const bytes = (count: number) => {
     const drawn = Buffer.allocUnsafe(count);

@@ -1,3 +1,5 @@
+/** Runs the production node on a simulated disk, clock and network, and lets the checkers inspect its disk. */
+
 import { basename } from "node:path";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { type BlobId, logIndex, type NodeId } from "../../../node/base/ids.ts";
@@ -36,7 +38,7 @@ import type { Trace } from "./trace.ts";
 
 const empty = Buffer.alloc(0);
 
-/** Room on each disk, unless a fault takes it. */
+/** The capacity of each disk, unless a fault reduces it. */
 export const capacityBytes = 256 << 20;
 
 /** What a node needs from the world that it runs in. */
@@ -53,33 +55,33 @@ interface NodeWorld {
   fail(violation: Violation): void;
 }
 
-/** One node of the world: a disk that stays, and one process after the other on it. */
+/** A disk that persists, and the successive processes that run on it. */
 export class SimulatedNode {
   readonly id: NodeId;
   readonly #world: NodeWorld;
   readonly #config: Config;
   readonly #random: SeededRandom;
   readonly #diskRandom: SeededRandom;
-  /** How wrong its wall clock goes. */
+  /** The offset of its wall clock. */
   skewMs: number;
   #starts = 0;
   #process: SimulatedProcess | undefined;
-  /** The highest level that the release on its disk follows; a process keeps that of its start. */
+  /** The highest level that the installed release supports. A process keeps the level that it started with. */
   installedLevel: number;
   #level: number = firstLevel;
-  /** Why the last process ended by itself. */
+  /** The error with which the last process exited by itself. */
   exitError: unknown;
-  /** Peers do not accept its data directory as the one that they know, so it may never take part again. */
+  /** The peers do not recognize its data directory, so it must never take part again. */
   isLost = false;
-  /** It learned that it was removed: its data directory is of no use any more. */
+  /** It has learned of its removal, so its data directory is obsolete. */
   wasRemoved = false;
-  /** It is not started again until that is allowed. */
+  /** While set, `start` does nothing. */
   isKeptDown = false;
-  /** Something on its disk was changed behind its back. */
+  /** A fault has changed data on its disk. */
   isDamaged = false;
-  /** Blobs of which a copy on its disk has gone bad. */
+  /** Blobs whose copy on this disk was corrupted. */
   readonly #rottedBlobs = new Set<BlobId>();
-  /** Copies on its disk that were removed, and its index does not know it any more: places as `locationKey` names them. */
+  /** Removed copies whose removal the index has forgotten, by `locationKey`. */
   readonly #removed = new Set<string>();
   #disk: SimulatedDisk;
 
@@ -94,7 +96,7 @@ export class SimulatedNode {
     this.#disk = this.#newDisk();
   }
 
-  /** The LevelDB that says where its small blobs lie. */
+  /** The LevelDB that indexes its small blobs. */
   get #indexPath(): string {
     return `/${this.id}/segment-index`;
   }
@@ -107,11 +109,11 @@ export class SimulatedNode {
     this.#removed.clear();
     const { timeline, plan } = this.#world;
     return new SimulatedDisk({
-      // What a disk has done reaches the process that asked for it, and no other.
+      // A disk operation completes only in the process that started it.
       clock: {
         after: (delayMs, task) => {
           const process = this.#process;
-          // Without a process, the disk is worked on by hand.
+          // Without a process, a scenario is using the disk directly.
           return timeline.after(delayMs, () => (process === undefined ? task() : process.run(task)));
         },
       },
@@ -120,7 +122,7 @@ export class SimulatedNode {
       capacityBytes,
       observer: {
         removing: (path) => this.#beforeRemove(path),
-        // What was left of a segment is somewhere else by then.
+        // By now, the segment's live blobs must be durable elsewhere.
         removed: (path) => {
           if (path.startsWith(`/${this.id}/segments/`)) this.#world.checks.checkReplicasDurable(this.id);
         },
@@ -139,12 +141,12 @@ export class SimulatedNode {
     return this.#config.nodes.find(({ id }) => id === this.id)?.role;
   }
 
-  /** The highest level that the process follows. */
+  /** The highest level that the process supports. */
   get level(): number {
     return this.#level;
   }
 
-  /** The process that runs; undefined when none does. */
+  /** The running process, if any. */
   get process(): SimulatedProcess | undefined {
     return this.#process;
   }
@@ -180,7 +182,7 @@ export class SimulatedNode {
           newMetrics: createMetrics,
           level: this.#level,
           tuning: plan.tuning,
-          // As in real groups, a buffer is small beside a catalog that outgrows its disk.
+          // As in real clusters, the buffer is small compared with a catalog that outgrows its disk.
           storage: { installWriteBufferBytes: 2 << 10 },
           gcSettings: plan.gcSettings,
           blobCacheBytes: plan.blobCacheBytes,
@@ -196,21 +198,23 @@ export class SimulatedNode {
     });
   }
 
-  /** Asks the process to stop in order. */
+  /** Requests a graceful shutdown. */
   stop(): void {
     const process = this.#process;
     process?.run(() => process.stop.abort(new DepositoError("no-quorum", "this node is stopping")));
   }
 
-  /** `kill -9`: what the process wrote is still in the hands of the operating system. A power cut takes that, too. */
+  /** A `kill` is like `kill -9`: the operating system keeps unsynced writes. A power cut may lose them. */
   crash(how: "kill" | "power-cut"): void {
     if (this.#process !== undefined) this.#exit(this.#process, how);
     else this.disk.crash(how);
     if (how === "power-cut") this.#world.checks.checkReplicasDurable(this.id);
   }
 
-  /** The term of a log entry that outlives a power cut; undefined: there is none. Unknown of one that was trimmed, and of a
-   *  disk that was damaged. */
+  /**
+   * The term of the durable log entry at `index`; undefined if there is none, and "unknown" if it was trimmed or the
+   * disk was damaged.
+   */
   durableTermOf(index: number): number | undefined | "unknown" {
     if (this.isDamaged) return "unknown";
     for (const path of this.#disk.levelDbsIn(`/${this.id}`, "log-")) {
@@ -223,7 +227,7 @@ export class SimulatedNode {
     return undefined;
   }
 
-  /** Term and vote as they outlive a power cut. Unknown of a disk that was damaged. */
+  /** The durable term and vote; "unknown" if the disk was damaged. */
   durableVote(): { readonly term: number; readonly votedFor?: NodeId | undefined } | undefined | "unknown" {
     if (this.isDamaged) return "unknown";
     const bytes = this.#disk.durableBytes(`/${this.id}/hard-state`);
@@ -232,20 +236,20 @@ export class SimulatedNode {
     return slots.toSorted((one, other) => (other?.sequence ?? 0) - (one?.sequence ?? 0))[0]?.state;
   }
 
-  /** Flips a bit of the good copy that lies here. */
+  /** Flips a bit in this node's intact copy of the blob. */
   rot(blobId: BlobId, random: SeededRandom): void {
     const copy = this.#findIntactCopy(blobId);
     if (copy === undefined) return;
     const extents = extentLocations(this.#disk, copy.path);
     const location = extents.length === 0 ? copy : random.pick([copy, ...extents]);
-    // It may be the last good copy of another blob, too.
+    // A hard-linked file may also be the last intact copy of another blob.
     if (this.#disk.hasOtherLink(location.path)) return;
     this.#disk.flip(location.path, location.offsetBytes + random.int(location.lengthBytes), random.int(8));
     this.#rottedBlobs.add(blobId);
     this.#world.trace.record("rot", this.id, blobId);
   }
 
-  /** Whether a blob outlives a power cut here. A damaged disk is not asked, nor for what has rotted on it. */
+  /** Whether the blob would survive a power cut. Always true for a damaged disk or a deliberately corrupted copy. */
   hasDurably(blobId: BlobId): boolean {
     if (this.isDamaged || this.#rottedBlobs.has(blobId)) return true;
     return this.#disk.testIncludingUnmounted(() => {
@@ -263,7 +267,10 @@ export class SimulatedNode {
     return findIntactCopy(this.#disk, `/${this.id}`, blobId, { without, removed: this.#removed });
   }
 
-  /** Whether a small blob lies here as it was written, without a row in the index. What a damaged index has lost is made anew. */
+  /**
+   * Whether a small blob is intact on disk but has no row in the index. False if the index is damaged, as it will be
+   * rebuilt.
+   */
   isUnindexed(blobId: BlobId): boolean {
     const rows = this.#disk.rowsOf(this.#indexPath).filter(isBlobRow);
     const blobs = rows.map((row) => decodeRow(row)?.blob.blobId);
@@ -278,7 +285,7 @@ export class SimulatedNode {
     return isIntact(bytes.subarray(found.offsetBytes, found.offsetBytes + found.lengthBytes));
   }
 
-  /** Unfinished blobs on its disk, and those for which `isReferenced` answers false. */
+  /** Unfinished blobs on its disk, and blobs for which `isReferenced` returns false. */
   orphans(isReferenced: (blobId: BlobId) => boolean): readonly string[] {
     const small = this.#disk
       .rowsOf(this.#indexPath)
@@ -298,7 +305,7 @@ export class SimulatedNode {
     return this.#rottedBlobs.size > 0;
   }
 
-  /** Another disk is put in, on which nothing is. */
+  /** Replaces the disk with a blank one. */
   replaceDisk(): void {
     this.#rottedBlobs.clear();
     this.#disk = this.#newDisk();
@@ -306,7 +313,7 @@ export class SimulatedNode {
     this.isDamaged = false;
   }
 
-  /** The data directory is removed, and a new one made, while the node is down. */
+  /** Wipes the data directory while the node is down. */
   emptyDisk(): void {
     this.#world.checks.copies.onDiskLost(this.#world.timeline.nowMs);
     this.#world.mayLoseFiles ||= this.#world.plan.hurtsCopies;
@@ -320,7 +327,7 @@ export class SimulatedNode {
     if (!path.startsWith(`/${this.id}/segments/`)) return;
     const bytes = this.#disk.visibleFile(path) ?? Buffer.alloc(0);
     this.#reportDestruction(blobsIn([{ path, bytes }]).keys(), `removing ${path}`, path);
-    // That a blob was removed is forgotten with its last record, and others may outlast that in older segments.
+    // The index forgets a removal with the blob's last record, but earlier records may remain in older segments.
     for (const { key, value } of this.#disk.rowsOf(this.#indexPath)) {
       const removed = removedIn(key, value);
       if (removed?.segment !== Number(basename(path))) continue;
@@ -345,10 +352,10 @@ export class SimulatedNode {
   #die(process: SimulatedProcess, error: unknown): void {
     if (process.isDead) return;
     this.exitError = error;
-    if (hasCode(error, "storage-failed")) this.#world.coverage.count("node ended by its disk");
+    if (hasCode(error, "storage-failed")) this.#world.coverage.count("node exited on a disk failure");
     else if (error instanceof DepositoError) this.#onRefusal(error);
     else this.#world.fail(violationOf(this.id, error));
-    this.#exit(process, "kill", `ended by itself: ${String(error)}`);
+    this.#exit(process, "kill", `exited by itself: ${String(error)}`);
   }
 
   #onRefusal(error: DepositoError): void {
@@ -357,7 +364,9 @@ export class SimulatedNode {
     coverage.count("node refused to start");
     // The detection of older copies must not report a data directory that is up to date.
     if (!this.isDamaged && /older cop/.test(error.message))
-      this.#world.fail(new Violation("WholeStaysIn", `${this.id} ended, and its disk is whole: ${error.message}`));
+      this.#world.fail(
+        new Violation("WholeStaysIn", `${this.id} exited although its disk is intact: ${error.message}`),
+      );
     if (error.code === "data-directory-foreign" && damagedNodes.includes(this)) this.isLost = true;
   }
 
@@ -371,7 +380,7 @@ export class SimulatedNode {
   }
 }
 
-/** Other rows of the index tell of removed blobs, and of segments. */
+/** The other index rows describe removed blobs and segments. */
 function isBlobRow({ key, value }: { readonly key: Uint8Array; readonly value: Uint8Array }): boolean {
   return key.length === 17 && value.length > 20;
 }

@@ -1,10 +1,11 @@
+/** A simulated process that can be paused and killed, with its own clock. */
+
 import type { Clock } from "../../../node/base/clock.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Timeline } from "./timeline.ts";
 
 /**
- * One process of one node, from its start to its end. Whatever reaches it from outside comes through `run`: a paused process
- * finds all of it when it goes on, a dead one nothing, ever.
+ * All external events enter through `run`. A paused process receives them when it resumes, and a dead one never does.
  */
 export class SimulatedProcess {
   readonly node: NodeId;
@@ -20,12 +21,12 @@ export class SimulatedProcess {
 
   constructor(options: {
     readonly node: NodeId;
-    /** Counts the processes of the node, from 1. */
+    /** The sequence number among the node's processes, from 1. */
     readonly number: number;
     readonly timeline: Timeline;
-    /** How wrong its wall clock goes. */
+    /** The offset of its wall clock. */
     readonly skewMs: () => number;
-    /** An exception that was not caught. */
+    /** Called for an uncaught exception. */
     readonly onThrow: (error: unknown) => void;
   }) {
     this.node = options.node;
@@ -62,7 +63,7 @@ export class SimulatedProcess {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    // Each in a turn of its own, as the event loop would have them.
+    // Run each task in its own tick, as the event loop would.
     for (const task of this.#deferred.splice(0)) this.#timeline.after(0, () => this.run(task));
   }
 
@@ -74,14 +75,14 @@ export class SimulatedProcess {
     this.#exitListeners.clear();
   }
 
-  /** Calls `task` when this run ends, at once if it has: what is connected to it notices. The result forgets it. */
+  /** Calls `task` when the process exits, or at once if it already has. Returns a function that unsubscribes. */
   onExit(task: () => void): () => void {
     if (this.#isDead) task();
     else this.#exitListeners.add(task);
     return () => this.#exitListeners.delete(task);
   }
 
-  /** This process's clock; its monotonic time starts anew with each process. */
+  /** This process's clock. Monotonic time restarts with each process. */
   get clock(): Clock {
     const timeline = this.#timeline;
     const bootMs = timeline.nowMs - 1000 * this.number;
@@ -91,10 +92,10 @@ export class SimulatedProcess {
       after: (delayMs, task) => {
         let isDue = true;
         const fire = () => {
-          // Called off while the process was paused, it must not run afterwards.
+          // A timer that was cancelled while the process was paused must not fire afterwards.
           if (isDue) task();
         };
-        // Whole milliseconds, at least one, as setTimeout has them.
+        // Like setTimeout, use whole milliseconds and at least one.
         const cancel = timeline.after(Math.max(1, Math.trunc(delayMs)), () => this.run(fire));
         return () => {
           isDue = false;

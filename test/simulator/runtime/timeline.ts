@@ -1,18 +1,18 @@
-/** One thing that is due at one moment. */
+/** Virtual time, as a heap of timers. Time jumps from one timer to the next, so idle periods cost nothing. */
+
 interface Timer {
   readonly atMs: number;
-  /** What was scheduled first happens first, among things of one moment. */
+  /** Orders timers that are due at the same time: the first scheduled fires first. */
   readonly sequence: number;
   task: (() => void) | undefined;
 }
 
-/** Virtual time: a heap of what is due. Nothing happens in between, so an hour lasts as long as what happens in it. */
 export class Timeline {
   nowMs = 0;
   readonly #heap: Timer[] = [];
   #scheduled = 0;
 
-  /** Calls `task` at `atMs`, or now if that is past; the result calls it off. */
+  /** Calls `task` at `atMs`, or at the current time if that has passed. Returns a function that cancels the timer. */
   at(atMs: number, task: () => void): () => void {
     const timer: Timer = { atMs: Math.max(atMs, this.nowMs), sequence: this.#scheduled++, task };
     this.#push(timer);
@@ -25,12 +25,11 @@ export class Timeline {
     return this.at(this.nowMs + delayMs, task);
   }
 
-  /** Resolves after `delayMs`. */
   sleep(delayMs: number): Promise<void> {
     return new Promise((resolve) => this.after(delayMs, resolve));
   }
 
-  /** Moves to the next moment at which something is due, and does that one thing; false when nothing is due any more. */
+  /** Advances to the next timer and runs it. Returns false if there is none. */
   step(): boolean {
     for (;;) {
       const timer = this.#pop();

@@ -1,9 +1,10 @@
+/** A logger that writes a node's log into the trace. It does nothing unless the trace is being recorded. */
+
 import { type Logger, silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { Trace } from "./trace.ts";
 
 const levels = ["trace", "debug", "info", "warn", "error", "fatal"] as const;
 
-/** A logger into the trace; one that says nothing, and costs nothing, where the trace is not kept. */
 export function createTraceLogger(trace: Trace, node: string): Logger {
   const logger: Record<string, unknown> = {};
   for (const level of levels) logger[level] = trace.isRecording ? logMethod(trace, node, level) : () => undefined;

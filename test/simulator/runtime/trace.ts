@@ -1,13 +1,14 @@
+/** Hashes all events of a run, so that any difference between two runs shows up. It can also record them as text. */
+
 import { crc32 } from "node:zlib";
 
-/** Everything that happened, as one number: two runs that differ anywhere come out different. */
 export class Trace {
   #hash = 0;
   #count = 0;
   readonly #lines: string[] | undefined;
   readonly #now: () => number;
 
-  /** With `isRecording`, it can also be read. */
+  /** With `isRecording`, the events are also kept in `lines`. */
   constructor(now: () => number, isRecording: boolean) {
     this.#now = now;
     this.#lines = isRecording ? [] : undefined;
@@ -24,15 +25,15 @@ export class Trace {
     return this.#lines !== undefined;
   }
 
-  /** A line for people only: it does not count. */
+  /** Records a line without adding it to the hash. */
   log(line: string): void {
     this.#lines?.push(`${this.#now()} ${line}`);
   }
 
-  /** Bytes that arrive somewhere; `describe` is for people only. */
+  /** Hashes a frame's bytes. The text from `describe` is recorded but not hashed. */
   recordFrame(bytes: Uint8Array, describe: () => string): void {
     this.#count += 1;
-    // The moment counts as well, to the microsecond.
+    // Hash the time as well, to the microsecond.
     this.#hash = crc32(bytes, (this.#hash ^ Math.round(this.#now() * 1000)) >>> 0);
     this.#lines?.push(`${this.#now()} ${describe()}`);
   }

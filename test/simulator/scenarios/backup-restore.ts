@@ -1,3 +1,5 @@
+/** Takes a backup during a run, and restores a new cluster from it. */
+
 import { backupId } from "../../../node/backup/format.ts";
 import { readBackup } from "../../../node/backup/read.ts";
 import { newIncarnation } from "../../../node/base/ids.ts";
@@ -12,10 +14,10 @@ import type { World } from "../world.ts";
 
 const quietMs = 10_000;
 
-/** The metadata of a group, as any of its doors gives it. */
+/** A backup of the cluster's metadata, which any node can provide. */
 export type Backup = readonly Uint8Array[];
 
-/** Asks one door after the other until one gives a whole backup; undefined when time is over. */
+/** Tries random nodes until one returns a complete backup. Returns undefined if `isDone` comes first. */
 export async function takeBackup(world: World, isDone: () => boolean): Promise<Backup | undefined> {
   const random = new SeededRandom(world.plan.seed, "backup");
   while (!isDone()) {
@@ -37,8 +39,8 @@ export async function takeBackup(world: World, isDone: () => boolean): Promise<B
 }
 
 /**
- * All nodes are stopped, and begin again as another group with the metadata of the backup and the blobs that they have now.
- * The files that it names.
+ * Kills all nodes and restarts them as a new cluster, with the backup's metadata and the blobs that are now on their
+ * disks. Returns the files in the backup.
  */
 export async function restoreCluster(world: World, backup: Backup): Promise<readonly FileRecord[]> {
   const random = new SeededRandom(world.plan.seed, "restore");
@@ -51,7 +53,7 @@ export async function restoreCluster(world: World, backup: Backup): Promise<read
     node.isKeptDown = true;
     node.crash("kill");
   }
-  // What is still on its way is of the former group.
+  // Let the previous cluster's in-flight messages drain.
   await world.timeline.sleep(quietMs);
   world.trace.record("restore");
   for (const { id, disk } of world.nodes) {
@@ -72,7 +74,7 @@ export async function restoreCluster(world: World, backup: Backup): Promise<read
   for (const node of world.nodes) {
     node.isLost = false;
     node.isKeptDown = false;
-    // One comes late, or stands still in the middle of it.
+    // Some nodes start late, or pause during the recovery.
     world.timeline.after(random.skewed(300), () => node.start());
     if (random.happens(0.4))
       world.timeline.after(random.between(300, 4000), () => {

@@ -1,3 +1,5 @@
+/** Scenarios in which a client changes a file after one of its copies was silently corrupted. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Credentials } from "../clients/call-node.ts";
@@ -8,12 +10,12 @@ import type { World } from "../world.ts";
 import { retryUntilDone } from "./wait-until.ts";
 
 const name = parseFileName("lowered");
-/** A copy rots only once its holders know of it. */
+/** Corrupt a copy only after its holders have applied the deposit. */
 const appliedWithinMs = 300;
 
 /**
- * One of the two copies of a file rots, and its count is lowered before any node has noticed: the good one may be the one to go. Resolves
- * to what tells whether the only good copy is the one that the record names.
+ * Corrupts one of a file's two copies and lowers its replica count before any node notices, so the intact copy may be
+ * the one chosen for deletion. Resolves to a predicate: whether the record lists only the single intact copy.
  */
 export async function lowerCountAfterRot(
   world: World,
@@ -31,8 +33,8 @@ export async function lowerCountAfterRot(
   await retryUntilDone(world, `${name} is deposited`, deposit);
   await timeline.sleep(appliedWithinMs);
   const file = record();
-  if (file !== undefined && rotCopyOf(world, file, random)) world.coverage.count("counts lowered after rot");
-  await retryUntilDone(world, "a count is lowered", lower);
+  if (file !== undefined && rotCopyOf(world, file, random)) world.coverage.count("counts lowered after bit rot");
+  await retryUntilDone(world, "the replica count is lowered", lower);
   return () => {
     const lowered = record();
     if (lowered === undefined) return false;
@@ -44,7 +46,9 @@ export async function lowerCountAfterRot(
   };
 }
 
-/** The only copy of that file rots too, and its bytes are deposited again before any node has noticed: they must be stored. */
+/**
+ * Corrupts that file's remaining copy and deposits the same content before any node notices. It must be stored again.
+ */
 export async function depositOverRot(
   world: World,
   members: readonly NodeId[],
@@ -58,6 +62,6 @@ export async function depositOverRot(
   const deposit = () =>
     client.deposit({ name, coordinator: random.pick(members), bytes: Buffer.from(name), metadata: {} });
   const calledAt = timeline.nowMs;
-  const { record } = await retryUntilDone(world, `${name} is deposited over its rot`, deposit);
+  const { record } = await retryUntilDone(world, `${name} is deposited over its corrupt copy`, deposit);
   checks.onAcknowledged(record, calledAt);
 }

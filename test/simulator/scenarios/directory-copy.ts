@@ -1,9 +1,10 @@
+/** Copies a data directory from a simulated disk and writes it to another, as restoring a disk snapshot would. */
+
 import { dirname } from "node:path";
 import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";
 
-/** A copy of a data directory. */
 export type DirectoryCopy = readonly (
   | { readonly path: string; readonly bytes: Buffer }
   | { readonly path: string; readonly rows: readonly Row[] }
@@ -17,7 +18,7 @@ export function copyDirectory(disk: SimulatedDisk): DirectoryCopy {
   });
 }
 
-/** Puts the copy on an empty disk, with the folders of a data directory that are empty. */
+/** Writes the copy to a blank disk, including the empty folders of a data directory. */
 export async function writeDirectoryCopy(disk: StorageDisk, folder: string, copy: DirectoryCopy): Promise<void> {
   const { blobs, stage, segments, uploads } = layoutOf(folder);
   const folders = new Set([folder, blobs, stage, segments, `${segments}/mounted`, uploads]);

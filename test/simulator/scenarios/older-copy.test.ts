@@ -14,10 +14,10 @@ import type { SimulatedNode } from "../runtime/simulated-node.ts";
 import { World } from "../world.ts";
 import { copyDirectory, type DirectoryCopy, writeDirectoryCopy } from "./directory-copy.ts";
 
-/** A quiet group of three nodes, one of which is about to get an older copy of its data directory. */
+/** A fault-free cluster of three nodes, in which data directories can be replaced with older copies. */
 class OlderCopyCluster {
   readonly world: World;
-  /** The candidates that got votes of nodes running on an older copy. */
+  /** The candidates that got votes from nodes running on an older copy. */
   readonly granted: NodeId[] = [];
   readonly #onOlderCopy = new Set<NodeId>();
 
@@ -31,11 +31,11 @@ class OlderCopyCluster {
       if (!this.#onOlderCopy.has(from) || frame.type !== "raft") return;
       if (frame.message.type === "vote-response" && frame.message.granted) this.granted.push(to);
     };
-    // A node ends only when its clients have been answered.
+    // A node exits only after its in-flight requests have finished.
     this.world.hosts.drainMs = 10_000;
   }
 
-  /** Its leader, and the others. */
+  /** Starts the cluster and returns its nodes, the leader first. */
   async start(): Promise<readonly [SimulatedNode, SimulatedNode, SimulatedNode]> {
     for (const node of this.world.nodes) node.start();
     await this.until(() => this.world.nodes.every((node) => this.isReady(node)));
@@ -53,15 +53,15 @@ class OlderCopyCluster {
     while (!condition()) await this.world.timeline.sleep(20);
   }
 
-  /** Something that a majority commits, and time enough for nodes to tell each other how they are. */
+  /** Commits a change, and waits long enough for the nodes to exchange their status. */
   async commitChange(coordinator: SimulatedNode): Promise<void> {
     const register = () => callNode(this.world, coordinator.id, (service) => service.registerClient("c"));
-    // A door that is brought up to date by a snapshot asks for another try.
+    // A coordinator that is installing a snapshot tells the client to retry.
     while ((await register()).type !== "done") await this.world.timeline.sleep(20);
     await this.world.timeline.sleep(3000);
   }
 
-  /** Of its data directory, taken between two starts. */
+  /** Kills the node, copies its data directory, and restarts it. */
   async copy(node: SimulatedNode): Promise<DirectoryCopy> {
     node.crash("kill");
     const copy = copyDirectory(node.disk);
@@ -70,19 +70,19 @@ class OlderCopyCluster {
     return copy;
   }
 
-  /** The node is killed, and has the copy for its data directory. */
+  /** Kills the node and replaces its data directory with the copy. */
   async restoreCopy(node: SimulatedNode, copy: DirectoryCopy): Promise<void> {
     node.crash("kill");
     node.replaceDisk();
     await writeDirectoryCopy(node.disk.boot(), `/${node.id}`, copy);
     node.disk.crash("kill");
-    // This test is about what the node may do a second time, so the checkers forget the first.
+    // The test is about what the node may do a second time, so the checkers must forget the first time.
     this.world.checks.forget(node.id);
     node.isDamaged = true;
     this.#onOlderCopy.add(node.id);
   }
 
-  /** No older copy has voted. */
+  /** Runs the scenario, and asserts that no check failed and no node voted from an older copy. */
   async run(scenario: Promise<void>): Promise<void> {
     await this.world.run(scenario);
     this.world.stop();
@@ -96,7 +96,7 @@ async function untilRefused(cluster: OlderCopyCluster, node: SimulatedNode): Pro
   assert.ok(hasCode(node.exitError, "data-directory-foreign"), String(node.exitError));
 }
 
-test("Older copy: a node whose data directory is one learns that from its peers, and votes for none of them", async () => {
+test("Older copy: a node learns from its peers that its data directory is an older copy, and does not vote", async () => {
   const cluster = new OlderCopyCluster();
   const scenario = async () => {
     const [leader, copied] = await cluster.start();
@@ -110,7 +110,7 @@ test("Older copy: a node whose data directory is one learns that from its peers,
   await cluster.run(scenario());
 });
 
-test("Older copy: one is known at each start by what the catalog says, where no peer remembers the node", async () => {
+test("Older copy: the catalog exposes the copy at every start, even if no peer remembers the node", async () => {
   const cluster = new OlderCopyCluster();
   const scenario = async () => {
     const [leader, copied, other] = await cluster.start();
@@ -130,7 +130,7 @@ test("Older copy: one is known at each start by what the catalog says, where no 
   await cluster.run(scenario());
 });
 
-test("Older copy: one that was made while the node ran is known by what the node has told since", async () => {
+test("Older copy: a copy taken while the node was running is detected from the node's later reports", async () => {
   const cluster = new OlderCopyCluster();
   const { links } = cluster.world.hosts;
   const scenario = async () => {
@@ -141,7 +141,7 @@ test("Older copy: one that was made while the node ran is known by what the node
     await cluster.commitChange(leader);
     await cluster.restoreCopy(copied, copy);
     leader.crash("kill");
-    // The second start finds what the first one did.
+    // The second start must detect the copy as the first one did.
     for (const _ of [1, 2]) {
       copied.start();
       await untilRefused(cluster, copied);
@@ -151,7 +151,7 @@ test("Older copy: one that was made while the node ran is known by what the node
 });
 
 for (const isRemembered of [true, false])
-  test(`Older copy: one stays known as such after starts that ended before they heard a peer, where peers ${isRemembered ? "" : "do not "}remember the node`, async () => {
+  test(`Older copy: the copy is still detected after starts that reached no peer, if the peers ${isRemembered ? "" : "do not "}remember the node`, async () => {
     const cluster = new OlderCopyCluster();
     const { links } = cluster.world.hosts;
     const scenario = async () => {
@@ -186,7 +186,7 @@ for (const isRemembered of [true, false])
     await cluster.run(scenario());
   });
 
-test("Older copy: two of three nodes that have one elect no leader while the third is there", async () => {
+test("Older copy: two of three nodes on older copies elect no leader while the third is running", async () => {
   const cluster = new OlderCopyCluster();
   const scenario = async () => {
     const [newest, ...copied] = await cluster.start();
@@ -208,14 +208,14 @@ test("Older copy: two of three nodes that have one elect no leader while the thi
 const trimming = { syncEveryEntries: 1, keepEntries: 0 };
 
 for (const { where, changes, tuning, reports, isKilled = reports } of [
-  { where: "they have their log since", changes: 1, tuning: {}, reports: true },
-  // Its catalog does not say what is committed at the end of its log.
-  { where: "it was killed after one change of a client", changes: 1, tuning: {}, reports: false, isKilled: true },
-  // It would be sent a snapshot, which takes the place of its catalog.
-  { where: "they do not have their log since", changes: 10, tuning: trimming, reports: true },
-  { where: "all that they lost are changes of clients", changes: 10, tuning: trimming, reports: false },
+  { where: "they still have their log since the copy", changes: 1, tuning: {}, reports: true },
+  // The third node's catalog does not show which entries at the end of its log are committed.
+  { where: "it was killed after one client write", changes: 1, tuning: {}, reports: false, isKilled: true },
+  // The third node would be sent a snapshot, which would replace its catalog.
+  { where: "they have trimmed their log since the copy", changes: 10, tuning: trimming, reports: true },
+  { where: "they lost only client writes", changes: 10, tuning: trimming, reports: false },
 ])
-  test(`Older copy: what two nodes lost stays with the third that comes late, where ${where}`, async () => {
+  test(`Older copy: a third node that starts late keeps the changes that two others lost, when ${where}`, async () => {
     const cluster = new OlderCopyCluster(tuning);
     const { world } = cluster;
     const scenario = async () => {
@@ -231,7 +231,7 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
       else newest.stop();
       await cluster.until(() => newest.process === undefined);
       for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
-      // This test makes two histories of one group, which the checkers would report.
+      // This test forks the cluster's history on purpose, which the checkers would report.
       world.resetForNewCluster([]);
       const fail = world.fail.bind(world);
       world.fail = (violation) =>
@@ -241,18 +241,18 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
       await cluster.until(() => copied.every((node) => cluster.isReady(node)));
       for (let count = 0; count < changes; count += 1)
         for (const coordinator of copied) await cluster.commitChange(coordinator);
-      // The second start finds everything as the first one did.
+      // The second start must find the same state as the first.
       for (const start of [1, 2]) {
         newest.start();
         await world.timeline.sleep(12_000);
-        assert.match(String(newest.exitError), /begin again from this directory/, `start ${start}`);
+        assert.match(String(newest.exitError), /run disaster recovery from this directory/, `start ${start}`);
       }
       assert.ok(copied.every((node) => cluster.isReady(node)));
     };
     await cluster.run(scenario());
   });
 
-test("Older copy: no deposit is acknowledged that lies on one alone", async () => {
+test("Older copy: no deposit is acknowledged whose only replica is on a node with an older copy", async () => {
   const cluster = new OlderCopyCluster();
   const { world } = cluster;
   const scenario = async () => {

@@ -1,3 +1,5 @@
+/** A scenario in which a lagging node needs a snapshot, but has no space for two catalogs. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Credentials } from "../clients/call-node.ts";
 import { proposeVia } from "../clients/propose-via.ts";
@@ -9,20 +11,26 @@ import { minFreeBytes, type World } from "../world.ts";
 import { restartExitedNodes, retryUntilDone } from "./wait-until.ts";
 
 const nameLength = 1000;
-/** Their names alone make a catalog that is larger than `minFreeBytes`. */
+/** The names of this many files alone make the catalog larger than `minFreeBytes`. */
 const fileCount = Math.ceil(minFreeBytes / nameLength);
-/** With more, commands would expire in the shortest window, and be ordered again and again. */
+/** With more, commands would expire in the shortest command window and be proposed again and again. */
 const proposalsPerBatch = 8;
-/** More entries than a log that is not held has behind its catalog. */
+/** More entries than a log keeps behind its catalog when no peer holds back trimming. */
 const keptEntries = 32;
-/** Of its catalog's size a disk has so much free: the newer one may be larger by a third, with a task for each of the node's replicas. */
+/**
+ * Free space as a fraction of the catalog's size. The newer catalog may be a third larger, with a task for each of the
+ * node's replicas.
+ */
 const freeShare = 0.8;
 const retryDelayMs = 25;
-/** A node has opened its LevelDBs by then. */
+/** A node opens its LevelDBs within this time. */
 const startsWithinMs = 500;
 const catchesUpWithinMs = 1000;
 
-/** Not where a node may have the only good copy of anything, nor where it takes minutes to outrun the log or to send a catalog. */
+/**
+ * False if a node may hold the only intact copy of a file, or if outrunning the log or sending a catalog would take
+ * minutes.
+ */
 export function mayOutgrowCatalog({ hasDamage, plan: { tuning, network } }: World): boolean {
   return (
     !hasDamage &&
@@ -33,8 +41,8 @@ export function mayOutgrowCatalog({ hasDamage, plan: { tuning, network } }: Worl
 }
 
 /**
- * One node misses more than the log keeps, and comes back with little left: room for a newer catalog in the place of its own, but
- * not beside it. Resolves to that node, whose disk stays so small.
+ * Makes one node miss more entries than the log keeps, then restarts it with enough space for a newer catalog instead
+ * of its own, but not for both. Resolves to that node, whose disk stays that small.
  */
 export async function outgrowCatalog(
   world: World,
@@ -52,7 +60,7 @@ export async function outgrowCatalog(
     await retryUntilDone(world, "a file with a long name is deposited", () => client.deposit(file));
   }
   await proposeUntilSynced(world, members);
-  // A start packs the LevelDBs and a power cut brings removed files back: neither may change the room once it is measured.
+  // A start compacts the LevelDBs and a power cut restores deleted files. Do both before measuring the space.
   node.crash("power-cut");
   node.start();
   await timeline.sleep(startsWithinMs);
@@ -71,16 +79,18 @@ export async function outgrowCatalog(
   return node;
 }
 
-/** The newest entry that any of these nodes has applied. */
+/** The highest index that any of these nodes has applied. */
 export function maxAppliedIndex(world: World, nodes: readonly NodeId[]): number {
   return Math.max(...nodes.map((id) => world.checks.metaOf(id)?.applied.index ?? 0));
 }
 
-/** Orders empty commands until these nodes have synced their catalogs, and trimmed their logs, beyond what is applied now. */
+/**
+ * Proposes empty commands until these nodes have synced their catalogs and trimmed their logs past the current index.
+ */
 async function proposeUntilSynced(world: World, nodes: readonly NodeId[]): Promise<void> {
   const targetIndex = maxAppliedIndex(world, nodes) + world.plan.tuning.syncEveryEntries + keptEntries;
   while (nodes.some((id) => maxAppliedIndex(world, [id]) < targetIndex)) {
-    // A node that fell behind so short a log would never catch up while more is ordered.
+    // With so short a log, a lagging node would never catch up while more commands are proposed.
     if (nodes.every((id) => maxAppliedIndex(world, [id]) === maxAppliedIndex(world, nodes)))
       for (let index = 0; index < proposalsPerBatch; index += 1)
         proposeVia(world, leaderOf(world)?.id, { type: "move-replicas", files: [] });

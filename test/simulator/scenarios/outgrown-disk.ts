@@ -1,3 +1,5 @@
+/** A scenario in which a full disk must move replicas to other nodes to make space for a new one. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { bytesOf, type Credentials } from "../clients/call-node.ts";
 import { SimulatedClient } from "../clients/simulated-client.ts";
@@ -10,12 +12,13 @@ const fillerCount = 8;
 const largeBytes = 60_000;
 /** Above the low-water mark, and less than a large file needs. */
 const freeBytes = (1 << 16) + 40_000;
-/** Nodes tell of their disks each second. */
+/** Nodes gossip their free space every second. */
 const gossipDelayMs = 3000;
 
 /**
- * One node's disk is full of files that could lie elsewhere, and a file wants a replica there as well. Resolves to what makes the
- * disk as large as before; undefined where the seed has no such disk.
+ * Fills one node's disk with files that could be stored elsewhere, then deposits a file that needs a replica on every
+ * node. Resolves to a function that restores the disk's capacity, or to undefined if the scenario does not apply to
+ * this seed.
  */
 export async function outgrowDisk(
   world: World,
@@ -25,7 +28,7 @@ export async function outgrowDisk(
   const { plan, hasDamage, timeline } = world;
   const random = new SeededRandom(plan.seed, "outgrown disk");
   const [coordinator] = random.shuffled(members);
-  // A segment gives its room back later than the files that are looked at here.
+  // Segments release their space later than the separate blob files that this scenario needs.
   if (coordinator === undefined || hasDamage || plan.segments.limitBytes > largeBytes) return undefined;
   const client = new SimulatedClient(world, random, credentials);
   const deposit = async (name: string, node: NodeId, replicas: number) => {
@@ -45,7 +48,7 @@ export async function outgrowDisk(
   };
 }
 
-/** The node with most of the files: some must lie there for room to be made. */
+/** The node with the most filler files. It needs some in order to free space. */
 function nodeWithMostFillers(world: World, fallback: NodeId): NodeId {
   const holders = world.checks.replicas
     .files()

@@ -1,3 +1,8 @@
+/**
+ * Scenarios that propose replica moves: to make a backup's placement stale, and to give a lagging node a long log to
+ * fetch.
+ */
+
 import type { ReplicaMove } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
@@ -7,17 +12,14 @@ import { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 
 const moveIntervalMs = 100;
-/** Together 1.5 MB: five seconds where a link carries 0.3 MB/s. */
+/** 1.5 MB in total, which takes five seconds on a 0.3 MB/s link. */
 const proposalCount = 30;
 const movesPerProposal = 48;
 const nameLength = 1000;
 const proposalIntervalMs = 250;
 const maxAttempts = 50;
 
-/**
- * Until `isDone`, replicas move between nodes, as when disks fill unequally, so that a backup names places they have
- * left.
- */
+/** Moves replicas between nodes until `isDone`, as rebalancing does, so that a backup lists outdated holders. */
 export async function moveReplicas(world: World, isDone: () => boolean): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "moves");
   while (!isDone()) {
@@ -28,8 +30,8 @@ export async function moveReplicas(world: World, isDone: () => boolean): Promise
 }
 
 /**
- * Where links are slow, a node is away while the log grows by more than they carry in seconds: moves of files that there are not. It
- * must catch up all the same, and no node may take the leader for dead meanwhile.
+ * On slow links, keeps a node down while the log grows by several seconds of transfer time, using moves of files that
+ * do not exist. The node must still catch up, and no node may consider the leader dead in the meantime.
  */
 export async function makeNodeLag(world: World): Promise<void> {
   const { seed, network, durationMs } = world.plan;

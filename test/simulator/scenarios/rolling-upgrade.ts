@@ -1,3 +1,5 @@
+/** A rolling upgrade: installs the current release on one node at a time, while clients and faults stay active. */
+
 import { DepositoError } from "../../../node/base/errors.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
@@ -13,7 +15,6 @@ import type { World } from "../world.ts";
 
 const rewriteTimeoutMs = 5000;
 
-/** An operator installs a newer release on one node after the other, while clients go on and faults strike. */
 export async function upgradeNodes(world: World): Promise<void> {
   const { plan, timeline } = world;
   if (plan.upgradesAfter === undefined) return;
@@ -24,7 +25,7 @@ export async function upgradeNodes(world: World): Promise<void> {
     node.crash("kill");
     node.installedLevel = currentLevel;
     node.isKeptDown = true;
-    // Another fault may take the disk away meanwhile; then the data stays as it is.
+    // Another fault may crash the disk during the rewrite. The data then stays as it is.
     if (plan.upgradesFrom === firstLevel)
       await Promise.race([rewriteInFirstFormat(world, node), timeline.sleep(rewriteTimeoutMs)]);
     node.disk.crash("kill");
@@ -35,7 +36,7 @@ export async function upgradeNodes(world: World): Promise<void> {
   }
 }
 
-/** The node's catalog becomes what the first release would have left: the newer one takes it over. */
+/** Rewrites the node's catalog in the first release's format, so that the current release must migrate it. */
 async function rewriteInFirstFormat({ coverage }: World, { id, disk }: SimulatedNode): Promise<void> {
   try {
     const directory = await openDataDirectory({
@@ -57,14 +58,14 @@ async function rewriteInFirstFormat({ coverage }: World, { id, disk }: Simulated
   }
 }
 
-/** Whether every node that serves decides by the newest rules, and has migrated its rows. */
+/** Whether every serving node is at the current level and has migrated its rows. */
 export function isUpgraded(world: World): boolean {
   return [...world.hosts.apis.values()].every(({ options }) => {
     const { catalog }: Partial<Pick<Replication, "catalog" | "raft">> = options.replication;
     try {
       return catalog !== undefined && readLevel(catalog) === currentLevel && catalog.get(migrationKey) === undefined;
     } catch {
-      return false; // its catalog is being installed anew
+      return false; // its catalog is being reinstalled
     }
   });
 }

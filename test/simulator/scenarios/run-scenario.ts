@@ -1,3 +1,8 @@
+/**
+ * The scenario that every seed runs: bootstrap a cluster, run clients while injecting faults, heal everything, and
+ * verify the result.
+ */
+
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
@@ -26,16 +31,15 @@ import { pollIntervalMs, restartExitedNodes, settleTimeoutMs, waitUntil } from "
 import { hasWantedReplicas } from "./wanted-replicas.ts";
 
 const startTimeoutMs = 30_000;
-/** A node gives up an upload whose sender was cut off when that has been silent for two minutes. */
+/** A node aborts an upload from a partitioned sender after two minutes of silence. */
 const orphansTimeoutMs = 180_000;
-/** A node that finds its disk bad says so while it starts. */
+/** A node detects a bad disk during startup, within this time. */
 const lostSettleMs = 3000;
 const noRandomFaults = { frameLoss: 0, frameDuplication: 0, frameReordering: 0, callBreakRate: 0 };
 
-/** One world: founded, used while faults strike, healed, and found whole. */
 export async function runScenario(world: World): Promise<void> {
   for (const node of world.nodes) node.start();
-  await waitUntil(world, "the cluster is founded", startTimeoutMs, () =>
+  await waitUntil(world, "the cluster is bootstrapped", startTimeoutMs, () =>
     world.nodes.every(({ id }) => isReady(world, id)),
   );
   const random = new SeededRandom(world.plan.seed, "scenario");
@@ -60,14 +64,14 @@ export async function runScenario(world: World): Promise<void> {
   await healAndVerify(world, workload);
 }
 
-/** The backup, once the replicas lie elsewhere than it says. */
+/** Takes a backup, then moves replicas so that the backup's placement is stale. */
 async function backUpAndMove(world: World, isDone: () => boolean): Promise<Backup | undefined> {
   const backup = await takeBackup(world, isDone);
   if (backup !== undefined) await moveReplicas(world, isDone);
   return backup;
 }
 
-/** A restored group finds every file of the backup whose bytes are on any disk. */
+/** A restored cluster must find every file in the backup whose content is on any disk. */
 async function verifyRestoredCluster(world: World, workload: Workload, files: readonly FileRecord[]): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "restored");
   world.hosts.links.healAll();
@@ -77,7 +81,7 @@ async function verifyRestoredCluster(world: World, workload: Workload, files: re
   await world.timeline.sleep(random.between(1000, 20_000));
   await waitUntil(
     world,
-    "the restored group serves",
+    "the restored cluster is ready",
     settleTimeoutMs,
     () => ids.every((id) => isReady(world, id)),
     state,
@@ -89,7 +93,7 @@ async function verifyRestoredCluster(world: World, workload: Workload, files: re
     const isExpected = result === undefined || (result.type === "found" && isValueOf(result.value, blob));
     assertCheck("RestoredFiles", isExpected, () => `${name} of the backup is ${JSON.stringify(result)} through ${id}`);
   }
-  world.coverage.count("groups restored");
+  world.coverage.count("clusters restored");
 }
 
 async function register(world: World, random: SeededRandom): Promise<Credentials> {
@@ -98,7 +102,10 @@ async function register(world: World, random: SeededRandom): Promise<Credentials
   return client.credentials;
 }
 
-/** Everything is healed: within a bound there is one leader, one catalog, every wanted replica and no other, and every door works. */
+/**
+ * Heals all faults. Within a time limit, there must be one leader, equal catalogs, exactly the wanted replicas, and a
+ * working API on every node.
+ */
 async function healAndVerify(world: World, workload: Workload): Promise<void> {
   world.hosts.links.healAll();
   world.hosts.profile = { ...world.plan.network, ...noRandomFaults };
@@ -107,21 +114,21 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
     node.start();
   }
   world.trace.record("quiet");
-  // In a cut the connection to each holder may have died unseen, and a node finds that out of one after the other.
+  // A partition may have silently broken the connection to every holder, and a node detects these one at a time.
   world.clientTimeoutMs = 60_000;
   await verifyLostNodesStayOut(world);
   await waitUntil(world, "membership is settled", settleTimeoutMs, () => settledMembers(world) !== undefined);
   const members = settledMembers(world) ?? [];
   await waitUntil(
     world,
-    "every node serves",
+    "every node is ready",
     settleTimeoutMs,
     () => members.every((id) => isReady(world, id)),
     () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; "),
   );
-  // One that is lost and was not removed may come back as it was, so it holds up the others.
+  // A lost node that was not removed might return with its old release, so it blocks the upgrade.
   if (!world.nodes.some(({ isLost }) => isLost))
-    await waitUntil(world, "the group follows the newest rules", settleTimeoutMs, () => isUpgraded(world));
+    await waitUntil(world, "the cluster reaches the current level", settleTimeoutMs, () => isUpgraded(world));
   await waitUntil(
     world,
     "one leader, equal catalogs, all replicas",
@@ -131,7 +138,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
   );
   await waitUntil(
     world,
-    "every file has the replicas it wants",
+    "every file has its wanted replicas",
     settleTimeoutMs,
     () => members[0] !== undefined && hasWantedReplicas(world, { coordinator: members[0] }, workload),
     () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; "),
@@ -146,7 +153,8 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
     const value = `fresh-${id}`;
     await performUntilDone(world, workload, { id, name: `fresh-${id}`, operation: { type: "deposit", value } });
   }
-  // Only these deposits show that no former command is still on a slow link, for which a small disk would have no room.
+  // Only these deposits prove that no earlier command is still on a slow link. A shrunk disk would have no space for
+  // it.
   await waitUntil(world, "the fresh deposits are applied", settleTimeoutMs, () => isConverged(world, members));
   await verifyRebalanceOnFullDisk(world, members);
   await waitUntil(
@@ -171,7 +179,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
   await verifyIntactCopyKept(world, members);
 }
 
-/** A client that has no files sees none of the others', whichever door it asks. */
+/** A client without files must not see another client's files through any coordinator. */
 async function verifyClientIsolation(
   world: World,
   members: readonly NodeId[],
@@ -189,21 +197,23 @@ async function verifyClientIsolation(
   }
 }
 
-/** A node that never comes back holds up the newest rules only until an operator removes it. */
+/** A lost node blocks raising the level only until an operator removes it. */
 async function verifyUpgradeWithoutLostNodes(world: World, [coordinator]: readonly NodeId[]): Promise<void> {
   const lost = world.nodes.filter(({ isLost }) => isLost);
   if (world.plan.upgradesAfter === undefined || lost.length === 0 || coordinator === undefined) return;
   for (const { id } of lost)
-    await waitUntil(world, `${id} is given up`, settleTimeoutMs, () => removeLostNode(world, coordinator, id));
-  await waitUntil(world, "the group follows the newest rules without the lost", settleTimeoutMs, () =>
+    await waitUntil(world, `the lost node ${id} is removed`, settleTimeoutMs, () =>
+      removeLostNode(world, coordinator, id),
+    );
+  await waitUntil(world, "the cluster reaches the current level without its lost nodes", settleTimeoutMs, () =>
     isUpgraded(world),
   );
-  world.coverage.count("upgrades without the lost");
+  world.coverage.count("upgrades without lost nodes");
 }
 
 /**
- * The nodes that take part, by the newest catalog, those left out that never can again; undefined while that is changing. A node
- * that was removed still serves until others have what it has, and then ends.
+ * The members in the newest catalog, excluding lost nodes; undefined while the membership is changing. A removed node
+ * keeps serving until its replicas exist on other nodes, and then exits.
  */
 function settledMembers(world: World): readonly NodeId[] | undefined {
   if (world.membershipChangesInFlight > 0) return undefined;
@@ -216,7 +226,8 @@ function settledMembers(world: World): readonly NodeId[] | undefined {
     return meta === undefined || members === undefined || raft === undefined ? [] : [{ meta, members, raft }];
   });
   const newest = views.toSorted((one, other) => other.raft.last.index - one.raft.last.index)[0];
-  // A change whose answer was lost may still come, until a leader has committed something of its own and all that it was given.
+  // A change whose response was lost may still apply, until a leader has committed an entry of its term and its whole
+  // log.
   if (newest?.raft.leader === undefined || newest.meta.applied.term !== newest.raft.term) return undefined;
   if (newest.meta.applied.index !== newest.raft.last.index) return undefined;
   const { voters, outgoing, learners, learnersNext } = newest.meta.configuration;
@@ -227,7 +238,10 @@ function settledMembers(world: World): readonly NodeId[] | undefined {
   return [...voters, ...learners].filter((id) => !world.node(id).isLost);
 }
 
-/** Tries until it succeeds: silent damage is only found, and then repaired, by a read. Undefined: the file is lost. */
+/**
+ * Retries until the operation succeeds, because only a read detects silent damage and triggers its repair. Returns
+ * undefined if the file is lost.
+ */
 async function performUntilDone(
   world: World,
   workload: Workload,
@@ -239,12 +253,12 @@ async function performUntilDone(
   for (;;) {
     const calledMs = world.timeline.nowMs;
     const result = await workload.perform("quiet", id, name, operation, random);
-    // A node of a restored group may stand still for a while.
+    // A node of a restored cluster may be paused for a while.
     const isAnswered = world.timeline.nowMs - calledMs < world.clientTimeoutMs || world.plan.restores;
     assertCheck(
       "Answered",
       isAnswered,
-      () => `${id} does not answer to ${operation.type} of ${name}, though all is quiet`,
+      () => `${id} does not respond to ${operation.type} of ${name}, although all faults have healed`,
     );
     if (result !== undefined) return result;
     restartExitedNodes(world);
@@ -253,20 +267,27 @@ async function performUntilDone(
       .find((record) => record.name === name && record.clientId === workload.clientId);
     const holders = file === undefined ? undefined : checks.copies.holdersOf(file.blob.blobId);
     if (operation.type === "retrieve" && holders?.length === 0) {
-      assertCheck("NothingLost", world.mayLoseFiles, () => `no disk has a good copy of ${name}, and none has died`);
+      assertCheck(
+        "NothingLost",
+        world.mayLoseFiles,
+        () => `no disk has an intact copy of ${name}, although no disk was lost`,
+      );
       coverage.count("files lost with their disks");
       return undefined;
     }
     assertCheck(
       holders === undefined ? "Liveness" : "LastCopy",
       world.timeline.nowMs < deadlineMs,
-      () => `${operation.type} of ${name} through ${id} fails for ever; good copies are on ${holders?.join(", ")}`,
+      () => `${operation.type} of ${name} through ${id} keeps failing; intact copies are on ${holders?.join(", ")}`,
     );
     await world.timeline.sleep(pollIntervalMs);
   }
 }
 
-/** One node dies for long: what it had is made elsewhere, and when it is back nothing is surplus, or lacking. */
+/**
+ * Keeps one node down until its replicas are repaired on other nodes. After it returns, no replica may be surplus or
+ * missing.
+ */
 async function verifyRepairAfterNodeLoss(world: World, members: readonly NodeId[], workload: Workload): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "the one to die");
   const [dead, survivor] = random.shuffled(members);
@@ -276,15 +297,15 @@ async function verifyRepairAfterNodeLoss(world: World, members: readonly NodeId[
   node.crash("kill");
   const state = () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; ");
   const isRepaired = () => hasWantedReplicas(world, { coordinator: survivor, gone: dead }, workload);
-  await waitUntil(world, `what ${dead} had is made elsewhere`, settleTimeoutMs, isRepaired, state);
-  world.coverage.count("files repaired after a death");
+  await waitUntil(world, `the replicas of ${dead} are repaired on other nodes`, settleTimeoutMs, isRepaired, state);
+  world.coverage.count("files repaired after node loss");
   node.isKeptDown = false;
   node.start();
   const isBack = () => isReady(world, dead) && hasWantedReplicas(world, { coordinator: survivor }, workload);
   await waitUntil(world, `${dead} is back`, settleTimeoutMs, isBack, state);
 }
 
-/** A full disk gives files to emptier ones, for a replica that has no room there. */
+/** A full disk must move files to emptier disks to make space for a new replica. */
 async function verifyRebalanceOnFullDisk(world: World, members: readonly NodeId[]): Promise<void> {
   const [coordinator] = members;
   const credentials = await register(world, new SeededRandom(world.plan.seed, "who outgrows a disk"));
@@ -294,7 +315,7 @@ async function verifyRebalanceOnFullDisk(world: World, members: readonly NodeId[
   const state = () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; ");
   await waitUntil(
     world,
-    "room is made",
+    "rebalancing frees space on the full disk",
     settleTimeoutMs,
     () => hasWantedReplicas(world, { coordinator }, files),
     state,
@@ -302,7 +323,7 @@ async function verifyRebalanceOnFullDisk(world: World, members: readonly NodeId[
   enlarge();
 }
 
-/** A node that is behind the log catches up, though its disk has no room for two catalogs. */
+/** A node that has fallen behind the log must catch up, even if its disk has no space for two catalogs. */
 async function verifyCatchUpOnFullDisk(world: World, members: readonly NodeId[]): Promise<void> {
   if (!mayOutgrowCatalog(world)) return;
   const credentials = await register(world, new SeededRandom(world.plan.seed, "who outgrows a catalog"));
@@ -310,31 +331,34 @@ async function verifyCatchUpOnFullDisk(world: World, members: readonly NodeId[])
   const targetIndex = maxAppliedIndex(world, members);
   const state = () => members.map((member) => `${member}: ${describeNode(world, member)}`).join("; ");
   const hasCaughtUp = () => maxAppliedIndex(world, [id]) >= targetIndex;
-  await waitUntil(world, `${id} catches up without room for two catalogs`, settleTimeoutMs, hasCaughtUp, state);
-  // A simulated LevelDB grows with every write, and would soon use up so small a reserve.
+  await waitUntil(world, `${id} catches up without space for two catalogs`, settleTimeoutMs, hasCaughtUp, state);
+  // A simulated LevelDB grows with every write, and would soon use up the small reserve.
   disk.capacityBytes = capacityBytes;
-  await waitUntil(world, `the group is whole with ${id}`, settleTimeoutMs, () => isConverged(world, members), state);
+  await waitUntil(world, `the cluster converges with ${id}`, settleTimeoutMs, () => isConverged(world, members), state);
 }
 
-/** A lower count leaves a good copy, whichever of them has rotted; so do a deposit of the same bytes once all have, and a hidden segment. */
+/**
+ * An intact copy must remain after lowering the replica count with either copy corrupt, after depositing the same
+ * content with all copies corrupt, and after a start with unreadable segments.
+ */
 async function verifyIntactCopyKept(world: World, members: readonly NodeId[]): Promise<void> {
   if (!world.plan.hurtsCopies) return;
   const credentials = await register(world, new SeededRandom(world.plan.seed, "who lowers a count"));
   const isKept = await lowerCountAfterRot(world, members, credentials);
   const state = () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; ");
-  await waitUntil(world, "the replica that stays is a good one", settleTimeoutMs, isKept, state);
+  await waitUntil(world, "the remaining replica is intact", settleTimeoutMs, isKept, state);
   await depositOverRot(world, members, credentials);
   await verifyUnreadableSegments(world, members, credentials);
 }
 
-/** A node that may never take part again must not: it is refused, or never gets as far as to serve. */
+/** A lost node must never serve again: its peers refuse it, or it fails to start. */
 async function verifyLostNodesStayOut(world: World): Promise<void> {
   if (world.nodes.some(({ isLost }) => isLost)) await world.timeline.sleep(lostSettleMs);
   for (const { id, isLost } of world.nodes)
     assertCheck(
       "LostStaysOut",
       !isLost || !world.hosts.apis.has(id),
-      () => `${id} came back without what it knew, and serves`,
+      () => `${id} serves although it restarted without its data`,
     );
 }
 
@@ -366,7 +390,7 @@ function isConverged(world: World, members: readonly NodeId[]): boolean {
 
 /** The orphaned blobs of a node that serves. */
 function orphansOn(world: World, node: NodeId): readonly string[] {
-  // The door's own: what was applied last may be of a catalog that is closed, since another took its place.
+  // Use the API's current catalog. The last applied batch may belong to a catalog that was since replaced and closed.
   const replication: Partial<Pick<Replication, "catalog" | "raft">> =
     world.hosts.apis.get(node)?.options.replication ?? {};
   try {
@@ -374,13 +398,13 @@ function orphansOn(world: World, node: NodeId): readonly string[] {
     if (catalog === undefined) return ["it has no catalog"];
     return world.node(node).orphans((blobId) => {
       const replica = readReplica(catalog, node, blobId);
-      // Of a file that is lost a damaged copy is the best that is left.
+      // For a lost file, a damaged copy is the best that remains, so it is no orphan.
       const isLost = replica?.state === "missing" && world.checks.copies.holdersOf(blobId).length === 0;
       return replica?.state === "present" || isLost;
     });
   } catch (error) {
     if (!(error instanceof DepositoError)) throw error;
-    return ["its catalog is being installed anew"]; // damage that lay still was met
+    return ["its catalog is being reinstalled"]; // latent damage was detected
   }
 }
 
@@ -388,7 +412,7 @@ function describeNode(world: World, node: NodeId): string {
   const api = world.hosts.apis.get(node);
   const meta = world.checks.metaOf(node);
   if (api === undefined)
-    return `no door, ${world.node(node).process === undefined ? `down by ${String(world.node(node).exitError)}` : "starting"}`;
+    return `API closed, ${world.node(node).process === undefined ? `exited with ${String(world.node(node).exitError)}` : "starting"}`;
   const { role, term, leader, commitIndex } = api.options.replication.raft();
   const readiness = api.options.replication.readiness().reasons.join(", ");
   return `${role} of ${leader} in ${term}, commit ${commitIndex}, applied ${meta?.applied.index}, missing ${meta?.totals.missing} ${readiness}`;

@@ -4,7 +4,7 @@ import { faultNames } from "../faults/fault-names.ts";
 import { drawPlan } from "../plan.ts";
 import { World } from "../world.ts";
 
-test("Stopping: a node whose disk hangs ends before its service manager would kill it", async () => {
+test("Stopping: a node whose disk hangs exits before its service manager would kill it", async () => {
   const without = [...faultNames, "frame loss", "frame duplication", "frame reordering", "call breaks"];
   const world = new World(drawPlan(1, { nodes: 3, without }), { keepsTrace: true });
   const [node] = world.nodes;
@@ -21,5 +21,5 @@ test("Stopping: a node whose disk hangs ends before its service manager would ki
   await world.run(scenario());
   world.stop();
   assert.equal(world.violation, undefined);
-  assert.ok(world.trace.lines.some((line) => line.includes("the disk does not answer")));
+  assert.ok(world.trace.lines.some((line) => line.includes("the disk does not respond")));
 });

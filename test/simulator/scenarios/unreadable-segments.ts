@@ -1,3 +1,5 @@
+/** A scenario in which a node starts while its segments are temporarily unreadable. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { Grant } from "../../../node/service/request/grant.ts";
@@ -10,12 +12,12 @@ import type { World } from "../world.ts";
 import { retryUntilDone } from "./wait-until.ts";
 
 const name = parseFileName("in an unread segment");
-/** A node has read its segments, or tried to, by then. */
+/** A node reads its segments, or tries to, within this time. */
 const startsWithinMs = 300;
 
 /**
- * The only holder of a small file loses its power, and with it what its index had not synced; at its next start the disk shows no segment.
- * Once it shows them again, the file must be there.
+ * The only holder of a small file loses power, and with it the unsynced part of its index. At its next start, no
+ * segment is readable. Once the segments are readable again, the file must be too.
  */
 export async function verifyUnreadableSegments(
   world: World,
@@ -36,7 +38,12 @@ export async function verifyUnreadableSegments(
   }
   await timeline.sleep(startsWithinMs);
   for (const holder of holders) holder.disk.restoreReads();
-  world.coverage.count("segments hidden at a start");
+  world.coverage.count("segments unreadable at startup");
   const find = (service: Service, grant: Grant) => service.retrieve(grant, name);
-  await assertContentKept(world, client, { check: "LastCopy", what: "a file in a hidden segment", value, find });
+  await assertContentKept(world, client, {
+    check: "LastCopy",
+    what: "a file in a temporarily unreadable segment",
+    value,
+    find,
+  });
 }

@@ -1,18 +1,20 @@
+/** Polls and retries in virtual time during the final checks. A timeout is a liveness violation. */
+
 import { hasCode } from "../../../node/base/errors.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import type { CallResult } from "../clients/call-node.ts";
 import type { World } from "../world.ts";
 
-/** Replicas that must be moved wait for slow retries, whose waits have grown while the faults lasted. */
+/** Long, because replica moves wait for retries whose backoff has grown during the faults. */
 export const settleTimeoutMs = 120_000;
 export const pollIntervalMs = 100;
 
-/** As a service manager would: damage that lay still may end a node now, and is mended by its next start. */
+/** Restarts nodes as a service manager would. Latent damage may make a node exit, and its next start repairs it. */
 export function restartExitedNodes(world: World): void {
   for (const node of world.nodes) if (!node.isLost && !node.wasRemoved) node.start();
 }
 
-/** Damage that lay still may be met at any time: of a catalog that is installed anew nothing is true yet. */
+/** Latent damage may be detected at any time. While the catalog is being reinstalled, the condition counts as false. */
 async function evaluate(condition: () => boolean | Promise<boolean>): Promise<boolean> {
   try {
     return await condition();
@@ -41,7 +43,7 @@ export async function waitUntil(
   }
 }
 
-/** Asks until it is done, which in a quiet world it must be. */
+/** Retries a call until it succeeds, as it must once the faults have healed. */
 export async function retryUntilDone<T>(world: World, what: string, send: () => Promise<CallResult<T>>): Promise<T> {
   const deadlineMs = world.timeline.nowMs + settleTimeoutMs;
   for (; ; await world.timeline.sleep(pollIntervalMs)) {

@@ -1,3 +1,5 @@
+/** Checks whether replica placement has converged. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import type { Holder, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { placementMembers } from "../../../node/catalog/placement/members.ts";
@@ -8,8 +10,9 @@ import { cancelDrains } from "../faults/members.ts";
 import type { World } from "../world.ts";
 
 /**
- * Whether every file has, as `coordinator` shows them, the replicas it wants on nodes that are there, or one on each of these, and
- * nothing besides; and in as many zones as it can. What only nodes that are gone have is not waited for. Nodes to be emptied are not, from now on.
+ * Whether, according to `coordinator`, every file has exactly its replica count on available nodes, spread over as many
+ * zones as possible, or else a replica on every available node. Files held only by nodes that are gone are ignored.
+ * Cancels all drains first.
  */
 export async function hasWantedReplicas(
   world: World,
@@ -33,9 +36,9 @@ export async function hasWantedReplicas(
   return files.every(({ record: { name, holders, replicas }, healthState }) => {
     const present = holders.filter(({ node, state }) => state === "present" && isPlaceable(node));
     assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= replicas, () => {
-      return `${coordinator} calls ${name} safe, with ${present.length} of ${replicas} replicas on nodes that are there`;
+      return `${coordinator} reports ${name} as safe, with ${present.length} of ${replicas} replicas on available nodes`;
     });
-    // Only a node that is gone had it: the file comes back with that node.
+    // Only a node that is gone held the file, so it returns with that node.
     if (present.length === 0)
       return holders.some(({ node, state }) => state === "present" && isExpectedGone(node)) || hasLostNode;
     if (present.length < replicas) return present.length === placement.length;
@@ -43,7 +46,7 @@ export async function hasWantedReplicas(
   });
 }
 
-/** Replicas lie in as many zones as they can, and evenly over them as far as there are nodes. */
+/** Whether the replicas are spread over the zones as evenly as the number of nodes in each zone allows. */
 function isSpreadOverZones(present: readonly Holder[], members: readonly MemberRecord[]): boolean {
   const zones = Map.groupBy(placementMembers(members), ({ zone }) => zone);
   const hasReplica = ({ id }: MemberRecord) => present.some(({ node }) => node === id);
