@@ -1,6 +1,9 @@
-import { locale } from "./state/preferences.ts";
+/**
+ * Formats numbers, sizes, times and lists in the user's locale. The functions read the `locale` signal, so components
+ * that call them render again when the language changes.
+ */
 
-// Numbers and times as the chosen language writes them. All of them read `locale`, so what shows them follows it.
+import { locale } from "./state/preferences.ts";
 
 const formats = new Map<string, Intl.NumberFormat>();
 
@@ -20,7 +23,7 @@ export function count(value: number): string {
 
 const units = ["B", "kB", "MB", "GB", "TB", "PB"];
 
-/** `48.2 kB`: three digits at most, in powers of a thousand. */
+/** Formats a size such as `48.2 kB`: at most three significant digits, in powers of 1000. */
 export function bytes(value: number): string {
   const power = value < 1000 ? 0 : Math.min(Math.floor(Math.log10(value) / 3), units.length - 1);
   const shown = number(value / 1000 ** power, { maximumSignificantDigits: power === 0 ? 21 : 3 });
@@ -32,7 +35,7 @@ export function percent(fraction: number): string {
   return number(Math.floor(fraction * 100) / 100, { style: "percent" });
 }
 
-/** Three digits at most, whatever the size. */
+/** Formats a rate with about three significant digits; from 100 up, as an integer. */
 export function rate(value: number): string {
   return number(value, {
     maximumSignificantDigits: value >= 100 ? 21 : 3,
@@ -61,7 +64,7 @@ export function ago(time: string | number, now = Date.now()): string {
 
 const timeFormats = new Map<string, Intl.DateTimeFormat>();
 
-/** Formats are kept, because a long list that is scrolled needs hundreds in a moment. */
+/** Caches the formatters, because scrolling a long list formats hundreds of times at once. */
 function time(value: string | number | Date, options: Intl.DateTimeFormatOptions): string {
   const key = `${locale.value} ${JSON.stringify(options)}`;
   let format = timeFormats.get(key);
@@ -73,7 +76,7 @@ export function dateTime(value: string | number): string {
   return time(value, { dateStyle: "medium", timeStyle: "medium" });
 }
 
-/** The time of today's things, and the day of older ones. */
+/** Returns the time of day for today's timestamps, and the date for all others. */
 export function shortTime(value: string | number, now = Date.now()): string {
   const isToday = new Date(value).toDateString() === new Date(now).toDateString();
   return time(value, isToday ? { timeStyle: "short" } : { dateStyle: "medium" });

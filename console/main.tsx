@@ -1,3 +1,8 @@
+/**
+ * The entry point of the web console, a single-page Preact app. It loads the styles, starts tracking the cluster
+ * status, and renders the app.
+ */
+
 import "@fontsource-variable/ibm-plex-sans/wght.css";
 import "@fontsource/ibm-plex-mono/latin-400.css";
 import "./style/base.css";
@@ -10,7 +15,6 @@ import { App } from "./layout/app.tsx";
 import { followCluster } from "./state/cluster.ts";
 import { removeOldDownloads } from "./state/transfers/downloads.ts";
 
-// Where the console begins: one page, which follows the cluster as long as it is open.
 followCluster();
 void removeOldDownloads();
 const root = document.getElementById("console");

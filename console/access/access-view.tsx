@@ -1,3 +1,5 @@
+/** The console's Access page. A signed-in client sees its keys and public folders; an operator sees all clients. */
+
 import { useEffect } from "preact/hooks";
 import { client, operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -5,7 +7,6 @@ import { Clients } from "./clients.tsx";
 import { Keys } from "./keys.tsx";
 import { PublicFolders } from "./public-folders.tsx";
 
-/** Who may do what: the keys and public folders of the client who is signed in, and for an operator the clients. */
 export function AccessView() {
   const { access } = text.value;
   useEffect(() => {

@@ -1,3 +1,5 @@
+/** The operator's table of clients (accounts) on the Access page, with actions to disable, enable and remove them. */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClientEntry, OperatorClient } from "../../client/index.ts";
@@ -10,7 +12,7 @@ import { text } from "../text/text.ts";
 
 const maxShown = 500;
 
-/** Every client as operators see it, the latest used first; each can be disabled, and removed with its files. */
+/** Lists the first `maxShown` clients, most recently used first. Removing a client also deletes its files. */
 export function Clients({ operator }: { readonly operator: OperatorClient }) {
   const { access: strings, unsafe } = text.value;
   const [changes, setChanges] = useState(0);

@@ -1,4 +1,8 @@
-import type { DepositoClient, MadeKey, NewKey } from "../../client/index.ts";
+/**
+ * The Access page's dialogs for a new access key: the form that creates the key, and the one-time view of its secret.
+ */
+
+import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
 import { CopyButton } from "../components/copy-button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
@@ -9,7 +13,7 @@ const dayMs = 86_400_000;
 interface CreateKeyDialogProps {
   readonly client: DepositoClient;
   readonly onClose: () => void;
-  readonly onCreated: (created: MadeKey) => void;
+  readonly onCreated: (created: CreatedKey) => void;
 }
 
 export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
@@ -67,8 +71,8 @@ function readKeyForm(form: HTMLFormElement): NewKey {
   };
 }
 
-/** Id and secret of a new key, until the person says that they are kept. */
-export function NewSecretDialog({ created, onClose }: { readonly created: MadeKey; readonly onClose: () => void }) {
+/** Shows the id and secret of a new key until the user confirms that they are saved. */
+export function NewSecretDialog({ created, onClose }: { readonly created: CreatedKey; readonly onClose: () => void }) {
   const { access: strings } = text.value;
   return (
     <Dialog title={strings.created} onClose={onClose}>

@@ -1,6 +1,8 @@
+/** The table of a client's access keys on the Access page, with actions to create and remove keys. */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import type { ClientKey, DepositoClient, MadeKey } from "../../client/index.ts";
+import type { ClientKey, CreatedKey, DepositoClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
@@ -11,12 +13,12 @@ import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 
-/** The client's further keys: what each may do, a new one, and the end of one. */
+/** A user who signed in with a limited key gets no create or remove buttons. */
 export function Keys({ client }: { readonly client: DepositoClient }) {
   const { access: strings } = text.value;
   const [changes, setChanges] = useState(0);
   const [isCreating, setCreating] = useState(false);
-  const [created, setCreated] = useState<MadeKey>();
+  const [created, setCreated] = useState<CreatedKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
   const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
   const isLimited = keys?.some((key) => key.keyId === owner.value && !isUnrestricted(key)) === true;

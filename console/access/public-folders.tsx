@@ -1,3 +1,5 @@
+/** The table of a client's public folders on the Access page, with each folder's URL and anonymous permissions. */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { ActionTable } from "../components/action-table.tsx";
@@ -8,7 +10,6 @@ import { filesLink } from "../state/route.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
-/** What the client shows to everyone, and where. */
 export function PublicFolders() {
   const [editing, setEditing] = useState<string>();
   const { error } = useQuery(owner.value ?? "", readPublicFolders);

@@ -1,3 +1,7 @@
+/**
+ * The console's Cluster page: a health summary, followed by totals, nodes, under-replicated files, traffic and events.
+ */
+
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
@@ -12,12 +16,11 @@ import { Traffic } from "./traffic.tsx";
 import { DrainBlockers, UnsafeFiles } from "./unsafe-files.tsx";
 import { WhatIf } from "./what-if.tsx";
 
-/** The state of the cluster: a summary, then numbers, nodes, traffic and events. */
 export function ClusterView() {
   const status = cluster.value;
   const { noResponse, refused } = text.value.connection;
   const connectionTitle = { connecting: undefined, live: undefined, lost: noResponse, refused }[connection.value];
-  // Often the only part of the page that is seen: it must not say how things were.
+  // The tab title is often the only visible part of the page, so it must not show a stale status.
   const title = connectionTitle ?? (status === undefined ? undefined : healthOf(status, text.value).headline);
   useEffect(() => {
     document.title = title === undefined ? "deposito" : `${title} · deposito`;
@@ -47,18 +50,18 @@ export function ClusterView() {
   );
 }
 
-/** `busy`: nothing is wrong, and something is being done. */
+/** `busy`: nothing is wrong, but replication is in progress. */
 export type Tone = "good" | "busy" | "warn" | "bad";
 
 export interface Health {
   readonly tone: Tone;
-  /** The one thing to know now. */
+  /** The most severe finding. */
   readonly headline: string;
-  /** Further facts, the gravest first. */
+  /** The other findings, most severe first, followed by general status. */
   readonly details: readonly string[];
 }
 
-/** Sums up the state of a cluster in words, the gravest fact first. */
+/** Summarizes the cluster status in sentences, most severe first. */
 export function healthOf(status: ClusterStatusJson, text: Text): Health {
   const { health: strings } = text;
   const { leader, term, nodes, files, replicas, trouble } = status;
@@ -71,7 +74,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
-  if (files.short > 0) findings.push(["warn", strings.short(files.short)]); // after what may be its reason
+  if (files.short > 0) findings.push(["warn", strings.short(files.short)]); // after its likely cause
   if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
   if (findings.length === 0)
     findings.push(["good", files.total === 0 ? strings.empty : strings.fullyReplicated(files.total)]);
@@ -92,7 +95,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   };
 }
 
-/** The cluster in numbers; those that should be zero stand out when they are not. */
+/** The cluster totals. Counts that should be zero are highlighted when they are not. */
 export function Totals({ status: { files, replicas, nodes } }: { readonly status: ClusterStatusJson }) {
   const { totals: strings } = text.value;
   const stored = nodes.reduce((sum, node) => sum + (node.bytes ?? 0), 0);

@@ -1,3 +1,5 @@
+/** The event log on the Cluster page: cluster changes since the page was opened, newest first. */
+
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterEvent } from "../../client/index.ts";
 import { clockTime } from "../format.ts";
@@ -5,7 +7,6 @@ import { type EventLogEntry, eventLog } from "../state/events.ts";
 import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 
-/** What changed since the page was opened, the newest first. */
 export function Events() {
   const { events: strings } = text.value;
   return (
@@ -16,7 +17,7 @@ export function Events() {
       {eventLog.value.length === 0 ? (
         <p class="dim">{strings.none}</p>
       ) : (
-        // Scrolled with the keys, too.
+        // `tabIndex` lets keyboard users scroll the log.
         <div class="log" role="log" aria-labelledby="events-title" tabIndex={0}>
           <ol>
             {eventLog.value.map((entry) => (

@@ -1,3 +1,8 @@
+/**
+ * The operator's action menu for a node: transfer leadership, drain, stop draining, remove. Each action asks for
+ * confirmation.
+ */
+
 import { useState } from "preact/hooks";
 import type { ClusterNodeJson, OperatorClient } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
@@ -16,7 +21,6 @@ const calls: Readonly<
   remove: (api, id, form) => api.removeNode(id, { acceptDataLoss: new FormData(form).has("loss") }),
 };
 
-/** An operator's actions for a node, each with a confirmation. */
 export function NodeActions({ node, isLeader }: { readonly node: ClusterNodeJson; readonly isLeader: boolean }) {
   const [selected, setSelected] = useState<Action>();
   const { nodes: strings, nodeActions } = text.value;
@@ -71,7 +75,7 @@ function availableActions({ membership, condition, state }: ClusterNodeJson, isL
   return [
     ...(mayLead ? (["lead"] as const) : []),
     ...(isStaying ? ([condition === "draining" ? "keep" : "drain"] as const) : []),
-    // A node that died while it was leaving can still be given up.
+    // A node that went down during its removal can be removed again, this time accepting data loss.
     ...(isStaying || (condition === "leaving" && !isUp) ? (["remove"] as const) : []),
   ];
 }

@@ -1,3 +1,5 @@
+/** One row of the node table: the node's state, disk usage, replicas, log lag, log sync latency and scrub progress. */
+
 import type { ComponentChildren } from "preact";
 import type { ClusterNodeJson } from "../../client/index.ts";
 import { ago, bytes, count, milliseconds, percent } from "../format.ts";
@@ -11,7 +13,6 @@ interface NodeRowProps {
   readonly isLeader: boolean;
 }
 
-/** One node: its state, replicas, room, lag and scrub. */
 export function NodeRow({ node, isLeader }: NodeRowProps) {
   const { nodes: strings } = text.value;
   const { id, role, zone, condition, membership, state, api, url, version } = node;
@@ -39,7 +40,7 @@ export function NodeRow({ node, isLeader }: NodeRowProps) {
   );
 }
 
-/** The node's last status, without facts that hold only while it is up. */
+/** The node's last reported status. Lag, latency and scrub progress are shown only while the node is up. */
 function NodeStats({ node, isLeader }: NodeRowProps) {
   const { nodes: strings } = text.value;
   const { replicas, progress, raft, scrub, state } = node;
@@ -86,7 +87,7 @@ function Disk({ node }: { readonly node: ClusterNodeJson }) {
 }
 
 interface CellProps {
-  /** The column's; shown in the cell itself where there is no room for columns. */
+  /** The column title. Narrow screens have no table header and show it in the cell. */
   readonly name: string;
   readonly note?: ComponentChildren;
   readonly children: ComponentChildren;

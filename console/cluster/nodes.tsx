@@ -1,3 +1,5 @@
+/** The node table on the Cluster page, and the operator's dialog for adding a node. */
+
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { Confirm } from "../components/dialog.tsx";
@@ -44,7 +46,7 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
   );
 }
 
-/** Adds a node that was started and is waiting. */
+/** The dialog that adds a node. The node must already be running and waiting to join. */
 export function AddNode({ onClose }: { readonly onClose: () => void }) {
   const { nodeActions: strings, nodes } = text.value;
   const add = async (form: HTMLFormElement) => {

@@ -1,3 +1,7 @@
+/**
+ * The traffic charts on the Cluster page: deposit and retrieval rates of the last 15 minutes, and current latencies.
+ */
+
 import { useEffect } from "preact/hooks";
 import { clockTime, milliseconds, rate } from "../format.ts";
 import { followTraffic, type Sample, samples } from "../state/traffic.ts";
@@ -5,7 +9,6 @@ import { text } from "../text/text.ts";
 
 type Kind = "deposits" | "retrievals";
 
-/** How much was deposited and retrieved in the last quarter of an hour, and how long it takes now. */
 export function Traffic() {
   useEffect(followTraffic, []);
   const { traffic: strings } = text.value;
@@ -22,7 +25,7 @@ export function Traffic() {
   );
 }
 
-/** A quantity over time, drawn low and wide. */
+/** An area chart of requests per second. */
 function RateChart({ kind }: { readonly kind: Kind }) {
   const { traffic: strings } = text.value;
   const { perSecond = 0, medianMs = null, p99Ms = null } = samples.value.at(-1)?.[kind] ?? {};
@@ -46,10 +49,10 @@ function RateChart({ kind }: { readonly kind: Kind }) {
   );
 }
 
-/** The shortest time that is shown, so that the first samples are not stretched over the whole width. */
+/** The minimum time span of a chart, so that the first few samples are not stretched over its whole width. */
 const minSpanMs = 60_000;
 
-/** The corners of the area under the rate, 1000 wide and 100 high. */
+/** Returns the SVG points of the area under the rate curve, in a 1000 by 100 view box. */
 function polygonPoints(shown: readonly Sample[], kind: Kind, peak: number): string {
   const times = shown.map(({ at }) => Date.parse(at));
   const to = times.at(-1) ?? 0;

@@ -1,3 +1,8 @@
+/**
+ * The Cluster page's tables of files that need attention: files that lack replicas, and files that block a node's
+ * drain.
+ */
+
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
@@ -10,10 +15,15 @@ import { client, operator, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
 const maxShown = 100;
-/** More only on demand: after a node has died there are thousands, and the rest of the page matters more. */
+/**
+ * Further rows are shown on request: a node failure affects thousands of files, which would bury the rest of the page.
+ */
 const initialRows = 10;
 
-/** Files that are lost, out of reach, at risk or short: a client's own by name, for an operator those of all clients. */
+/**
+ * Lists lost, unreachable, at-risk and under-replicated files. A client sees its own files by name; an operator sees
+ * the files of all clients, without names.
+ */
 export function UnsafeFiles({ status }: { readonly status: ClusterStatusJson }) {
   const { unsafe: strings } = text.value;
   const { files, error } = useFiles(
@@ -23,7 +33,7 @@ export function UnsafeFiles({ status }: { readonly status: ClusterStatusJson }) 
   return <FileTable title={strings.title} files={files} error={error} />;
 }
 
-/** Who is signed in as both sees the own ones first, and by name. */
+/** A user who is signed in as both client and operator gets the client's own files first, with their names. */
 async function* unsafeFiles(signal: AbortSignal): AsyncGenerator<UnsafeFileJson> {
   const clientId = owner.value;
   if (client.value !== undefined) yield* client.value.unsafeFiles({ signal });
@@ -31,7 +41,7 @@ async function* unsafeFiles(signal: AbortSignal): AsyncGenerator<UnsafeFileJson>
   for await (const file of operator.value.unsafeFiles({ signal })) if (file.client !== clientId) yield file;
 }
 
-/** The files that keep nodes from being emptied, and what would help. */
+/** For each draining node, lists the files that block the drain, and the remedy. */
 export function DrainBlockers({ status }: { readonly status: ClusterStatusJson }) {
   if (operator.value === undefined) return null;
   const drained = status.nodes.filter(({ condition, replicas }) => condition === "draining" && replicas.present > 0);
@@ -45,18 +55,18 @@ export function DrainBlockers({ status }: { readonly status: ClusterStatusJson }
 }
 
 function NodeDrainBlockers({ id, status }: { readonly id: string; readonly status: ClusterStatusJson }) {
-  const { files, error } = useFiles((signal) => operator.value?.heldFiles(id, { signal }), refreshKey(status));
+  const { files, error } = useFiles((signal) => operator.value?.drainBlockers(id, { signal }), refreshKey(status));
   return <FileTable title={text.value.unsafe.drainBlocked(id)} files={files} error={error} />;
 }
 
-/** Changes whenever the list may have changed. */
+/** Returns a key that changes whenever the file list may have changed. */
 function refreshKey({ files, nodes }: ClusterStatusJson): string {
   return JSON.stringify([files, nodes.map(({ id, condition, replicas }) => [id, condition, replicas.present])]);
 }
 
 /**
- * The first files of `open`, requested again when `key` changes, but not before there was an answer: in a large cluster it takes longer
- * than the next change of a busy one.
+ * Loads the first `maxShown` files from `open`, and reloads them when `key` changes. A reload waits for the previous
+ * response, because in a large, busy cluster the key changes faster than a request completes.
  */
 function useFiles(open: (signal: AbortSignal) => AsyncIterable<UnsafeFileJson> | undefined, key: string) {
   const [activeKey, setActiveKey] = useState(key);

@@ -1,3 +1,8 @@
+/**
+ * The "what if" panel on the Cluster page. The user selects nodes and sees which files would become unreachable or at
+ * risk if those nodes went offline.
+ */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { ClusterStatusJson, WhatIfJson } from "../../client/index.ts";
@@ -10,7 +15,6 @@ import { text } from "../text/text.ts";
 
 const maxNames = 10;
 
-/** What switching off some nodes would mean for the files. */
 export function WhatIf({ status: { nodes } }: { readonly status: ClusterStatusJson }) {
   const strings = text.value.access.whatIf;
   const [selected, setSelected] = useState<readonly string[]>([]);

@@ -1,6 +1,7 @@
+/** A table with an extra, untitled last column for each row's action buttons. Used on the Access page. */
+
 import type { ComponentChildren } from "preact";
 
-/** A table whose rows end with what can be done to them. */
 export function ActionTable({
   label,
   titles,

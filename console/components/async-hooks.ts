@@ -1,8 +1,10 @@
+/** Preact hooks for asynchronous work: `useAction` runs a user action, and `useQuery` loads data for a component. */
+
 import { useEffect, useState } from "preact/hooks";
 
 type FormEvent = SubmitEvent & { readonly currentTarget: HTMLFormElement };
 
-/** Runs an action of the user; tells whether it is under way, and why the last one failed. */
+/** Runs a user action. Returns whether an action is in flight, and the error of the last one. */
 export function useAction() {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>();
@@ -17,7 +19,7 @@ export function useAction() {
       setBusy(false);
     }
   };
-  /** The same for a form, which the browser itself sends nowhere. */
+  /** Wraps an action as a form's submit handler, and suppresses the browser's own submission. */
   const submit = (action: (form: HTMLFormElement) => Promise<unknown>) => (event: FormEvent) => {
     event.preventDefault();
     const form = event.currentTarget;
@@ -27,13 +29,13 @@ export function useAction() {
 }
 
 interface QueryState<Data> {
-  /** The key that the answer belongs to. */
+  /** The key for which the last request completed. */
   readonly key?: string;
   readonly data?: Data;
   readonly error?: unknown;
 }
 
-/** The last answer of `load`, which is called again when `key` changes. */
+/** Returns the latest result of `load`, and calls `load` again whenever `key` changes. */
 export function useQuery<Data>(key: string, load: (signal: AbortSignal) => Promise<Data>): QueryState<Data> {
   const [state, setState] = useState<QueryState<Data>>({});
   useEffect(() => {

@@ -1,14 +1,15 @@
+/** A button that copies a value, such as a secret or a link, to the clipboard. It also works over plain HTTP. */
+
 import { useState } from "preact/hooks";
 import { text } from "../text/text.ts";
 
 interface CopyButtonProps {
   readonly value: string;
   readonly label: string;
-  /** What most people want here. */
+  /** Styles the button as the main action. */
   readonly isPrimary?: boolean;
 }
 
-/** Puts `value` on the clipboard. */
 export function CopyButton({ value, label, isPrimary = false }: CopyButtonProps) {
   const [isCopied, setCopied] = useState(false);
   const copy = async (button: HTMLElement) => {
@@ -30,8 +31,9 @@ export function CopyButton({ value, label, isPrimary = false }: CopyButtonProps)
 }
 
 /**
- * Over plain HTTP and a host name browsers have no `navigator.clipboard`, only the older way: it copies what is selected,
- * which must lie beside `button`, because nothing outside of an open dialog can be.
+ * Outside a secure context (plain HTTP with a host name), `navigator.clipboard` does not exist. The fallback copies the
+ * selection of a temporary field. That field goes next to `button`, because nothing outside an open dialog can be
+ * selected.
  */
 async function copyText(value: string, button: HTMLElement): Promise<void> {
   if (navigator.clipboard !== undefined) return await navigator.clipboard.writeText(value);

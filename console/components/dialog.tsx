@@ -1,3 +1,7 @@
+/**
+ * The console's modal dialogs: a plain `Dialog`, and `Confirm`, which asks for confirmation and then runs an action.
+ */
+
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { text } from "../text/text.ts";
@@ -6,23 +10,23 @@ import { ErrorMessage } from "./error-message.tsx";
 
 interface DialogProps {
   readonly title: string;
-  /** The confirmed action is under way, so the dialog cannot be closed. */
+  /** True while the confirmed action is in flight. The dialog cannot be closed during that time. */
   readonly isBusy?: boolean;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
 }
 
-/** A modal dialog: the browser keeps the focus inside it, and gives it back. */
+/** A modal dialog. The browser traps the focus inside it, and restores the focus when it closes. */
 export function Dialog({ title, isBusy = false, onClose, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
-  // Its end must come before the element goes: one that is only taken away does not give the focus back.
+  // Close the dialog before its element is removed. Removal alone does not restore the focus.
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
-  // A button that is disabled meanwhile loses the focus.
+  // The submit button loses the focus while it is disabled, so focus it again afterwards.
   useLayoutEffect(() => {
     if (!isBusy && document.activeElement === document.body)
       element.current?.querySelector<HTMLElement>("[type=submit]")?.focus();
@@ -46,16 +50,16 @@ interface ConfirmProps {
   readonly detail: string;
   readonly action: string;
   readonly isDestructive?: boolean;
-  /** False while it cannot be done as the fields are filled in. */
+  /** False disables the confirm button, because the fields are incomplete or invalid. */
   readonly isReady?: boolean;
-  /** Fields to fill in, if there are any. */
+  /** Optional form fields. */
   readonly children?: ComponentChildren;
   readonly onClose: () => void;
-  /** The dialog stays, and says why, when it fails. */
+  /** If this rejects, the dialog stays open and shows the error. */
   readonly onConfirm: (form: HTMLFormElement) => Promise<unknown>;
 }
 
-/** Asks for a confirmation before an action. */
+/** Asks for confirmation before it runs an action. */
 export function Confirm({
   title,
   detail,

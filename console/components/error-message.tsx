@@ -1,14 +1,16 @@
+/** Displays an error in the console. An API error also gets its request id and a link to the page that explains it. */
+
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import { text } from "../text/text.ts";
 
 interface ErrorMessageProps {
   readonly error: unknown;
-  /** Replaces the node's message where the page has a better one. */
+  /** Shown instead of the node's message, if the caller has a more specific one. */
   readonly message?: string | undefined;
 }
 
-/** The message of an error, with a link to its explanation; nothing without an error. */
+/** Renders nothing if `error` is undefined. */
 export function ErrorMessage({ error, message }: ErrorMessageProps) {
   if (error === undefined) return null;
   const { requestId, helpLink } = text.value;
@@ -25,7 +27,7 @@ export function ErrorMessage({ error, message }: ErrorMessageProps) {
         <strong>{error.title}:</strong> {escapeUnprintable(error.detail)}
       </p>
       <p class="dim">
-        {/* Opened beside the page, so that nothing here is lost. */}
+        {/* Opens in a new tab, so that this page keeps its state. */}
         <a href={`/problems/${encodeURIComponent(error.slug)}`} target="_blank" rel="noreferrer">
           {helpLink}
         </a>

@@ -1,3 +1,8 @@
+/**
+ * The replica map: a row of small squares, one for each node, that shows where a file's replicas are and in what state.
+ * Used by the file list, the file details and the Cluster page.
+ */
+
 import type { FileRecordJson } from "../../client/index.ts";
 import { cluster } from "../state/cluster.ts";
 import type { FileHealth } from "../state/files/entries.ts";
@@ -7,16 +12,16 @@ import { text } from "../text/text.ts";
 type Replica = FileRecordJson["placement"][number];
 export type ReplicaState = Replica["state"];
 
-/** With more nodes than this, a map has a file's own replicas only, and no column for each node. */
+/** In a cluster with more nodes than this, the map shows one square for each replica instead of one for each node. */
 const maxColumns = 9;
 
-/** The nodes that have a column, in the cluster's order; none where they are too many. */
+/** Returns the ids of the nodes that get a column, in cluster order. Empty if there are more than `maxColumns`. */
 export function mapColumns(): readonly string[] {
   const nodes = cluster.value?.nodes ?? [];
   return nodes.length > maxColumns ? [] : nodes.map(({ id }) => id);
 }
 
-/** The replicas of a file in the order in which the nodes are shown everywhere. */
+/** Returns a file's replicas in the node order that the whole console uses. */
 export function placementOf<Item extends Pick<Replica, "node">>({
   placement,
 }: {
@@ -26,7 +31,10 @@ export function placementOf<Item extends Pick<Replica, "node">>({
   return placement.toSorted((one, other) => order.indexOf(one.node) - order.indexOf(other.node));
 }
 
-/** The state of each replica in words. Where an operator must act first, a missing one is not called "being made". */
+/**
+ * Returns a label for each replica state. If repair needs manual action first, a missing replica is not labelled as
+ * being created.
+ */
 export function replicaStateLabels(
   { remedy }: Pick<FileRecordJson, "remedy">,
   { replicaStates, unrepairableStates }: Text,
@@ -34,12 +42,11 @@ export function replicaStateLabels(
   return remedy === undefined || remedy === "wait" ? replicaStates : { ...replicaStates, ...unrepairableStates };
 }
 
-/** One mark: full where the replica is there, hollow while it is made. */
+/** One square: filled if the replica is present, hollow while it is being created. */
 export function ReplicaMark({ state }: { readonly state: ReplicaState | "none" }) {
   return <span class={`mark ${state}`} aria-hidden="true" />;
 }
 
-/** Where the replicas of a file are, at a glance: one column for each node. */
 export function ReplicaMap({ record }: { readonly record: FileHealth }) {
   const { replicas, state: fileState } = record;
   const placement = placementOf(record);

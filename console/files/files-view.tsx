@@ -1,3 +1,5 @@
+/** The console's Files page: the toolbar, the contents of one folder, and the details panel of the open file. */
+
 import { useEffect, useState } from "preact/hooks";
 import type { RegisteredClient } from "../../client/index.ts";
 import { ClientForm, NewClient, RegisterForm } from "../layout/sign-in.tsx";
@@ -12,7 +14,6 @@ import { Viewer } from "./details/viewer.tsx";
 import { FileList } from "./list/file-list.tsx";
 import { Toolbar } from "./toolbar.tsx";
 
-/** A client's files: one folder, and beside it the selected file. */
 export function FilesView() {
   const { files: strings } = text.value;
   useEffect(() => {
@@ -21,7 +22,10 @@ export function FilesView() {
   return client.value === undefined ? <NeedClient /> : <ClientFiles />;
 }
 
-/** For an operator, who can register a client here even where nobody else can. */
+/**
+ * Shown to an operator who is not signed in as a client. An operator can register a client here even if registration is
+ * closed.
+ */
 function NeedClient() {
   const [registered, setRegistered] = useState<RegisteredClient>();
   const { files: strings } = text.value;
@@ -47,7 +51,7 @@ function ClientFiles() {
   const folder = current.view === "files" ? current.folder : "";
   const file = current.view === "files" ? current.file : undefined;
   useEffect(() => {
-    void readPublicFolders().catch(() => undefined); // the dialog says why; a list is as good without
+    void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
   }, [owner.value, folder]);
   return (
     <div class={file === undefined ? "files" : "files with-details"}>

@@ -1,3 +1,8 @@
+/**
+ * The toolbar of the Files page: breadcrumbs, search, deleted files, publishing, the replica count for new files, and
+ * the upload buttons.
+ */
+
 import { useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { maxReplicas } from "../state/cluster.ts";
@@ -10,7 +15,6 @@ import { text } from "../text/text.ts";
 import { DeletedFiles } from "./actions/deleted-files.tsx";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
-/** The path of the folder, the filter, and the buttons for depositing. */
 export function Toolbar({ folder }: { readonly folder: string }) {
   const [isOpen, setOpen] = useState(false);
   const { files: strings } = text.value;
@@ -40,7 +44,7 @@ export function Toolbar({ folder }: { readonly folder: string }) {
   );
 }
 
-/** Says whether everyone may read the folder, and changes it. */
+/** Shows whether the folder is public, and opens the publish dialog. */
 function PublishButton({ folder }: { readonly folder: string }) {
   const [isOpen, setOpen] = useState(false);
   const { open, badges } = text.value.publish;
@@ -82,7 +86,7 @@ function Breadcrumbs({ folder }: { readonly folder: string }) {
 
 function ReplicaCountSelect() {
   const { files: strings } = text.value;
-  // What was chosen stays in sight, also where it is too many now.
+  // Keep the selected count in the list even if the cluster has shrunk below it.
   const max = Math.max(maxReplicas.value, newFileReplicas.value ?? 0);
   return (
     <select
@@ -104,12 +108,12 @@ function ReplicaCountSelect() {
 
 interface FilePickerProps {
   readonly label: string;
-  /** Where the files go. */
+  /** The destination folder. */
   readonly folder: string;
   readonly isFolder?: boolean;
 }
 
-/** A button in front of the browser's own dialog. */
+/** A button that opens the browser's file picker. */
 function FilePicker({ label, folder, isFolder = false }: FilePickerProps) {
   const input = useRef<HTMLInputElement>(null);
   return (
@@ -131,7 +135,7 @@ function FilePicker({ label, folder, isFolder = false }: FilePickerProps) {
         {...(isFolder ? { webkitdirectory: true } : {})}
         onChange={({ currentTarget }) => {
           depositFiles(pickedFiles(currentTarget.files ?? new DataTransfer().files), folder);
-          currentTarget.value = ""; // so that the same can be chosen again
+          currentTarget.value = ""; // so that the same files can be picked again
         }}
       />
     </>

@@ -1,3 +1,8 @@
+/**
+ * The console's root component. It shows the sign-in page, or the header and the current page: Cluster, Files or
+ * Access.
+ */
+
 import { useEffect } from "preact/hooks";
 import { AccessView } from "../access/access-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
@@ -16,7 +21,6 @@ import { Header } from "./header.tsx";
 import { ShortcutsDialog } from "./shortcuts-dialog.tsx";
 import { SignIn } from "./sign-in.tsx";
 
-/** The whole page: the sign-in, or behind it the cluster or the files. */
 export function App() {
   useEffect(listenForShortcuts, []);
   if (statusClient.value === undefined) return <SignIn />;
@@ -30,7 +34,7 @@ export function App() {
         <ConnectionBanner />
         <DropTarget />
       </div>
-      {/* Shown below, but reached with the keyboard before the hundreds of stops of a list. */}
+      {/* Displayed at the bottom, but placed before the long file list in tab order. */}
       <div class="trays">
         <SelectionTray />
         <BatchTray />
@@ -46,13 +50,16 @@ export function App() {
   );
 }
 
-/** The part after `#` says where one is; it must not become the name of an element. */
+/** Handles the skip link without following it, because the URL fragment holds the route. */
 function focusContent(event: Event): void {
   event.preventDefault();
   document.getElementById("content")?.focus();
 }
 
-/** Why this node does not report the state of the cluster, with links to the others; nothing while it does. */
+/**
+ * Explains why the cluster status is unavailable, with links to the other nodes' consoles. Renders nothing while
+ * connected.
+ */
 export function ConnectionBanner() {
   if (connection.value === "refused") return <ErrorMessage error={connectionProblem.value} />;
   if (connection.value !== "lost") return null;

@@ -1,3 +1,5 @@
+/** The console's top bar: logo, cluster name, navigation, connection status and session menu. */
+
 import { cluster, connection, respondingNode } from "../state/cluster.ts";
 import { route } from "../state/route.ts";
 import { text } from "../text/text.ts";

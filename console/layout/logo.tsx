@@ -1,4 +1,4 @@
-/** Three replicas, and one being made. */
+/** The deposito logo as inline SVG: three filled squares for replicas, and a hollow one for a replica being created. */
 export function Logo() {
   return (
     <svg class="brand-mark" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">

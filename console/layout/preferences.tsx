@@ -1,3 +1,5 @@
+/** The language and theme selectors, shown on the sign-in page and in the session menu. */
+
 import { language, languages, theme, themes } from "../state/preferences.ts";
 import { en } from "../text/en.ts";
 import { pt } from "../text/pt.ts";

@@ -1,3 +1,8 @@
+/**
+ * The account menu in the header. It shows who is signed in, and offers a second sign-in (client or operator),
+ * preferences, keyboard shortcuts and sign-out.
+ */
+
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { Confirm } from "../components/dialog.tsx";
@@ -10,7 +15,6 @@ import { ClientForm, OperatorForm } from "./sign-in.tsx";
 
 const menuId = "session-menu";
 
-/** Who is signed in, and what belongs to the person rather than to the cluster. */
 export function SessionMenu() {
   const strings = text.value.session;
   const [isConfirmingSignOut, setConfirmingSignOut] = useState(false);

@@ -1,3 +1,5 @@
+/** The help dialog that lists the console's keyboard shortcuts. The `?` key opens it. */
+
 import { Dialog } from "../components/dialog.tsx";
 import { isHelpOpen } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";

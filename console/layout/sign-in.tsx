@@ -1,3 +1,8 @@
+/**
+ * The sign-in page, and its forms: sign in as a client, sign in as an operator, and register a new client. The session
+ * menu and the Files page reuse the forms.
+ */
+
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
@@ -10,7 +15,6 @@ import { text } from "../text/text.ts";
 import { Logo } from "./logo.tsx";
 import { Preferences } from "./preferences.tsx";
 
-/** The page before a client or an operator has signed in. */
 export function SignIn() {
   const [registered, setRegistered] = useState<RegisteredClient>();
   const { signIn: strings, session, appTitle } = text.value;
@@ -53,9 +57,9 @@ export function SignIn() {
   );
 }
 
-/** Registers a new client; if registration is not open, only for a signed-in operator. */
+/** Registers a new client. If registration is closed, only a signed-in operator can do so. */
 export function RegisterForm({ onRegistered }: { readonly onRegistered: (client: RegisteredClient) => void }) {
-  // One at a time: a second client would take the place of the first, whose secret may be written down already.
+  // Allow one request at a time: a second client would replace the first, whose secret the user may have saved.
   const { isBusy, error, submit } = useAction();
   const strings = text.value.signIn;
   const register = async (form: HTMLFormElement) => {
@@ -85,7 +89,7 @@ export function RegisterForm({ onRegistered }: { readonly onRegistered: (client:
   );
 }
 
-/** Shows id and secret until the person says that they are kept. */
+/** Shows the new client's id and secret until the user confirms that they are saved. */
 export function NewClient({ client }: { readonly client: RegisteredClient }) {
   const { error, run } = useAction();
   const strings = text.value.signIn;
@@ -113,7 +117,7 @@ export function NewClient({ client }: { readonly client: RegisteredClient }) {
 }
 
 interface SignInFormProps {
-  /** What is said when the credentials are wrong. */
+  /** The message for wrong credentials. */
   readonly invalidMessage: string;
   readonly signIn: (form: HTMLFormElement) => Promise<void>;
   readonly children: ComponentChildren;
@@ -155,7 +159,7 @@ export function OperatorForm() {
   const strings = text.value.signIn;
   return (
     <SignInForm invalidMessage={strings.wrongToken} signIn={(form) => signInOperator(fieldValue(form, "token"))}>
-      {/* Password managers keep a name with each secret. */}
+      {/* Password managers need a user name to store the token. */}
       <input type="text" autocomplete="username" value="operator" readOnly hidden />
       <label>
         <span>{strings.adminToken}</span>

@@ -1,25 +1,30 @@
+/**
+ * The console's copy of the cluster status, and the state of its connection. Polling and cluster events keep the status
+ * current. The status also provides the addresses of the other nodes, for failover.
+ */
+
 import { computed, effect, signal } from "@preact/signals";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
 import { clearEvents, connectedTo, followEvents } from "./events.ts";
 import { endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
 /**
- * `lost`: this node does not answer, and the shown state is an old one. `refused`: it answers, but does not serve yet
- * or has no majority.
+ * `lost`: no node responds, so the displayed status is stale. `refused`: a node responds, but is not serving yet or
+ * cannot reach a majority.
  */
 export type ConnectionState = "connecting" | "live" | "lost" | "refused";
 
 const pollMs = 2000;
-/** The title of a tab is seen while the tab is not. */
+/** A hidden tab still polls, because its title shows the cluster's health. */
 const hiddenPollMs = 30_000;
-/** A node looks for a majority for some seconds before it refuses. */
+/** A node waits several seconds for a majority before it refuses a request. */
 const timeoutMs = 10_000;
 
 export const cluster = signal<ClusterStatusJson | undefined>(undefined);
 export const connection = signal<ConnectionState>("connecting");
 export const connectionProblem = signal<DepositoProblem | undefined>(undefined);
 
-/** The node that the page came from, if the address says which. */
+/** The node that served the page, if the page's URL identifies it. */
 export const localNode = computed(() => {
   const nodes = cluster.value?.nodes ?? [];
   const port = Number(location.port || (location.protocol === "https:" ? 443 : 80));
@@ -30,23 +35,23 @@ export const localNode = computed(() => {
   );
 });
 
-/** Where this browser reaches a node: at the page's own address under the same name as the page. */
+/** Returns the origin at which this browser reaches a node. Nodes on the local node's host use the page's host name. */
 export function originOf({ api, url }: Pick<ClusterNodeJson, "api" | "url">): string {
   const name = api.host.includes(":") ? `[${api.host}]` : api.host;
-  // A page that came by TLS may use nothing else; proxies may add it where the nodes have none.
+  // An HTTPS page may only make HTTPS requests. A proxy may provide TLS even if the nodes do not.
   const isSecure = location.protocol === "https:" || url?.startsWith("https:") === true;
   const host = api.host === localNode.value?.api.host ? location.hostname : name;
   return new URL(`${isSecure ? "https" : "http"}://${host}:${api.port}`).origin;
 }
 
-/** The node that answers: the page's own, or another one while that is gone. */
+/** The node that currently responds: the local node, or another node while the local one is down. */
 export const respondingNode = computed(() => {
   const local = localNode.value;
   if (local === undefined || local.state === "up") return local;
   return cluster.value?.nodes.find((node) => originOf(node) === connectedTo.value);
 });
 
-/** The highest replica count that a node accepts: drained and leaving nodes take nothing new, so they do not count. */
+/** The highest replica count that the cluster accepts. Draining, leaving and lost nodes take no new replicas. */
 export const maxReplicas = computed(
   () =>
     (cluster.value?.nodes ?? []).filter(({ condition }) => !["draining", "leaving", "lost"].includes(condition)).length,
@@ -55,7 +60,7 @@ export const maxReplicas = computed(
 let refreshing: Promise<void> | undefined;
 let isStale = false;
 
-/** Requests the state of the cluster; all calls during a request share one more. */
+/** Reloads the cluster status. Calls made while a request is in flight are coalesced into one follow-up request. */
 export async function refreshCluster(): Promise<void> {
   if (refreshing !== undefined) {
     isStale = true;
@@ -89,7 +94,7 @@ async function fetchStatus(): Promise<void> {
   }
 }
 
-/** Keeps the state of the cluster up to date after a sign-in: by its events, and by asking now and then. */
+/** Keeps the cluster status current while a user is signed in, by following events and by polling. */
 export function followCluster(): void {
   const isVisible = signal(!document.hidden);
   document.addEventListener("visibilitychange", () => {
@@ -109,7 +114,7 @@ export function followCluster(): void {
     const timer = setInterval(() => void refreshCluster(), isVisible.value ? pollMs : hiddenPollMs);
     return () => clearInterval(timer);
   });
-  // A browser opens six connections to a node for all its tabs, and an event stream keeps one: hidden tabs must give theirs up.
+  // All tabs share the browser's six connections to a node, and an event stream holds one. Hidden tabs release theirs.
   effect(() => {
     if (statusClient.value === undefined || !isVisible.value) return undefined;
     return followEvents(() => void refreshCluster());

@@ -1,46 +1,57 @@
+/**
+ * Subscribes to the cluster's event stream. It builds the event log for the Cluster page, and notifies other modules
+ * when the replicas of a file change.
+ */
+
 import { signal } from "@preact/signals";
 import type { ClusterEvent } from "../../client/index.ts";
 import { client, operator, signOutIfUnauthenticated } from "./session.ts";
 
-/** An event, and when it arrived. */
+/** An event with its arrival time. */
 export interface EventLogEntry {
   readonly id: number;
   readonly at: number;
   readonly event: ClusterEvent;
-  /** Of a line about files: the names of all that changed since the line before it. */
+  /** For an entry that merges consecutive file events: the names of those files. */
   readonly files?: Set<string>;
 }
 
 const maxLogEntries = 200;
 const retryMs = 1000;
 
-/** The address of the node that tells the events. */
+/** The endpoint of the node that sends the events. */
 export const connectedTo = signal<string | undefined>(undefined);
-/** The newest first. */
+/** Newest first. */
 export const eventLog = signal<readonly EventLogEntry[]>([]);
 
 type FileEvent = Extract<ClusterEvent, { type: "file" }>;
 const fileListeners = new Set<(event: FileEvent) => void>();
 
-/** Calls `listener` when replicas of the client's own files are made, lost or dropped; the result ends it. */
+/**
+ * Calls `listener` when replicas of the client's files are created, lost or deleted. Returns a function that
+ * unsubscribes.
+ */
 export function onFileEvent(listener: (event: FileEvent) => void): () => void {
   fileListeners.add(listener);
   return () => fileListeners.delete(listener);
 }
 
-/** The last event about each thing: a connection begins with the present state, which is no news. */
+/**
+ * The last event for each subject. Every connection starts by sending the current state, which must not be logged as a
+ * change.
+ */
 const lastEventByKey = new Map<string, string>();
 let lastId = 0;
 
-/** So that the next user does not see them. */
+/** Clears the log, so that the next user does not see it. */
 export function clearEvents(): void {
   lastEventByKey.clear();
   eventLog.value = [];
 }
 
 /**
- * Follows the events of the cluster, which are others for an operator than for a client. The result ends it; after a pause
- * what changed meanwhile is reported too.
+ * Follows the operator's and the client's event streams, which carry different events. Returns a function that stops
+ * following. A later call also reports what changed in between.
  */
 export function followEvents(onChange: () => void): () => void {
   const controller = new AbortController();
@@ -77,13 +88,16 @@ function isChange(event: ClusterEvent): boolean {
   const serialized = JSON.stringify(event);
   const previous = lastEventByKey.get(key);
   lastEventByKey.set(key, serialized);
-  // The connections of an operator and of a client break together; that is reported once.
+  // The operator's and the client's connections break together. Report that only once.
   if (event.type === "connected") lastEventByKey.delete("disconnected");
   if (event.type === "disconnected") return previous === undefined;
   return previous !== undefined && previous !== serialized && !isRedundant(event, JSON.parse(previous) as ClusterEvent);
 }
 
-/** Only the beginning and the end of a repair are news, since the page shows its progress anyway; a term without a leader is none. */
+/**
+ * Only the start and the end of a repair are logged, because the page already shows its progress. Another term without
+ * a leader is not logged either.
+ */
 function isRedundant(event: ClusterEvent, previous: ClusterEvent): boolean {
   if (event.type === "repair" && previous.type === "repair") return event.missing > 0 === previous.missing > 0;
   return event.type === "leader" && previous.type === "leader" && event.leader === null && previous.leader === null;
@@ -104,8 +118,8 @@ function keyOf(event: Exclude<ClusterEvent, { type: "file" }>): string {
 }
 
 /**
- * Files that change one after the other share a line, since thousands do after a node has died; each node that is emptied
- * has one.
+ * Returns the log with `event` added. Consecutive file events share one entry, because a node failure causes thousands.
+ * Each draining node also has only one entry.
  */
 function prependEvent(event: ClusterEvent): readonly EventLogEntry[] {
   const newest = { id: ++lastId, at: Date.now(), event };

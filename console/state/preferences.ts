@@ -1,6 +1,6 @@
-import { computed, effect, signal } from "@preact/signals";
+/** The user's language and theme. They contain no secrets and are kept in localStorage, so they outlive the tab. */
 
-// What a person chose about the page itself. It outlives the tab, and holds no secret.
+import { computed, effect, signal } from "@preact/signals";
 
 export const languages = ["en", "pt"] as const;
 export type Language = (typeof languages)[number];
@@ -9,7 +9,7 @@ export type Theme = (typeof themes)[number];
 
 export const language = signal<Language>(loadPreference("language", languages) ?? preferredLanguage());
 export const theme = signal<Theme>(loadPreference("theme", themes) ?? "system");
-/** For numbers and times: the browser's own variant of the chosen language, where it has one. */
+/** The locale for numbers and times: the browser's regional variant of the selected language, if it has one. */
 export const locale = computed(
   () => navigator.languages.find((tag) => matchesLanguage(tag, language.value)) ?? language.value,
 );

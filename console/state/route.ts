@@ -1,11 +1,13 @@
-import { computed, signal } from "@preact/signals";
+/**
+ * The console's router. The current page is stored in the URL fragment, which is never sent to a node: `#/cluster`,
+ * `#/access`, `#/files/photos/` for a folder, and `#/files/photos/cat.jpg` for a file.
+ */
 
-// The view that is shown, as the part of the address after `#`, which never leaves the browser:
-// #/cluster, #/access, #/files/photos/ for a folder, #/files/photos/cat.jpg for a file in it.
+import { computed, signal } from "@preact/signals";
 
 export type Route =
   | { readonly view: "cluster" | "access" }
-  /** `folder` is empty or ends with `/`; `file` is a whole name. */
+  /** `folder` is empty or ends with `/`; `file` is a full name, including the folder. */
   | { readonly view: "files"; readonly folder: string; readonly file: string | undefined };
 
 export const route = signal<Route>(parse(location.hash));
@@ -13,7 +15,7 @@ addEventListener("hashchange", () => {
   route.value = parse(location.hash);
 });
 
-/** The folder that is shown, while files are. */
+/** The current folder, or undefined outside the Files page. */
 export const folder = computed(() => (route.value.view === "files" ? route.value.folder : undefined));
 
 function parse(hash: string): Route {
@@ -24,7 +26,7 @@ function parse(hash: string): Route {
   return { view, folder, file: name === folder ? undefined : name };
 }
 
-/** A typed address may not be a valid encoding. */
+/** A URL typed by hand may contain invalid percent-encoding. */
 function decode(segment: string): string {
   try {
     return decodeURIComponent(segment);
@@ -33,7 +35,7 @@ function decode(segment: string): string {
   }
 }
 
-/** The link to a folder, which is empty or ends with `/`, or to a file. */
+/** Returns the link to a file or a folder. A folder name is empty or ends with `/`. */
 export function filesLink(name: string): string {
   return `#/files/${name.split("/").map(encodeURIComponent).join("/")}`;
 }
@@ -42,7 +44,7 @@ export function navigate(link: string): void {
   location.hash = link;
 }
 
-/** The same without a step for the browser's way back, as while moving through a list. */
+/** Navigates without adding a browser history entry, for example while the user steps through a list. */
 export function replaceRoute(link: string): void {
   location.replace(link);
 }

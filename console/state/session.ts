@@ -1,3 +1,8 @@
+/**
+ * The console's session: the user's credentials, sign-in and sign-out, and the API clients built from the credentials.
+ * Secrets stay in this tab, in memory and in sessionStorage, so that they survive a reload.
+ */
+
 import { computed, effect, signal } from "@preact/signals";
 import {
   type ClientAccount,
@@ -6,8 +11,6 @@ import {
   OperatorClient,
   type RetryOptions,
 } from "../../client/index.ts";
-
-// The credentials of the user. Secrets are only in this tab: in its memory, and in its sessionStorage to survive a reload.
 
 export interface ClientCredentials {
   readonly clientId: string;
@@ -20,21 +23,21 @@ export interface Session {
 }
 
 const storageKey = "deposito.session";
-/** The node that the page came from, and those of its group that are asked when it does not answer. */
+/** The node that served the page, followed by the other nodes of the cluster as fallbacks. */
 export const endpoints = signal<readonly string[]>([location.origin]);
 
-/** For requests that a person waits for, and can repeat. */
-const retry = { limitMs: 3000 };
-/** For requests that are repeated anyway: each node is asked once. */
-const noRetry = { limitMs: 1 };
+/** A short retry limit, for requests that the user waits for and can repeat. */
+const retry = { timeoutMs: 3000 };
+/** For polling, which repeats anyway: each node is tried once. */
+const noRetry = { timeoutMs: 1 };
 
 export const session = signal<Session>(JSON.parse(sessionStorage.getItem(storageKey) ?? "{}") as Session);
-/** Why the last session ended by itself. */
+/** Whether the last session ended because its credentials became invalid. */
 export const hasExpired = signal(false);
 
 effect(() => sessionStorage.setItem(storageKey, JSON.stringify(session.value)));
 
-/** The client whose files the page shows; it does not change with the secret or the operator. */
+/** The id of the signed-in client. Unlike `client`, it does not change with the secret or an operator's sign-in. */
 export const owner = computed(() => session.value.client?.clientId);
 
 export const client = computed(() => {
@@ -44,10 +47,10 @@ export const client = computed(() => {
     : new DepositoClient({ endpoints: endpoints.value, ...credentials, retry });
 });
 
-/** The same client with more patience, for the bytes of files. */
+/** Like `client`, but with the library's longer default retry limit, for file transfers. */
 export const transferClient = computed(() => newTransferClient({}));
 
-/** The same for one transfer, with a patience of its own; undefined where no client is signed in. */
+/** Creates a client with its own retry policy, for one transfer. Returns undefined if no client is signed in. */
 export function newTransferClient(retryOptions: RetryOptions): DepositoClient | undefined {
   const credentials = session.value.client;
   return credentials === undefined
@@ -60,7 +63,7 @@ export const operator = computed(() => {
   return adminToken === undefined ? undefined : new OperatorClient({ endpoints: endpoints.value, adminToken, retry });
 });
 
-/** Asks for the state of the cluster, as the operator where there is one. */
+/** The client that polls the cluster status. It uses the admin token if an operator is signed in. */
 export const statusClient = computed(() => {
   const { adminToken, client: credentials } = session.value;
   if (adminToken !== undefined) return new OperatorClient({ endpoints: endpoints.value, adminToken, retry: noRetry });
@@ -96,10 +99,13 @@ export async function refreshAccount(): Promise<void> {
   if (client.value === api) account.value = result;
 }
 
-/** Ends the session if its secret was replaced elsewhere. Call it only with an error of the present credentials. */
+/**
+ * Signs out if `error` shows that the credentials are no longer valid. Pass only errors from requests made with the
+ * current credentials.
+ */
 export function signOutIfUnauthenticated(error: unknown): void {
   if (!isUnauthenticated(error)) return;
-  hasExpired.value = true; // first: who sees the session end can tell why
+  hasExpired.value = true; // set first, so that effects of the sign-out can see the reason
   signOut();
 }
 

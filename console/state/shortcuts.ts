@@ -1,7 +1,10 @@
+/**
+ * Global keyboard shortcuts, active everywhere except in form fields and dialogs. An element declares its shortcut with
+ * a `data-key` attribute, and the key then clicks or focuses that element.
+ */
+
 import { signal } from "@preact/signals";
 import { navigate } from "./route.ts";
-
-// Keys that work everywhere but in a field or a dialog. What they press is marked in the page with `data-key`.
 
 export const isHelpOpen = signal(false);
 
@@ -12,7 +15,7 @@ export function listenForShortcuts(): () => void {
 
 function onKey(event: KeyboardEvent): void {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return;
-  // Also while nothing in the dialog has the focus, as when its button cannot be pressed for a moment.
+  // Check for an open dialog rather than for the focus, which a dialog loses while its button is disabled.
   if (document.querySelector("dialog[open]") !== null) return;
   if (event.target instanceof Element && event.target.closest("input:not([type=checkbox]), select, textarea") !== null)
     return;
@@ -29,9 +32,9 @@ function actionOf(key: string): (() => void) | undefined {
     return () => {
       isHelpOpen.value = true;
     };
-  // Open menus close by themselves.
+  // The browser closes an open menu on Escape.
   if (key === "Escape" && document.querySelector(":popover-open") !== null) return undefined;
-  // Where several are marked, what was opened last is the first to close.
+  // If several elements have this key, use the last one, so that Escape first closes what was opened last.
   const marked = [...document.querySelectorAll<HTMLElement>(`[data-key="${CSS.escape(key)}"]`)].at(-1);
   if (marked === undefined) return undefined;
   return () => (marked instanceof HTMLInputElement ? marked.focus() : marked.click());

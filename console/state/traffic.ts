@@ -1,3 +1,5 @@
+/** Polls the cluster's traffic samples and keeps those of the last 15 minutes, for the charts on the Cluster page. */
+
 import { signal } from "@preact/signals";
 import type { ClusterTrafficJson } from "../../client/index.ts";
 import { statusClient } from "./session.ts";
@@ -6,10 +8,10 @@ export type Sample = ClusterTrafficJson["samples"][number];
 
 const windowMs = 15 * 60_000;
 
-/** The traffic samples of the node, the oldest first. */
+/** Oldest first. */
 export const samples = signal<readonly Sample[]>([]);
 
-/** Asks for what is new, again and again, until the result is called. */
+/** Starts polling for new samples. Returns a function that stops polling. */
 export function followTraffic(): () => void {
   const controller = new AbortController();
   void follow(controller.signal);
@@ -25,11 +27,11 @@ async function follow(signal: AbortSignal): Promise<void> {
       if (response !== undefined && !signal.aborted) {
         everyMs = response.everyMs;
         const all = [...samples.value, ...response.samples];
-        const newest = Date.parse(all.at(-1)?.at ?? ""); // by the clock of the nodes, which may be another one than here
+        const newest = Date.parse(all.at(-1)?.at ?? ""); // the nodes' clock may differ from the browser's
         samples.value = all.filter(({ at }) => Date.parse(at) > newest - windowMs);
       }
     } catch {
-      // The strips stand still; the header says that the node does not answer.
+      // The charts pause, and the header reports the connection error.
     }
     await new Promise((resolve) => setTimeout(resolve, everyMs));
   }

@@ -1,7 +1,10 @@
+/**
+ * Selects the UI strings for the user's language. Components that read `text` render again when the language changes.
+ */
+
 import { computed } from "@preact/signals";
 import { language } from "../state/preferences.ts";
 import { en } from "./en.ts";
 import { pt } from "./pt.ts";
 
-/** The words of the chosen language; what shows them follows the choice. */
 export const text = computed(() => ({ en, pt })[language.value]);

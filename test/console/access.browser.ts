@@ -1,9 +1,11 @@
+/** Browser tests of the console's Access page (keys and clients) and of the "what if" panel. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-test("Console: a client makes a key and removes it, an operator a client with its files, and both see what a node is needed for", async (t) => {
+test('Console: a client creates and removes a key, an operator removes a client, and "what if" shows affected files', async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const client = await cluster.registerClient();
   await client.deposit("n1", "photos/one.jpg", "one", { replicas: 1 });
@@ -12,39 +14,39 @@ test("Console: a client makes a key and removes it, an operator a client with it
   const { page } = visitor;
   const { clientId } = client.credentials;
   await visitor.signInAsClient(client.credentials);
-  await t.test("what a node is needed for is seen before it is switched off", async () => {
-    await page.getByText("What if nodes are switched off?").click();
+  await t.test("the what-if panel lists the files that depend on a node", async () => {
+    await page.getByText("What if nodes go offline?").click();
     await page.getByRole("checkbox", { name: "n1" }).check();
-    await page.getByText("1 file would be out of reach").waitFor();
+    await page.getByText("1 file would be unreachable").waitFor();
     await page.getByRole("link", { name: "photos/one.jpg" }).waitFor();
     await visitor.assertAccessible();
   });
   await page.getByRole("link", { name: "Access" }).click();
 
-  await t.test("its secret is shown once, and it opens what was chosen", async () => {
-    await page.getByText("There are no keys yet.").waitFor();
-    await page.getByRole("button", { name: "New key" }).click();
+  await t.test("a new key's secret is shown once, and the key works until it is removed", async () => {
+    await page.getByText("No access keys yet.").waitFor();
+    await page.getByRole("button", { name: "Create key" }).click();
     const dialog = page.getByRole("dialog");
-    await dialog.getByLabel("Your name for it").fill("phone");
+    await dialog.getByLabel("Name").fill("phone");
     await dialog.getByLabel("Folder").fill("photos");
     await visitor.assertAccessible();
-    await dialog.getByRole("button", { name: "New key" }).click();
-    await dialog.getByRole("heading", { name: "The new key" }).waitFor();
+    await dialog.getByRole("button", { name: "Create key" }).click();
+    await dialog.getByRole("heading", { name: "Key created" }).waitFor();
     const [keyId = "", keySecret = ""] = await dialog.locator("code").allTextContents();
     await visitor.assertAccessible();
-    await dialog.getByRole("button", { name: "I have kept it" }).click();
-    await page.getByRole("row", { name: /phone .* read photos\/ never/ }).waitFor();
+    await dialog.getByRole("button", { name: "I have saved it" }).click();
+    await page.getByRole("row", { name: /phone .* read only photos\/ never/ }).waitFor();
     const headers = { authorization: `Basic ${Buffer.from(`${keyId}:${keySecret}`).toString("base64")}` };
     const read = () => fetch(`${cluster.node("n1").api}/v1/files/photos/one.jpg`, { headers });
     assert.equal((await read()).status, 200);
     await visitor.assertAccessible();
-    await page.getByRole("button", { name: "Remove the key phone?" }).click();
+    await page.getByRole("button", { name: "Remove key phone?" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-    await page.getByText("There are no keys yet.").waitFor();
+    await page.getByText("No access keys yet.").waitFor();
     assert.equal((await read()).status, 401);
   });
 
-  await t.test("the operator reads what goes before it does", async () => {
+  await t.test("an operator sees what will be deleted before removing a client", async () => {
     const other = await ConsoleUser.open(browser, cluster.node("n1").api, { viewport: { width: 360, height: 700 } });
     await other.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
     await other.page.getByRole("link", { name: "Access" }).click();
@@ -52,7 +54,7 @@ test("Console: a client makes a key and removes it, an operator a client with it
       .getByRole("row", { name: new RegExp(clientId) })
       .getByRole("button", { name: /^Remove/ })
       .click();
-    await other.page.getByText("Its file, 3 B, and its keys are removed for good.").waitFor();
+    await other.page.getByText("This permanently deletes the client, its keys and 1 file (3 B).").waitFor();
     await other.assertAccessible();
     await other.page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
     await other.page.getByRole("row", { name: new RegExp(clientId) }).waitFor({ state: "detached" });

@@ -1,10 +1,12 @@
+/** Browser tests of the console's actions on many files: download, delete, undo, move and search. */
+
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-test("Console: many files and folders at once", async (t) => {
+test("Console: batch actions on files and folders", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   const names = ["docs/a.txt", "docs/old/b.txt", "docs/old/c.txt", "keep.txt"];
   for (const name of names) await client.put(name, name, { replicas: 1 });
@@ -14,13 +16,13 @@ test("Console: many files and folders at once", async (t) => {
   const { page } = visitor;
   const dialog = page.getByRole("dialog");
   const removeOld = async () => {
-    await page.getByLabel("Choose old/").check();
+    await page.getByLabel("Select old/").check();
     await page.keyboard.press("Delete");
   };
 
-  await t.test("are downloaded as one archive", async () => {
-    await page.getByLabel("Choose all that is shown").check();
-    await page.getByText("3 files chosen").waitFor();
+  await t.test("a selection downloads as one archive", async () => {
+    await page.getByLabel("Select all").check();
+    await page.getByText("3 files selected").waitFor();
     const [download] = await Promise.all([
       page.waitForEvent("download"),
       page.getByRole("button", { name: "Download" }).click(),
@@ -31,35 +33,35 @@ test("Console: many files and folders at once", async (t) => {
     await page.keyboard.press("Escape");
   });
 
-  await t.test("are deleted for good only after the page has said so", async () => {
+  await t.test("the dialog warns before a permanent deletion", async () => {
     await removeOld();
     await dialog.getByText("This cannot be undone.").waitFor();
     await page.keyboard.press("Escape");
-    await page.getByLabel("Choose old/").uncheck();
+    await page.getByLabel("Select old/").uncheck();
   });
 
-  await t.test("come back where a rule keeps them: at once, and from the list of what was deleted", async () => {
+  await t.test("files that a rule retains can be restored, with Undo or from the deleted files", async () => {
     await client.rules.set({ folder: "", keepVersionsDays: 3 });
     await removeOld();
-    await dialog.getByText("They can be brought back for 3 days.").waitFor();
+    await dialog.getByText("You can restore deleted files for 3 days.").waitFor();
     await dialog.getByRole("button", { name: "Delete" }).click();
     await page.getByText("2 of 2 deleted").waitFor();
     await page.getByRole("button", { name: "Undo" }).click();
-    await page.getByText("2 of 2 brought back").waitFor();
+    await page.getByText("2 of 2 restored").waitFor();
     assert.deepEqual(await left(), names);
     await client.remove("docs/a.txt");
     await page.getByRole("button", { name: "Deleted" }).click();
     await dialog.getByLabel("a.txt").check();
     await visitor.assertAccessible();
-    await dialog.getByRole("button", { name: "Bring back" }).click();
-    await page.getByText("1 of 1 brought back").waitFor();
+    await dialog.getByRole("button", { name: "Restore" }).click();
+    await page.getByText("1 of 1 restored").waitFor();
     assert.deepEqual(await left(), names);
   });
 
-  await t.test("move to another folder, and back", async () => {
-    await page.getByLabel("Choose old/").check();
+  await t.test("a move to another folder can be undone", async () => {
+    await page.getByLabel("Select old/").check();
     await page.keyboard.press("m");
-    await dialog.getByLabel("To the folder").fill("archive");
+    await dialog.getByLabel("Destination folder").fill("archive");
     await dialog.getByRole("button", { name: "Move" }).click();
     await page.getByText("2 of 2 moved").waitFor();
     assert.deepEqual(await left(), ["archive/old/b.txt", "archive/old/c.txt", "docs/a.txt", "keep.txt"]);
@@ -69,19 +71,19 @@ test("Console: many files and folders at once", async (t) => {
     assert.deepEqual(await left(), names);
   });
 
-  await t.test("come back after an edit, and those that do not are named", async () => {
+  await t.test("Undo restores an edited file, and lists the files that it cannot restore", async () => {
     await client.edit("docs/old/b.txt", { description: "edited" });
     await removeOld();
     await dialog.getByRole("button", { name: "Delete" }).click();
     await page.getByText("2 of 2 deleted").waitFor();
     await client.versions.remove("docs/old/c.txt");
     await page.getByRole("button", { name: "Undo" }).click();
-    await page.getByText("1 of 2 brought back").waitFor();
-    await page.getByRole("list", { name: "Not brought back" }).getByText("docs/old/c.txt").waitFor();
+    await page.getByText("1 of 2 restored").waitFor();
+    await page.getByRole("list", { name: "Not restored" }).getByText("docs/old/c.txt").waitFor();
     for (const complaint of visitor.errors.splice(0)) assert.match(complaint, /status of 404/);
   });
 
-  await t.test("show their moves and deletions in the history", async () => {
+  await t.test("the version history shows moves and deletions", async () => {
     await page.goto(`${api}/console#/files/docs/old/`);
     await page.getByRole("link", { name: "b.txt" }).click();
     const history = page.locator(".history");
@@ -91,11 +93,11 @@ test("Console: many files and folders at once", async (t) => {
     await page.keyboard.press("Escape");
   });
 
-  await t.test("are found by their names, in all folders below", async () => {
+  await t.test("search finds names in all subfolders", async () => {
     await page.getByRole("link", { name: "All files" }).click();
-    await page.getByLabel("Search names").fill("OLD");
+    await page.getByLabel("Search by name").fill("OLD");
     await page.getByRole("link", { name: "docs/old/" }).waitFor();
-    await page.getByLabel("Search names").fill("b.t");
+    await page.getByLabel("Search by name").fill("b.t");
     await page.getByRole("link", { name: "docs/old/b.txt" }).waitFor();
     assert.equal(await page.locator("a.name").count(), 1);
   });

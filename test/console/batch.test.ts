@@ -1,8 +1,10 @@
+/** Tests the console's selection and batch actions against a fake node, without a browser. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage, until } from "./support/fake-page.ts";
 
-test("Console: something happens to several files at once", async (t) => {
+test("Console: selection and batch actions", async (t) => {
   const page = await FakePage.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { readListing, rows } = await import("../../console/state/files/listing.ts");
@@ -14,7 +16,7 @@ test("Console: something happens to several files at once", async (t) => {
   const left = () => [...page.files.keys()].map((key) => key.slice("ann ".length));
   const remove = () =>
     runBatch(selectedEntries.value, { type: "remove", canUndo: false }, selectedEntries.value.length);
-  /** Ten files in the list, all of them chosen. */
+  /** Lists ten files and selects them all. */
   const chooseTen = async () => {
     page.files.clear();
     for (let at = 0; at < 10; at += 1) page.store("ann", `f${at}`, `${at}`);
@@ -24,7 +26,7 @@ test("Console: something happens to several files at once", async (t) => {
   };
   await signInClient({ clientId: "ann", secret: page.secret });
 
-  await t.test("chosen from the one that was reached last to another one, as with Shift, however often", async () => {
+  await t.test("a range selection always starts at the anchor, as with Shift", async () => {
     await chooseTen();
     const file = (at: number) => rows.value[at] as (typeof rows.value)[number];
     moveCursor(file(4));
@@ -35,7 +37,7 @@ test("Console: something happens to several files at once", async (t) => {
   });
 
   await t.test(
-    "all but those that were replaced after they had been chosen; the others' deletion by others is none's fault",
+    "deletion skips files replaced since they were selected, and tolerates files that are already deleted",
     async () => {
       await chooseTen();
       page.store("ann", "f3", "another");
@@ -50,11 +52,11 @@ test("Console: something happens to several files at once", async (t) => {
       });
       assert.deepEqual(left(), ["f3"]);
       await readListing();
-      assert.deepEqual(names(), [], "nobody chose the new one");
+      assert.deepEqual(names(), [], "the replacement is not selected");
     },
   );
 
-  await t.test("a folder is all that is in it, at any depth", async () => {
+  await t.test("a selected folder includes its files at any depth", async () => {
     page.files.clear();
     for (const name of ["a/1", "a/b/2", "ab", "c"]) page.store("ann", name, name);
     await readListing();
@@ -64,18 +66,21 @@ test("Console: something happens to several files at once", async (t) => {
     await until(() => rows.value.length === 2);
   });
 
-  await t.test("what would hinder the others too ends it, is told, and leaves the rest chosen", async () => {
-    await chooseTen();
-    let asked = 0;
-    page.refuses = (method) => method === "DELETE" && ++asked > 4;
-    await remove();
-    page.refuses = () => false;
-    assert.ok(batchProgress.value?.error instanceof Error);
-    assert.deepEqual([batchProgress.value.done, batchProgress.value.isFinished], [4, true]);
-    await until(() => names().join() === left().join());
-  });
+  await t.test(
+    "an error that affects all files stops the batch, is reported, and leaves the rest selected",
+    async () => {
+      await chooseTen();
+      let asked = 0;
+      page.refuses = (method) => method === "DELETE" && ++asked > 4;
+      await remove();
+      page.refuses = () => false;
+      assert.ok(batchProgress.value?.error instanceof Error);
+      assert.deepEqual([batchProgress.value.done, batchProgress.value.isFinished], [4, true]);
+      await until(() => names().join() === left().join());
+    },
+  );
 
-  await t.test("it can be stopped, and stops when its client signs out: what is under way is still done", async () => {
+  await t.test("a batch stops on request and on sign-out, after the requests in flight", async () => {
     for (const end of [stopBatch, signOut]) {
       page.files.clear();
       for (let at = 0; at < 5000; at += 1) page.store("ann", `f${at}`, "");

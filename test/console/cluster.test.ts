@@ -1,9 +1,11 @@
+/** Tests how the console tracks the cluster status, against a fake node and without a browser. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { FakePage, until } from "./support/fake-page.ts";
 
-test("Console: a tab that nobody sees keeps no connection, and tells afterwards what became another meanwhile", async (t) => {
+test("Console: a hidden tab closes its event stream, and reports missed changes when it is shown again", async (t) => {
   t.mock.timers.enable({ apis: ["setInterval"] });
   const page = await FakePage.open();
   const { signInClient, signOut } = await import("../../console/state/session.ts");
@@ -31,7 +33,7 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
   ] as const) {
     page.isOffline = isCutOff;
     t.mock.timers.tick(30_000);
-    await until(() => connection.value === seen); // the title of the tab says so
+    await until(() => connection.value === seen); // the tab title shows this state
   }
   show(true);
   await until(() => page.streams.size === 1);
@@ -47,7 +49,7 @@ test("Console: a tab that nobody sees keeps no connection, and tells afterwards 
   assert.deepEqual(eventLog.value, []);
 });
 
-test("Console: no more replicas are offered than a node accepts", async () => {
+test("Console: the offered replica counts do not exceed what the cluster accepts", async () => {
   const { cluster, maxReplicas } = await import("../../console/state/cluster.ts");
   const conditions = ["up", "down", "away", "draining", "leaving", "lost"];
   cluster.value = { nodes: conditions.map((condition) => ({ condition })) } as ClusterStatusJson;

@@ -1,15 +1,17 @@
+/** Browser tests of how the console shows unusual names: control characters, and the folder markers of S3 tools. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Browser } from "playwright-core";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-test("Console: marks and control characters in names and labels are seen as what they are, everywhere", async (t) => {
+test("Console: bidirectional marks and control characters in names and labels are escaped everywhere", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t, { label: "me\u001b[31m\u202eadmin" });
   const [folder, file] = ["year\u202e6202", "photo\u202egnp.exe"];
   await client.put(`${folder}/${file}`, "not a picture", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
-  /** No text on the page, nor what is read aloud of it, has such a character. */
+  /** Asserts that neither the page's text nor its accessible names contain such a character. */
   const assertPlain = async () => {
     const html = await page.evaluate(() => [
       document.body.innerText,
@@ -32,12 +34,12 @@ test("Console: marks and control characters in names and labels are seen as what
   await assertPlain();
 });
 
-test("Console: a folder that an S3 program has made is empty until a file is in it", async (t) => {
+test("Console: a folder created by an S3 tool is shown as empty until it has a file", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   await client.put("made/", "", { replicas: 1 });
   const { page } = await signedIn(browser, api, credentials);
   await page.getByRole("link", { name: "made/" }).click();
-  await page.getByText("Nothing is here yet.").waitFor();
+  await page.getByText("This folder is empty.").waitFor();
   await client.put("made/first", "1", { replicas: 1 });
   await page.getByRole("link", { name: "first" }).waitFor();
   assert.equal(await page.locator("a.name").count(), 1);

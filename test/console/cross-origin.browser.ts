@@ -1,3 +1,5 @@
+/** Browser tests of origin isolation: stored files and other sites must not be able to act as the signed-in user. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, request as httpRequest, type RequestListener } from "node:http";
@@ -8,10 +10,10 @@ import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-/** Tells as which origin it ran, wherever it may. */
+/** A script that records the origin in which it ran. */
 const script = "document.documentElement.setAttribute('data-ran-as', String(self.origin))";
 const svg = `<svg xmlns="http://www.w3.org/2000/svg"><script>${script}</script></svg>`;
-/** What could act if a browser took it for a document. */
+/** Files that would run the script if a browser treated them as documents. */
 const documents = [
   { name: "inline.svg", type: "image/svg+xml", bytes: svg },
   { name: "loud.svg", type: "IMAGE/SVG+XML; a=b", bytes: svg },
@@ -24,10 +26,10 @@ const documents = [
   },
 ] as const;
 
-test("Foreign pages: neither a deposited file nor another site's page acts as the user of a browser", async (t) => {
+test("Cross-origin: neither a stored file nor another site can act as the browser's user", async (t) => {
   const [appPort = 0, foreignPort = 0, proxyPort = 0] = await freePorts(3);
   const app = `http://localhost:${appPort}`;
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
+  const browser = await openBrowser(t); // opened first so that it closes before the nodes stop
   const cluster = await startCluster(t, { nodes: 1, config: { corsOrigins: [app] } });
   const { credentials } = await cluster.registerClient();
   const { clientId, secret } = credentials;
@@ -35,36 +37,39 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
   const origin = cluster.node("n1").api;
   const known = origin.replace("//", `//${clientId}:${secret}@`);
 
-  await t.test("no deposited file acts as the console: previewed, in a tab of its own, at its address", async () => {
-    for (const { name, type, bytes } of documents) {
-      const headers = { authorization, "content-type": type };
-      const reply = await fetch(`${origin}/v1/files/${name}`, { method: "PUT", headers, body: bytes });
-      assert.equal(reply.status, 201);
-    }
-    const visitor = await ConsoleUser.open(browser, origin);
-    const { page } = visitor;
-    await visitor.signInAsClient(credentials);
-    await page.keyboard.press("2");
-    for (const { name } of documents) {
-      await page.getByRole("link", { name, exact: true }).click();
-      const preview = page.getByRole("complementary", { name }).locator("figure.preview");
-      await preview.locator("img, pre").waitFor({ state: "attached" });
-      const address = await preview.evaluate((shown) => shown.querySelector("img")?.src);
-      if (address !== undefined) assert.notEqual(await ranAs(page.context(), address), origin, `${name} in a tab`);
-      assert.equal(await ranAs(page.context(), `${known}/v1/files/${name}`), null, `${name} at its address`);
-    }
-  });
+  await t.test(
+    "no stored file runs with the console's origin: in the preview, in a new tab, or at its URL",
+    async () => {
+      for (const { name, type, bytes } of documents) {
+        const headers = { authorization, "content-type": type };
+        const reply = await fetch(`${origin}/v1/files/${name}`, { method: "PUT", headers, body: bytes });
+        assert.equal(reply.status, 201);
+      }
+      const visitor = await ConsoleUser.open(browser, origin);
+      const { page } = visitor;
+      await visitor.signInAsClient(credentials);
+      await page.keyboard.press("2");
+      for (const { name } of documents) {
+        await page.getByRole("link", { name, exact: true }).click();
+        const preview = page.getByRole("complementary", { name }).locator("figure.preview");
+        await preview.locator("img, pre").waitFor({ state: "attached" });
+        const address = await preview.evaluate((shown) => shown.querySelector("img")?.src);
+        if (address !== undefined) assert.notEqual(await ranAs(page.context(), address), origin, `${name} in a tab`);
+        assert.equal(await ranAs(page.context(), `${known}/v1/files/${name}`), null, `${name} at its address`);
+      }
+    },
+  );
 
-  await t.test("the console runs no deposited file as a script, whoever makes it ask for one", async () => {
+  await t.test("the console refuses to load a stored file as a script", async () => {
     const { page } = await ConsoleUser.open(browser, origin);
-    // As if the browser added credentials by itself.
+    // Simulates a browser that adds the credentials automatically.
     await page.route("**/v1/files/*", (route) => route.fulfill({ contentType: "text/javascript", body: script }));
     const run = page.evaluate((address) => import(address), `${origin}/v1/files/script.js`);
     await assert.rejects(run, /Failed to fetch dynamically imported module/);
   });
 
   await t.test(
-    "no form of another site changes a client's secret, though the browser adds the credentials",
+    "a form on another site cannot change a client's secret, even though the browser adds the credentials",
     async () => {
       const { page } = await ConsoleUser.open(browser, origin);
       await page.goto(`${known}/v1/clients/me`);
@@ -78,29 +83,26 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
     },
   );
 
-  await t.test(
-    "behind a proxy that asks the node by another name, the console changes what its user wants",
-    async () => {
-      const proxy = await serve(t, proxyPort, (request, response) => {
-        const { method = "", url = "", headers } = request;
-        const passed = httpRequest(`${origin}${url}`, { method, headers: { ...headers, host: "inner" } }, (answer) => {
-          if (response.destroyed) return void answer.destroy(); // the page asks no more
-          response.writeHead(answer.statusCode ?? 0, answer.headers);
-          pipeline(answer, response, () => undefined);
-        });
-        passed.on("error", () => response.destroy());
-        request.pipe(passed);
+  await t.test("the console can write through a proxy that rewrites the Host header", async () => {
+    const proxy = await serve(t, proxyPort, (request, response) => {
+      const { method = "", url = "", headers } = request;
+      const passed = httpRequest(`${origin}${url}`, { method, headers: { ...headers, host: "inner" } }, (answer) => {
+        if (response.destroyed) return void answer.destroy(); // the page has closed the request
+        response.writeHead(answer.statusCode ?? 0, answer.headers);
+        pipeline(answer, response, () => undefined);
       });
-      const visitor = await ConsoleUser.open(browser, proxy);
-      await visitor.signInAsClient(credentials);
-      await visitor.page.keyboard.press("2");
-      await visitor.drop([{ name: "a.txt", type: "text/plain", bytes: Buffer.from("through a proxy") }]);
-      await visitor.page.getByText("1 file deposited").waitFor();
-    },
-  );
+      passed.on("error", () => response.destroy());
+      request.pipe(passed);
+    });
+    const visitor = await ConsoleUser.open(browser, proxy);
+    await visitor.signInAsClient(credentials);
+    await visitor.page.keyboard.press("2");
+    await visitor.drop([{ name: "a.txt", type: "text/plain", bytes: Buffer.from("through a proxy") }]);
+    await visitor.page.getByText("1 file uploaded").waitFor();
+  });
 
   await t.test(
-    "a page of an allowed origin deposits, retrieves and reads header fields; another's does not",
+    "a page from an allowed origin can deposit, retrieve and read headers; other origins cannot",
     async () => {
       await serve(t, appPort, (_, response) => html(response, "<title>app</title>"));
       const page = await browser.newPage();
@@ -122,7 +124,7 @@ test("Foreign pages: neither a deposited file nor another site's page acts as th
   );
 });
 
-/** Another site, for as long as the test runs; answers its origin. */
+/** Serves another site until the test ends, and returns its origin. */
 async function serve(t: TestContext, port: number, answer: RequestListener): Promise<string> {
   const server = createServer(answer);
   server.listen(port, "127.0.0.1");
@@ -138,7 +140,7 @@ function html(response: Parameters<RequestListener>[1], page: string): void {
   response.setHeader("Content-Type", "text/html").end(page);
 }
 
-/** Opens an address as somebody does who types it or chooses "in a new tab"; answers the origin that its script ran as. */
+/** Opens a URL in a new tab, and returns the origin in which its script ran, or null if it did not run. */
 async function ranAs(context: BrowserContext, address: string): Promise<string | null> {
   const tab = await context.newPage();
   await tab.goto(address);

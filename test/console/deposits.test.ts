@@ -1,3 +1,5 @@
+/** Tests the console's upload queue against a fake node, without a browser. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage, until } from "./support/fake-page.ts";
@@ -12,62 +14,59 @@ test("Console: deposits", async (t) => {
   const given = (name: string, bytes = name) => ({ path: name, file: new File([bytes], name) });
   const signIn = (clientId: string) => signInClient({ clientId, secret: page.secret });
 
-  await t.test("what one client leaves behind is neither shown to the next one nor deposited as his", async () => {
-    await signIn("ann");
-    await readListing();
-    const held = Promise.withResolvers<void>();
-    page.before = (method) => (method === "PUT" ? held.promise : undefined);
-    depositFiles(["1", "2", "3", "4", "5"].map((name) => given(name)));
-    signOut();
-    await signIn("bob");
-    assert.deepEqual([deposits.value.length, listing.value], [0, undefined]);
-    held.resolve();
-    depositFiles([given("his")]);
-    await until(() => stages().every((stage) => stage === "done"));
-    assert.deepEqual(
-      [...page.files.keys()].filter((key) => key.startsWith("bob")),
-      ["bob his"],
-    );
-  });
-
   await t.test(
-    "a secret that was replaced elsewhere costs nothing of what waits: it goes on with the new one",
+    "one client's queued deposits are neither shown to the next client nor stored in its account",
     async () => {
-      deposits.value = [];
+      await signIn("ann");
+      await readListing();
       const held = Promise.withResolvers<void>();
       page.before = (method) => (method === "PUT" ? held.promise : undefined);
-      depositFiles(["a", "b", "c", "d"].map((name) => given(name)));
-      page.secret = "new";
-      held.resolve();
-      await until(() => hasExpired.value);
+      depositFiles(["1", "2", "3", "4", "5"].map((name) => given(name)));
+      signOut();
       await signIn("bob");
-      await until(() => stages().join() === "done,done,done,done");
-      assert.ok(["a", "b", "c", "d"].every((name) => page.files.has(`bob ${name}`)));
+      assert.deepEqual([deposits.value.length, listing.value], [0, undefined]);
+      held.resolve();
+      depositFiles([given("his")]);
+      await until(() => stages().every((stage) => stage === "done"));
+      assert.deepEqual(
+        [...page.files.keys()].filter((key) => key.startsWith("bob")),
+        ["bob his"],
+      );
     },
   );
 
-  await t.test(
-    "a file is replaced as it was when that was asked, and not one that came after the question",
-    async () => {
-      deposits.value = [];
-      page.store("bob", "plan", "old");
-      depositFiles([given("plan", "mine")]);
-      const isNewer = () => deposits.value.map(({ stage }) => stage.type === "exists" && stage.isNewer);
-      await until(() => stages().join() === "exists");
-      assert.deepEqual(isNewer(), [false]);
-      page.store("bob", "plan", "somebody else's");
-      retry(deposits.value);
-      await until(() => stages().join() === "exists");
-      assert.deepEqual(isNewer(), [true], "the question comes again, and says why");
-      assert.equal(page.files.get("bob plan")?.bytes, "somebody else's");
-      page.files.delete("bob plan");
-      retry(deposits.value);
-      await until(() => stages().join() === "done");
-      assert.equal(page.files.get("bob plan")?.bytes, "mine");
-    },
-  );
+  await t.test("queued deposits survive a change of secret, and resume after the next sign-in", async () => {
+    deposits.value = [];
+    const held = Promise.withResolvers<void>();
+    page.before = (method) => (method === "PUT" ? held.promise : undefined);
+    depositFiles(["a", "b", "c", "d"].map((name) => given(name)));
+    page.secret = "new";
+    held.resolve();
+    await until(() => hasExpired.value);
+    await signIn("bob");
+    await until(() => stages().join() === "done,done,done,done");
+    assert.ok(["a", "b", "c", "d"].every((name) => page.files.has(`bob ${name}`)));
+  });
 
-  await t.test("all can be stopped at once, and a file that shall stay is no failure", async () => {
+  await t.test("a confirmed replacement applies only to the version that the user was asked about", async () => {
+    deposits.value = [];
+    page.store("bob", "plan", "old");
+    depositFiles([given("plan", "mine")]);
+    const isNewer = () => deposits.value.map(({ stage }) => stage.type === "exists" && stage.isNewer);
+    await until(() => stages().join() === "exists");
+    assert.deepEqual(isNewer(), [false]);
+    page.store("bob", "plan", "somebody else's");
+    retry(deposits.value);
+    await until(() => stages().join() === "exists");
+    assert.deepEqual(isNewer(), [true], "the user is asked again, with the reason");
+    assert.equal(page.files.get("bob plan")?.bytes, "somebody else's");
+    page.files.delete("bob plan");
+    retry(deposits.value);
+    await until(() => stages().join() === "done");
+    assert.equal(page.files.get("bob plan")?.bytes, "mine");
+  });
+
+  await t.test("all deposits can be stopped at once, and keeping an existing file is not a failure", async () => {
     deposits.value = [];
     page.store("bob", "standing", "old");
     depositFiles([given("standing", "mine")]);
@@ -84,7 +83,7 @@ test("Console: deposits", async (t) => {
     assert.equal(page.files.size, size);
   });
 
-  await t.test("the same bytes under the same name are no other file: nobody is asked", async () => {
+  await t.test("identical bytes under the same name are not a conflict", async () => {
     deposits.value = [];
     const { version } = page.store("bob", "photo", "as it was");
     page.store("bob", "list", "1, 2");
@@ -94,18 +93,15 @@ test("Console: deposits", async (t) => {
     assert.equal(page.files.get("bob photo")?.version, version);
   });
 
-  await t.test(
-    "replicas that nobody told of are seen all the same, and those of a deleted file are not waited for",
-    async () => {
-      deposits.value = [];
-      page.initialReplicas = 1;
-      depositFiles([given("seen"), given("deleted")]);
-      await until(() => stages().join() === "replicating,replicating");
-      assert.equal(finished.value.length, 2, "they are deposited, and can be dismissed");
-      page.store("bob", "seen", "seen");
-      page.files.delete("bob deleted");
-      t.mock.timers.tick(5000);
-      await until(() => stages().join() === "done,done");
-    },
-  );
+  await t.test("polling finds replicas that no event reported, and stops waiting for a deleted file", async () => {
+    deposits.value = [];
+    page.initialReplicas = 1;
+    depositFiles([given("seen"), given("deleted")]);
+    await until(() => stages().join() === "replicating,replicating");
+    assert.equal(finished.value.length, 2, "they are deposited, and can be dismissed");
+    page.store("bob", "seen", "seen");
+    page.files.delete("bob deleted");
+    t.mock.timers.tick(5000);
+    await until(() => stages().join() === "done,done");
+  });
 });

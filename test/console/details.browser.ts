@@ -1,9 +1,11 @@
+/** Browser test of the layout of the console's file details panel. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-test("Console: the details of a file stay inside the window, at the end of a long list and on a phone", async (t) => {
+test("Console: the details panel stays inside the window, at the end of a long list and on a phone", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   const names = Array.from({ length: 40 }, (_, at) => `file-${10 + at}`);
   await Promise.all(names.map((name) => client.put(name, "text\n".repeat(100), { replicas: 1 })));

@@ -1,9 +1,11 @@
+/** Browser tests that open files directly at their `/v1/files/` URLs, without the console. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { startSingleNode } from "./support/single-node.ts";
 
-test("Files at their own address: a browser plays, shows and reads them as what they are", async (t) => {
+test("Direct file URLs: a browser plays and displays files according to their content type", async (t) => {
   const { browser, api, credentials } = await startSingleNode(t);
   const { clientId, secret } = credentials;
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
@@ -25,7 +27,7 @@ test("Files at their own address: a browser plays, shows and reads them as what 
     });
   }
 
-  await t.test("music plays, also where its type names the codecs", async () => {
+  await t.test("audio plays, even if its content type names the codecs", async () => {
     await deposit("song.mp3", silentMp3());
     await deposit("song.wav", silentWav(), 'audio/wav; codecs="1"');
     for (const name of ["song.mp3", "song.wav"]) {
@@ -34,7 +36,7 @@ test("Files at their own address: a browser plays, shows and reads them as what 
     }
   });
 
-  await t.test("what only looks like a film runs nothing", async () => {
+  await t.test("a document disguised as a video runs no script", async () => {
     const script = "document.documentElement.setAttribute('data-ran', 'yes')";
     const xml = `<html xmlns="http://www.w3.org/1999/xhtml"><script>${script}</script></html>`;
     for (const [at, type] of [
@@ -44,28 +46,31 @@ test("Files at their own address: a browser plays, shows and reads them as what 
       "audio/mpeg; a=text/html",
     ].entries()) {
       await deposit(`trick-${at}`, xml, type);
-      // What it has no player for, the browser saves.
+      // The browser downloads a file that it cannot play.
       await open(`trick-${at}`).catch((error: Error) => assert.match(error.message, /Download is starting/));
       assert.equal(await page.getAttribute("html", "data-ran"), null, type);
     }
   });
 
-  await t.test("text is read in its charset, and a corrected type reaches who has the file", async () => {
-    await deposit("words", "naïve — 日本語");
-    await open("words");
-    assert.equal(await page.textContent("body"), "naïve — 日本語");
-    await deposit("page", "<h1>Title</h1>", "text/plain");
-    await open("page");
-    assert.equal(await page.textContent("body"), "<h1>Title</h1>");
-    const headers = { authorization, "content-type": "application/json" };
-    const body = JSON.stringify({ contentType: "text/html" });
-    assert.equal((await fetch(`${api}/v1/records/page`, { method: "PATCH", headers, body })).status, 200);
-    await open("page");
-    assert.equal(await page.textContent("h1"), "Title");
-  });
+  await t.test(
+    "text is decoded with its charset, and a corrected content type reaches a browser that cached the file",
+    async () => {
+      await deposit("words", "naïve — 日本語");
+      await open("words");
+      assert.equal(await page.textContent("body"), "naïve — 日本語");
+      await deposit("page", "<h1>Title</h1>", "text/plain");
+      await open("page");
+      assert.equal(await page.textContent("body"), "<h1>Title</h1>");
+      const headers = { authorization, "content-type": "application/json" };
+      const body = JSON.stringify({ contentType: "text/html" });
+      assert.equal((await fetch(`${api}/v1/records/page`, { method: "PATCH", headers, body })).status, 200);
+      await open("page");
+      assert.equal(await page.textContent("h1"), "Title");
+    },
+  );
 });
 
-/** @throws when the browser's own player does not get through the file. */
+/** @throws if the browser's built-in player cannot play the file. */
 async function plays(page: Page): Promise<void> {
   const played = await page.evaluate(async () => {
     const player = document.querySelector("video");
@@ -82,7 +87,7 @@ async function plays(page: Page): Promise<void> {
   assert.equal(played, "played");
 }
 
-/** Half a second of film, as this browser makes it. */
+/** Records half a second of video in the browser. */
 async function recorded(page: Page, type: string): Promise<Uint8Array<ArrayBuffer>> {
   const base64 = await page.evaluate(async (mimeType) => {
     const canvas = document.createElement("canvas");
@@ -104,14 +109,14 @@ async function recorded(page: Page, type: string): Promise<Uint8Array<ArrayBuffe
   return Uint8Array.from(Buffer.from(base64, "base64"));
 }
 
-/** Frames of MPEG-1 layer III with nothing in them. */
+/** Returns silent MPEG-1 layer III frames. */
 function silentMp3(): Uint8Array<ArrayBuffer> {
   const frame = Buffer.alloc(417);
   frame.set([0xff, 0xfb, 0x90, 0x64]);
   return Uint8Array.from(Buffer.concat(Array.from({ length: 80 }, () => frame)));
 }
 
-/** One second of 8,000 samples of a byte each. */
+/** Returns one second of silence: 8,000 samples of one byte each. */
 function silentWav(): Uint8Array<ArrayBuffer> {
   const head = Buffer.alloc(44);
   head.write("RIFF\0\0\0\0WAVEfmt ", "latin1");

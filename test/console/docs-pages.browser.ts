@@ -1,9 +1,11 @@
+/** Browser test of the documentation pages that a node serves at `/docs` and `/problems`. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-test("Pages to read: the browser refuses nothing of them, they fit narrow screens, and everybody can read them", async (t) => {
+test("Documentation pages: they load without errors, fit narrow screens, and are accessible", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const origin = cluster.node("n1").api;
   const browser = await openBrowser(t);
@@ -18,7 +20,7 @@ test("Pages to read: the browser refuses nothing of them, they fit narrow screen
       for (const path of ["/docs", "/problems", "/problems/no-quorum"]) {
         await visitor.page.goto(`${origin}${path}`);
         const contentWidth = await visitor.page.evaluate(() => document.documentElement.scrollWidth);
-        assert.equal(contentWidth, width, `${path} must be scrolled sideways`);
+        assert.equal(contentWidth, width, `${path} overflows horizontally`);
         await visitor.assertAccessible();
       }
       visitor.assertNoErrors();

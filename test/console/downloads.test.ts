@@ -1,13 +1,15 @@
+/** Tests the console's downloads against a fake node, without a browser. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage } from "./support/fake-page.ts";
 
-test("Console: a download goes on, and says how it ended, when its file is not looked at any more", async (t) => {
+test("Console: a download runs without its details panel, reports its outcome, and is aborted on sign-out", async (t) => {
   const page = await FakePage.open();
   const saved: string[] = [];
   const link = { download: "", click: () => saved.push(link.download) };
   Object.assign(page.document, { createElement: () => link });
-  // The browser keeps what it saves for some minutes.
+  // Mock the timer that keeps a saved download for several minutes.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const { signInClient, signOut } = await import("../../console/state/session.ts");
   const { download, downloads, clearFailure } = await import("../../console/state/transfers/downloads.ts");
@@ -32,5 +34,5 @@ test("Console: a download goes on, and says how it ended, when its file is not l
   signOut();
   held.resolve();
   await late;
-  assert.deepEqual([saved, downloads.value.size], [["cat"], 0], "the next user gets nothing of it");
+  assert.deepEqual([saved, downloads.value.size], [["cat"], 0], "the next user does not get the file");
 });

@@ -1,8 +1,10 @@
+/** Tests how the console reads a dropped folder. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { droppedFiles } from "../../console/state/transfers/dropped-files.ts";
 
-test("Console: a dropped folder with a file that cannot be read is refused with the name of that file", async () => {
+test("Console: a dropped folder with an unreadable file is rejected, and the error names that file", async () => {
   const fileOf = (name: string, isReadable: boolean) => ({
     isFile: true,
     fullPath: `/photos/${name}`,

@@ -1,8 +1,10 @@
+/** Tests the console's event log against a fake node, without a browser. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage, until } from "./support/fake-page.ts";
 
-test("Console: thousands of files that change take one line, so that the node that died stays in sight", async () => {
+test("Console: consecutive file events share one log entry, so that a node failure stays visible", async () => {
   const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
   const { followEvents, eventLog } = await import("../../console/state/events.ts");

@@ -1,11 +1,13 @@
+/** Browser test of the console's failover to another node. */
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-test("Console: when its own node dies, the page and its uploads go on at another one, without a new sign-in", async (t) => {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
+test("Console: when its node dies, the page and its uploads continue on another node without a new sign-in", async (t) => {
+  const browser = await openBrowser(t); // opened first so that it closes before the nodes stop
   const cluster = await startCluster(t, { nodes: 3 });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
@@ -27,10 +29,10 @@ test("Console: when its own node dies, the page and its uploads go on at another
   visitor.assertNoErrors();
   await cluster.node("n1").kill();
   await limitUploads(-1);
-  await page.getByText("1 file deposited").waitFor();
+  await page.getByText("1 file uploaded").waitFor();
   await page
     .getByRole("status")
-    .getByText(/^Live from n[23]$/)
+    .getByText(/^Connected to n[23]$/)
     .waitFor();
   await page.keyboard.press("2");
   await page.getByRole("link", { name: "film" }).click();

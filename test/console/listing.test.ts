@@ -1,8 +1,10 @@
+/** Tests how the console loads, sorts, updates and searches a folder listing, against a fake node. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FakePage, until } from "./support/fake-page.ts";
 
-test("Console: the list of a folder", async (t) => {
+test("Console: the folder listing", async (t) => {
   const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
   const { listing, applyChange, sortOrder, readListing, rows, search } = await import(
@@ -19,7 +21,7 @@ test("Console: the list of a folder", async (t) => {
   };
   await signInClient({ clientId: "ann", secret: page.secret });
 
-  await t.test("is ordered by size or time, with folders first by all that is in them", async () => {
+  await t.test("sorts by size, with folders first and ordered by their total size", async () => {
     await fill({ a: "333", b: "1", c: "22", "small/1": "1", "large/1": "1234", "large/2": "1234" });
     await until(() => folderUsage.value.has("large/"));
     sortOrder.value = { by: "size", isReversed: true };
@@ -29,30 +31,27 @@ test("Console: the list of a folder", async (t) => {
     sortOrder.value = { by: "name", isReversed: false };
   });
 
-  await t.test(
-    "has names in the order of people: numbers by value, capitals and accents beside their letters",
-    async () => {
-      await fill({
-        "day-10": "",
-        "day-2": "",
-        "Day-3": "",
-        zoo: "",
-        éclair: "",
-        egg: "",
-        "day-010b": "",
-        "x/1": "",
-        "b/1": "",
-      });
-      assert.deepEqual(names(), ["b/", "x/", "day-2", "Day-3", "day-10", "day-010b", "éclair", "egg", "zoo"]);
-    },
-  );
+  await t.test("sorts names naturally: numbers by value, ignoring case and accents", async () => {
+    await fill({
+      "day-10": "",
+      "day-2": "",
+      "Day-3": "",
+      zoo: "",
+      éclair: "",
+      egg: "",
+      "day-010b": "",
+      "x/1": "",
+      "b/1": "",
+    });
+    assert.deepEqual(names(), ["b/", "x/", "day-2", "Day-3", "day-10", "day-010b", "éclair", "egg", "zoo"]);
+  });
 
-  await t.test("comes whole, however many pages it has", async () => {
+  await t.test("loads all pages", async () => {
     await fill(Object.fromEntries(Array.from({ length: 2500 }, (_, at) => [`f${at}`, ""])));
     assert.deepEqual([listing.value?.extent, rows.value.length, names()[2499]], ["whole", 2500, "f2499"]);
   });
 
-  await t.test("shows at once what the page itself has changed, also where an older page comes after it", async () => {
+  await t.test("shows the console's own changes immediately, even if a stale page arrives later", async () => {
     await fill({ a: "1", b: "1" });
     const held = Promise.withResolvers<void>();
     page.before = (_, path) => (path === "/v1/records/b" ? undefined : held.promise);
@@ -68,7 +67,7 @@ test("Console: the list of a folder", async (t) => {
     page.before = () => undefined;
   });
 
-  await t.test("is searched inside of names, in capitals or not; the search ends with the folder", async () => {
+  await t.test("searches for substrings ignoring case, and clears the search when the folder changes", async () => {
     await fill({ IMG_1a: "", img_2: "", "my img.png": "", other: "" });
     search.value = "Img";
     await readListing();

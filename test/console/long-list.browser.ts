@@ -1,3 +1,5 @@
+/** Browser tests of the console's virtual scrolling, with a mocked listing of 25,000 entries. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
@@ -15,14 +17,14 @@ test("Console: a folder with thousands of files and folders", async (t) => {
   await visitor.signInAsClient(credentials);
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
 
-  await t.test("is there as a whole, folders first, and says to screen readers how long it is", async () => {
+  await t.test("loads completely, shows folders first, and reports its length to screen readers", async () => {
     await page.locator(`[aria-rowcount="${files + folders + 1}"]`).waitFor();
     await page.getByRole("link", { name: "f-0/", exact: true }).waitFor();
     assert.ok((await page.getByRole("row").count()) < 100);
     await visitor.assertAccessible();
   });
 
-  await t.test("has no gap, however fast it is scrolled", async () => {
+  await t.test("shows no gaps during fast scrolling", async () => {
     const gaps = await page.evaluate(async () => {
       const missing: number[] = [];
       while (scrollY + innerHeight < document.documentElement.scrollHeight - 1) {
@@ -36,23 +38,29 @@ test("Console: a folder with thousands of files and folders", async (t) => {
     assert.deepEqual(gaps, []);
   });
 
-  await t.test("the keys reach its ends, go on where they were, and choose what nobody sees", async () => {
-    await page.keyboard.press("End");
-    await page.waitForFunction((name) => document.activeElement?.textContent === name, `f-${files - 1}.txt`);
-    await page.keyboard.press("ArrowUp");
-    assert.equal(await focused(), `f-${files - 2}.txt`);
-    await page.evaluate(() => scrollTo(0, 0));
-    await page.getByRole("link", { name: "f-0/", exact: true }).waitFor();
-    await page.keyboard.press("ArrowUp");
-    await page.waitForFunction((name) => document.activeElement?.textContent === name, `f-${files - 3}.txt`);
-    await page.keyboard.press("Shift+Home");
-    await page.getByText(`${(2 * folders + files - 2).toLocaleString("en-GB")} files chosen`).waitFor();
-  });
+  await t.test(
+    "the keyboard reaches both ends, keeps its position, and selects rows that are not rendered",
+    async () => {
+      await page.keyboard.press("End");
+      await page.waitForFunction((name) => document.activeElement?.textContent === name, `f-${files - 1}.txt`);
+      await page.keyboard.press("ArrowUp");
+      assert.equal(await focused(), `f-${files - 2}.txt`);
+      await page.evaluate(() => scrollTo(0, 0));
+      await page.getByRole("link", { name: "f-0/", exact: true }).waitFor();
+      await page.keyboard.press("ArrowUp");
+      await page.waitForFunction((name) => document.activeElement?.textContent === name, `f-${files - 3}.txt`);
+      await page.keyboard.press("Shift+Home");
+      await page.getByText(`${(2 * folders + files - 2).toLocaleString("en-GB")} files selected`).waitFor();
+    },
+  );
 
   visitor.assertNoErrors();
 });
 
-/** Answers for the node, with a folder that it would take minutes to deposit: `f-0.txt` and so on, and folders of two files each. */
+/**
+ * Mocks the listing of a folder that would take minutes to fill: files `f-0.txt` and so on, and subfolders of two files
+ * each.
+ */
 async function answerLists(page: Page): Promise<void> {
   const at = new Date(0).toISOString();
   const sum = { files: 2, bytes: 2, replicaBytes: 2 };

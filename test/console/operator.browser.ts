@@ -1,9 +1,11 @@
+/** Browser tests of the operator's actions in the console, and of the dark theme, the phone layout and Portuguese. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-test("Console: an operator moves leadership and drains a node, in the dark, on a phone and in Portuguese", async (t) => {
+test("Console: an operator manages nodes and clients; the dark theme, phone layout and Portuguese work", async (t) => {
   const cluster = await startCluster(t, { nodes: 3, config: { registration: "admin" } });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
@@ -13,50 +15,50 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
   const { page } = visitor;
   await visitor.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
 
-  await t.test("leadership goes where it is sent", async () => {
+  await t.test("leadership is transferred to the selected node", async () => {
     await visitor.assertAccessible();
     const next = (await cluster.leader())?.id === "n2" ? "n3" : "n2";
-    await page.getByRole("button", { name: `Change ${next}` }).click();
-    await page.getByRole("button", { name: "Let it lead" }).click();
+    await page.getByRole("button", { name: `Actions for ${next}` }).click();
+    await page.getByRole("button", { name: "Make leader" }).click();
     await visitor.assertAccessible();
-    await page.getByRole("dialog").getByRole("button", { name: "Let it lead" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Make leader" }).click();
     await page.locator(`[data-node=${next}]`).getByText("leader", { exact: true }).waitFor();
     assert.equal((await cluster.leader())?.id, next);
   });
 
-  await t.test("a drained node is seen to be empty, and takes replicas again when that is stopped", async () => {
+  await t.test("a node can be drained, and is up again when draining is stopped", async () => {
     const card = page.locator("[data-node=n3]");
-    await page.getByRole("button", { name: "Change n3" }).click();
+    await page.getByRole("button", { name: "Actions for n3" }).click();
     await page.getByRole("button", { name: "Drain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Drain" }).click();
     await card.getByText("draining", { exact: true }).waitFor();
-    await page.getByRole("button", { name: "Change n3" }).click();
+    await page.getByRole("button", { name: "Actions for n3" }).click();
     await page.getByRole("button", { name: "Stop draining" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Stop draining" }).click();
     await card.getByText("up", { exact: true }).waitFor();
   });
 
-  await t.test("an operator sees no names of files", async () => {
+  await t.test("an operator sees no file names", async () => {
     await page.getByRole("link", { name: "Files" }).click();
-    await page.getByRole("heading", { name: "Files belong to clients." }).waitFor();
+    await page.getByRole("heading", { name: "Sign in as a client to see files" }).waitFor();
     await visitor.assertAccessible();
   });
 
-  await t.test("an operator registers a client, also where nobody else can", async () => {
-    await page.getByText("No id yet?").click();
-    await page.getByRole("button", { name: "Become a new client" }).click();
-    await page.getByRole("heading", { name: "You are a client now" }).waitFor();
+  await t.test("an operator can register a client even if registration is closed", async () => {
+    await page.getByText("No client ID yet?").click();
+    await page.getByRole("button", { name: "Create client" }).click();
+    await page.getByRole("heading", { name: "Client created" }).waitFor();
     await visitor.assertAccessible();
   });
 
-  await t.test("in Portuguese, and as narrow as a phone, nothing is cut off", async () => {
+  await t.test("nothing overflows in Portuguese at a phone's width", async () => {
     const options = { locale: "pt-BR", viewport: { width: 360, height: 700 } };
     const narrow = await ConsoleUser.open(browser, cluster.node("n2").api, options);
     const { clientId, secret } = client.credentials;
-    await narrow.page.getByLabel("Identificador do cliente").fill(clientId);
+    await narrow.page.getByLabel("ID do cliente").fill(clientId);
     await narrow.page.getByLabel("Segredo").fill(secret);
     await narrow.page.getByRole("button", { name: "Entrar" }).first().click();
-    await narrow.page.getByRole("heading", { name: "O único arquivo tem todas as suas réplicas." }).waitFor();
+    await narrow.page.getByRole("heading", { name: "1 arquivo está totalmente replicado." }).waitFor();
     for (const hash of ["#/cluster", "#/files/photos/", "#/files/photos/one.jpg"]) {
       await narrow.page.evaluate((to) => {
         location.hash = to;
@@ -69,7 +71,7 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
     narrow.assertNoErrors();
   });
 
-  await t.test("whoever's secret is replaced is signed out, and told so", async () => {
+  await t.test("a client whose secret is replaced is signed out with a message", async () => {
     const other = await cluster.registerClient();
     const guest = await ConsoleUser.open(browser, cluster.node("n2").api);
     await guest.signInAsClient(other.credentials);
@@ -81,18 +83,18 @@ test("Console: an operator moves leadership and drains a node, in the dark, on a
     assert.equal(await guest.page.evaluate(() => sessionStorage.getItem("deposito.session")), "{}");
   });
 
-  await t.test("a node that is gone for good is removed with what only it had", async () => {
+  await t.test("a permanently lost node is removed, accepting data loss", async () => {
     await page.keyboard.press("1");
     await cluster.node("n3").kill();
     await page.locator("[data-node=n3].down").waitFor();
-    await page.getByRole("button", { name: "Change n3" }).click();
+    await page.getByRole("button", { name: "Actions for n3" }).click();
     await page.getByRole("button", { name: "Remove" }).click();
-    await page.getByLabel("n3 is gone for good").check();
+    await page.getByLabel("n3 is permanently lost").check();
     await visitor.assertAccessible();
     await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
     await page.locator("[data-node=n3]").waitFor({ state: "detached" });
     await page.getByRole("log").getByText("n3 left the cluster").waitFor();
   });
 
-  await t.test("the browser had nothing to complain of, and only the node was asked", () => visitor.assertNoErrors());
+  await t.test("the browser logged no errors, and sent requests to the node only", () => visitor.assertNoErrors());
 });

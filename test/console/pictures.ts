@@ -1,11 +1,14 @@
+/**
+ * Takes the documentation's screenshots of the console, on a real cluster. This is not a test; run it with
+ * `npm run test:console -- --pictures`.
+ */
+
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { ApiClient } from "../support/api-client.ts";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
-
-// Not a test: `npm run test:console -- --pictures` makes the pictures of the documentation with it, of a cluster that really runs.
 
 const folder = join(import.meta.dirname, "../../docs/pictures");
 const trafficMs = 60_000;
@@ -24,7 +27,7 @@ test("Pictures: the cluster, light and dark", async (t) => {
     users.set(colorScheme, user);
   }
   const traffic = generateTraffic(trafficMs, ["n1", "n2", "n3"], client);
-  // Something happens in the meantime, so that there is something to read.
+  // Restart a node, so that the event log has entries.
   await cluster.node("n5").restart();
   await cluster.waitConnected();
   await traffic;
@@ -32,12 +35,12 @@ test("Pictures: the cluster, light and dark", async (t) => {
 
   mkdirSync(folder, { recursive: true });
   for (const [colorScheme, { page }] of users) {
-    await page.getByRole("heading", { name: /^All .* files have all their replicas/ }).waitFor();
+    await page.getByRole("heading", { name: /^All .* files are fully replicated/ }).waitFor();
     await page.screenshot({ path: join(folder, `console-cluster-${colorScheme}.png`) });
   }
 });
 
-/** Clients come and go: more and less in waves, so that there is something to see. */
+/** Generates traffic that rises and falls, so that the charts have a visible shape. */
 async function generateTraffic(ms: number, coordinators: readonly string[], client: ApiClient): Promise<void> {
   const endMs = performance.now() + ms;
   const runClient = async (coordinator: string): Promise<void> => {

@@ -1,9 +1,11 @@
+/** Browser tests of publishing folders in the console. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-test("Console: a folder is shown to everyone, and to nobody else any more", async (t) => {
+test("Console: a folder is published, and made private again", async (t) => {
   const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
   for (const name of ["My site/index.html", "My site/old/a.txt", "photos/cat.jpg"])
     await client.put(name, `<h1>${name}</h1>`, { replicas: 1, contentType: "text/html" });
@@ -13,11 +15,11 @@ test("Console: a folder is shown to everyone, and to nobody else any more", asyn
   const dialog = page.getByRole("dialog");
   const address = `http://127.0.0.1:${s3Port}/my-site/`;
 
-  await t.test("under a public name, as a website with its pages", async () => {
+  await t.test("a folder is published under a public name, as a website with an index page", async () => {
     await page.getByRole("button", { name: "Publish" }).click();
     assert.equal(await dialog.getByLabel("Public name").inputValue(), "my-site");
-    await dialog.getByLabel("Page shown of a folder").fill("index.html");
-    await dialog.getByLabel("Everyone may list the names").check();
+    await dialog.getByLabel("Index page").fill("index.html");
+    await dialog.getByLabel("Allow anyone to list files").check();
     await visitor.assertAccessible();
     await page.keyboard.press("Enter");
     await dialog.getByRole("link", { name: address }).waitFor();
@@ -29,16 +31,16 @@ test("Console: a folder is shown to everyone, and to nobody else any more", asyn
     await page.keyboard.press("Escape");
     await page.getByRole("link", { name: "old/" }).click();
     await page.getByRole("button", { name: "Public", exact: true }).click();
-    await dialog.getByText("It is public already, as all that is in My site/").waitFor();
+    await dialog.getByText("This folder is already public because it is inside My site/").waitFor();
     await page.keyboard.press("Escape");
   });
 
-  await t.test("a name that another folder has is refused, and what was typed stays", async () => {
+  await t.test("a public name that is taken is refused, and the form keeps its input", async () => {
     await page.getByRole("link", { name: "All files" }).click();
     await page.getByRole("row", { name: "My site/ Public" }).waitFor();
     assert.equal(await page.getByText("Public", { exact: true }).count(), 1);
     await page.getByRole("link", { name: "photos/" }).click();
-    await page.getByLabel("Choose cat.jpg").check();
+    await page.getByLabel("Select cat.jpg").check();
     await page.getByRole("button", { name: "Publish" }).click();
     await dialog.getByLabel("Public name").fill("my-site");
     await dialog.getByRole("button", { name: "Publish" }).click();
@@ -46,27 +48,27 @@ test("Console: a folder is shown to everyone, and to nobody else any more", asyn
     assert.equal(await dialog.getByLabel("Public name").inputValue(), "my-site");
     await page.keyboard.press("Escape");
     await dialog.waitFor({ state: "detached" });
-    assert.equal(await page.getByLabel("Choose cat.jpg").isChecked(), true, "the key was for the dialog");
+    assert.equal(await page.getByLabel("Select cat.jpg").isChecked(), true, "Escape closed only the dialog");
   });
 
-  await t.test("what is public is seen in one place, and ends there", async () => {
+  await t.test("the Access page lists public folders, and can make them private", async () => {
     await page.getByRole("link", { name: "Access" }).click();
-    await page.getByRole("row", { name: `My site/ ${address} read all files, list the names` }).waitFor();
+    await page.getByRole("row", { name: `My site/ ${address} read all files, list files` }).waitFor();
     await visitor.assertAccessible();
-    await page.getByRole("button", { name: "Change: My site/" }).click();
+    await page.getByRole("button", { name: "Update: My site/" }).click();
     await dialog.getByRole("button", { name: "Make private" }).click();
-    await page.getByText("Nothing is public.").waitFor();
+    await page.getByText("No public folders.").waitFor();
     assert.equal((await fetch(address)).status, 403);
   });
 
   assert.deepEqual(visitor.externalRequests, []);
 
-  await t.test("a key for some files is told that it cannot", async () => {
+  await t.test("a limited key gets a message that it cannot publish", async () => {
     const { keyId, secret } = await client.addKey({ can: "write", folder: "photos/" });
     const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });
     await other.page.getByRole("button", { name: "Publish" }).click();
-    await other.page.getByText("This key may not publish folders.").waitFor();
+    await other.page.getByText("This key cannot publish folders.").waitFor();
     assert.equal(await other.page.getByRole("dialog").getByRole("button").count(), 1);
   });
 });

@@ -1,8 +1,10 @@
+/** Tests how the console computes the period in which a deletion can be undone. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { undoDays } from "../../console/state/files/undo-days.ts";
 
-test("Console: what is deleted can be had back for as long as the rules of all that is in it say", () => {
+test("Console: the undo period of a deletion is the shortest retention among the rules that apply", () => {
   const rules = [
     { folder: "", keepVersionsDays: 7 },
     { folder: "logs/", keepVersionsDays: 1 },
@@ -17,5 +19,5 @@ test("Console: what is deleted can be had back for as long as the rules of all t
   assert.deepEqual([daysOf("a"), daysOf("photos/a"), daysOf("logs/a"), daysOf("logs/old/a")], [7, 7, 1, 0]);
   assert.deepEqual([daysOf("photos/"), daysOf("logs/"), daysOf("a", "logs/a")], [7, 0, 1]);
   assert.equal(undoDays([{ name: "a" }], []), 0);
-  assert.equal(undoDays([{ name: "a" }], undefined), undefined, "nobody knows");
+  assert.equal(undoDays([{ name: "a" }], undefined), undefined, "the rules are unknown");
 });

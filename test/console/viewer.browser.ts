@@ -1,9 +1,11 @@
+/** Browser tests of the console's full-window viewer and of share links. */
+
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
-/** One empty page. */
+/** A PDF with one empty page. */
 const pdf = `%PDF-1.4
 1 0 obj <</Type /Catalog /Pages 2 0 R>> endobj
 2 0 obj <</Type /Pages /Kids [3 0 R] /Count 1>> endobj
@@ -11,7 +13,7 @@ const pdf = `%PDF-1.4
 trailer <</Root 1 0 R>>
 %%EOF`;
 
-test("Console: files are viewed one after the other, and what is played or read comes from another origin", async (t) => {
+test("Console: the viewer steps through files, and loads media and documents from another origin", async (t) => {
   const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
   const s3 = `http://127.0.0.1:${s3Port}`;
   const put = (name: string, bytes: string | Uint8Array, contentType: string) =>
@@ -24,7 +26,7 @@ test("Console: files are viewed one after the other, and what is played or read 
   const { page } = visitor;
   const viewer = page.getByRole("dialog");
 
-  await t.test("the arrows go on in the order of the list, to its end", async () => {
+  await t.test("the arrow keys follow the order of the list", async () => {
     await page.getByRole("button", { name: "View" }).click();
     await viewer.getByText("the first").waitFor();
     await viewer.getByText("1 of 3").waitFor();
@@ -33,7 +35,7 @@ test("Console: files are viewed one after the other, and what is played or read 
     await viewer.getByRole("heading", { name: "2.wav" }).waitFor();
   });
 
-  await t.test("sound that is larger than memory allows is played from any place, without being loaded", async () => {
+  await t.test("audio above the memory limit is streamed, and supports seeking", async () => {
     const player = viewer.locator("audio");
     await player.waitFor();
     assert.ok((await player.getAttribute("src"))?.startsWith(`${s3}/`));
@@ -48,19 +50,19 @@ test("Console: files are viewed one after the other, and what is played or read 
     assert.ok(played);
   });
 
-  await t.test("a document is framed there", async () => {
-    await page.getByRole("button", { name: "The next file" }).click();
+  await t.test("a PDF is shown in a frame from the S3 origin", async () => {
+    await page.getByRole("button", { name: "Next file" }).click();
     const frame = viewer.locator("iframe");
     await frame.waitFor();
     assert.ok((await frame.getAttribute("src"))?.startsWith(`${s3}/`));
-    assert.ok(await page.getByRole("button", { name: "The next file" }).isDisabled());
+    assert.ok(await page.getByRole("button", { name: "Next file" }).isDisabled());
   });
 
-  await t.test("an address is shared for as long as it says", async () => {
+  await t.test("a share link has the selected lifetime", async () => {
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Share" }).click();
-    await viewer.getByLabel("For how long").selectOption("One hour");
-    const address = viewer.getByLabel("Address", { exact: true });
+    await viewer.getByLabel("Expires after").selectOption("1 hour");
+    const address = viewer.getByLabel("Link", { exact: true });
     await page.waitForFunction(() =>
       document.querySelector<HTMLInputElement>("dialog input")?.value.includes("X-Amz-Expires=3600"),
     );
@@ -72,7 +74,7 @@ test("Console: files are viewed one after the other, and what is played or read 
   assert.deepEqual(visitor.errors, []);
 });
 
-/** Silence, of 8,000 samples of a byte each second. */
+/** Returns silence at 8,000 one-byte samples per second. */
 function wav(sizeBytes: number): Uint8Array {
   const bytes = Buffer.alloc(sizeBytes, 128);
   const format = Buffer.alloc(44);

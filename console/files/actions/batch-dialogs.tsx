@@ -1,3 +1,8 @@
+/**
+ * The confirmation dialogs for actions on the selected files: delete, change the replica count, move and rename. Each
+ * dialog starts its action with `runBatch`.
+ */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
@@ -12,8 +17,6 @@ import { folder } from "../../state/route.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 
-// The questions before something happens to all that was chosen.
-
 interface BatchDialogProps {
   readonly entries: readonly Entry[];
   readonly sum: Pick<SelectionTotals, "files" | "size">;
@@ -22,14 +25,14 @@ interface BatchDialogProps {
 
 interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
   readonly entries: readonly (Entry | Target)[];
-  /** Of a single file. */
+  /** Replaces the default title when a single file is deleted. */
   readonly title?: string;
   readonly onRemove?: () => void;
 }
 
 export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
   const { selection, file } = text.value;
-  // A key may not ask for the rules, and older nodes have none.
+  // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
   const days = undoDays(entries, rules);
   const detail = days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(days);
@@ -78,7 +81,7 @@ export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps 
   );
 }
 
-/** Asks for the folder that everything goes to; folders that are there are offered while it is typed. */
+/** Asks for the destination folder, and suggests existing folders while the user types. */
 export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
   const from = folder.value ?? "";
   const [typed, setTyped] = useState(from);
@@ -152,16 +155,16 @@ export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
   );
 }
 
-/** Where the ending of a name begins, which mostly stays. */
+/** Returns the index at which the file extension starts. A rename usually keeps the extension. */
 function extensionStart(name: string): number {
   const dot = name.lastIndexOf(".");
   return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
 }
 
-/** All files of what was chosen, those in folders too, as far as they are counted. */
+/** Totals of the selection, including the files in those selected folders whose usage is known. */
 export interface SelectionTotals {
   readonly files: number;
   readonly size: number;
-  /** Of all replicas. */
+  /** The bytes of all replicas together. */
   readonly stored: number;
 }

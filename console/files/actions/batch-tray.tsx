@@ -1,12 +1,16 @@
+/**
+ * The panel that shows the progress of a batch action (delete, restore, move, change the replica count), and lists the
+ * files that the action skipped.
+ */
+
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { batchProgress, stopBatch } from "../../state/files/batch.ts";
 import { text } from "../../text/text.ts";
 
-/** More would hide the page. */
+/** The maximum number of skipped files that are listed. */
 const maxNames = 1000;
 
-/** The progress of what happens to several files, and the files that stay as they are. */
 export function BatchTray() {
   const job = batchProgress.value;
   const { selection, deposits } = text.value;
@@ -35,7 +39,7 @@ export function BatchTray() {
       {refused.length > 0 && (
         <>
           <p id="refused">{selection.refused[task.type]}</p>
-          {/* Scrolled with the keys, too. */}
+          {/* `tabIndex` lets keyboard users scroll the list. */}
           <ul aria-labelledby="refused" tabIndex={0}>
             {refused.slice(0, maxNames).map((name) => (
               <li key={name}>{escapeUnprintable(name)}</li>

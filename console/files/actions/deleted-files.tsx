@@ -1,3 +1,8 @@
+/**
+ * The "Deleted files" dialog. It lists a folder's deleted files that can still be restored, most recently deleted
+ * first, and restores the selected ones.
+ */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
@@ -13,7 +18,6 @@ import { text } from "../../text/text.ts";
 const maxRead = 10_000;
 const maxShown = 500;
 
-/** The files that were deleted in a folder and are still kept, the last ones first: to be brought back. */
 export function DeletedFiles({ folder, onClose }: { readonly folder: string; readonly onClose: () => void }) {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const { data: deleted, error } = useQuery(folder, async (signal) => {

@@ -1,3 +1,8 @@
+/**
+ * The panel that shows the progress of this tab's deposits (uploads). It lets the user cancel or retry a deposit, and
+ * resolve name conflicts.
+ */
+
 import { signal } from "@preact/signals";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { DepositoProblem } from "../../../client/index.ts";
@@ -8,7 +13,7 @@ import { deposits, dismissFinished, finished, retry, stop } from "../../state/tr
 import type { Text } from "../../text/en.ts";
 import { text } from "../../text/text.ts";
 
-/** Those that need a decision come first; there may be thousands of others. */
+/** There may be thousands of deposits. Those that need a decision are listed first. */
 const maxShown = 50;
 const stageOrder: readonly DepositStage["type"][] = [
   "exists",
@@ -25,12 +30,11 @@ const stageOrder: readonly DepositStage["type"][] = [
 ];
 
 const listId = "deposit-lines";
-/** In a lower window, as with large letters, the lines would hide the page. */
+/** In a shorter window, such as a zoomed one, the list starts collapsed because it would cover the page. */
 const minExpandedHeightPx = 500;
-/** What the user wants; otherwise the lines are there while they help. */
+/** The user's explicit choice. While it is undefined, the list collapses and expands automatically. */
 const isCollapsedByUser = signal<boolean | undefined>(undefined);
 
-/** The deposits of this page, with their progress. */
 export function DepositTray() {
   const all = deposits.value;
   const { deposits: strings } = text.value;
@@ -88,7 +92,7 @@ export function DepositTray() {
         </button>
       </header>
       <progress max={all.length} value={finishedCount} aria-labelledby="deposits-title" />
-      {/* Scrolled with the keys, too. */}
+      {/* `tabIndex` lets keyboard users scroll the list. */}
       <ul id={listId} aria-labelledby="deposits-title" tabIndex={0} hidden={isCollapsed}>
         {all
           .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
@@ -102,7 +106,7 @@ export function DepositTray() {
   );
 }
 
-/** What became of them, without what did not happen. */
+/** Summarizes the outcomes of finished deposits, omitting counts of zero. */
 function summarize(all: readonly Deposit[], { deposits: strings }: Text): string {
   const kept = all.filter(({ stage }) => stage.type === "kept").length;
   const stopped = all.filter(({ stage }) => stage.type === "stopped").length;
@@ -149,7 +153,7 @@ interface RowButtonProps {
   readonly onClick: () => void;
 }
 
-/** A button that says to a screen reader which file it is for. */
+/** A button whose accessible name includes the file name, for screen readers. */
 function RowButton({ label, displayName, onClick }: RowButtonProps) {
   return (
     <button type="button" class="button quiet" aria-label={`${label}: ${displayName}`} onClick={onClick}>

@@ -1,17 +1,18 @@
+/** A button that downloads a file or a ZIP archive, and shows the progress as its label. */
+
 import { useEffect } from "preact/hooks";
 import { percent } from "../../format.ts";
 import { clearFailure, download, downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 
 interface DownloadButtonProps {
-  /** What `downloads` calls it: for a file its name. */
+  /** The key in `downloads`: a file's name, or `zipKey`. */
   readonly name: string;
   readonly isPrimary?: boolean;
-  /** Fetches it, where it is no file. */
+  /** Starts the download. By default it downloads the file `name`. */
   readonly fetch?: () => Promise<void>;
 }
 
-/** Saves something on this machine, and shows how much of it is here. */
 export function DownloadButton({ name, isPrimary = false, fetch = () => download(name) }: DownloadButtonProps) {
   const { file: strings } = text.value;
   const state = downloads.value.get(name);

@@ -1,3 +1,8 @@
+/**
+ * Drag-and-drop upload. Files dropped anywhere on the page are deposited into the current folder, or into the root
+ * folder if the Files page is not open.
+ */
+
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -7,10 +12,7 @@ import { depositFiles } from "../../state/transfers/deposits.ts";
 import { droppedFiles } from "../../state/transfers/dropped-files.ts";
 import { text } from "../../text/text.ts";
 
-/**
- * Accepts files that are dropped anywhere on the page, for the folder that is shown, or for the first one in another view.
- * Says where they go, and why the last ones could not be read.
- */
+/** Shows the destination during a drag, and an error if the dropped files could not be read. */
 export function DropTarget() {
   const [isOver, setOver] = useState(false);
   const [error, setError] = useState<unknown>();
@@ -22,7 +24,7 @@ export function DropTarget() {
       event.preventDefault();
       setOver(true);
     };
-    // Also fired on the way from one element to the next; only outside of the page there is none.
+    // `dragleave` also fires between elements. `relatedTarget` is null only when the drag leaves the page.
     const onLeave = (event: DragEvent) => {
       if (event.relatedTarget === null) setOver(false);
     };
@@ -34,7 +36,7 @@ export function DropTarget() {
       const initialOwner = owner.value;
       const targetFolder = folder.value ?? "";
       droppedFiles(event.dataTransfer)
-        // A large folder takes a while: another client may have signed in.
+        // Reading a large folder takes time, during which another client may have signed in.
         .then((files) => owner.value === initialOwner && depositFiles(files, targetFolder))
         .catch(setError);
     };

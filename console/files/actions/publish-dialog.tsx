@@ -1,5 +1,10 @@
+/**
+ * The dialog that makes a folder public. It also shows the public URL, edits the listing and website settings, and
+ * makes the folder private again.
+ */
+
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
-import { DepositoProblem, type Publishing } from "../../../client/index.ts";
+import { DepositoProblem, type PublishOptions } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -15,12 +20,11 @@ import {
 import { text } from "../../text/text.ts";
 
 interface PublishProps {
-  /** With `/` at its end. */
+  /** Ends with `/`. */
   readonly folder: string;
   readonly onClose: () => void;
 }
 
-/** Shows a folder to everyone, says where, changes what they may do there, and ends it. */
 export function PublishDialog({ folder, onClose }: PublishProps) {
   const { key: loadedKey, error: loadError } = useQuery(folder, readPublicFolders);
   const { isBusy, error, run, submit } = useAction();
@@ -70,7 +74,7 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
   );
 }
 
-/** Why nothing is known of public folders: a key for some files or rights has none. */
+/** Explains why the public folders could not be loaded. A limited key is not allowed to read them. */
 export function PublishingProblem({ error }: { readonly error: unknown }) {
   const isLimited = error instanceof DepositoProblem && error.slug === "forbidden";
   return <ErrorMessage error={error} message={isLimited ? text.value.publish.limited : undefined} />;
@@ -132,7 +136,7 @@ function PublishFields({ folder }: { readonly folder: string }) {
   );
 }
 
-function readPublishForm(form: HTMLFormElement): Publishing {
+function readPublishForm(form: HTMLFormElement): PublishOptions {
   const [name, index, error] = [fieldValue(form, "name"), fieldValue(form, "index"), fieldValue(form, "error")];
   return {
     name,

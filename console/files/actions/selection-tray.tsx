@@ -1,3 +1,5 @@
+/** The action bar for the files and folders selected in the list: rename, download, move, set replicas and delete. */
+
 import { useLayoutEffect, useState } from "preact/hooks";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { bytes } from "../../format.ts";
@@ -19,11 +21,10 @@ import { DownloadButton } from "./download-button.tsx";
 
 type Action = "remove" | "keep" | "move" | "rename";
 
-/** The actions for what was chosen in the list. */
 export function SelectionTray() {
   const [pending, setPending] = useState<{ readonly action: Action; readonly entries: readonly Entry[] }>();
   const isBusy = isBatchRunning.value;
-  // The button that had the focus is gone.
+  // The bar is hidden while a batch runs, which removes the focused button.
   useLayoutEffect(() => {
     if (isBusy && document.activeElement === document.body) document.getElementById("content")?.focus();
   }, [isBusy]);

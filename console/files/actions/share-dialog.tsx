@@ -1,3 +1,7 @@
+/**
+ * The Share dialog. It creates a presigned link with which anyone can download a file, and shows when the link expires.
+ */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
@@ -12,7 +16,6 @@ const hourSeconds = 3600;
 const durations = { hour: hourSeconds, day: 24 * hourSeconds, week: 7 * 24 * hourSeconds };
 type Duration = keyof typeof durations;
 
-/** Makes an address with which anyone can retrieve a file, and says how long it holds. */
 export function ShareDialog({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
   const [duration, setDuration] = useState<Duration>("week");
   const { data, error } = useQuery(duration, async (signal) => {

@@ -1,6 +1,8 @@
+/** Detects the character encoding of a text file and decodes the file for the preview. */
+
 /**
- * Decodes the beginning of a text, by the first that fits: its byte-order mark, the charset of its type, UTF-8, Windows-1252.
- * A character that is cut off at the end is left out.
+ * Decodes the start of a text with the first encoding that works: that of its byte-order mark, the charset in its
+ * content type, UTF-8, Windows-1252. A truncated last character is dropped.
  */
 export function decodeText(bytes: Uint8Array, contentType: string): string {
   const declared = /;\s*charset="?([^\s";]+)/i.exec(contentType)?.[1];
@@ -17,7 +19,7 @@ function bomCharset([first, second, third]: Uint8Array): string | undefined {
   return first === 0xfe && second === 0xff ? "utf-16be" : undefined;
 }
 
-/** Undefined where the bytes are no text in this charset, or no browser knows it. */
+/** Returns undefined if the bytes are invalid in this charset, or if the browser does not know the charset. */
 function decode(bytes: Uint8Array, charset: string): string | undefined {
   try {
     return new TextDecoder(charset, { fatal: true }).decode(bytes, { stream: true });

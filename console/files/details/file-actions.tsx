@@ -1,3 +1,5 @@
+/** The action buttons in the file details panel: download, view, share and delete. */
+
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
@@ -11,10 +13,9 @@ import { DownloadButton } from "../actions/download-button.tsx";
 import { ShareDialog } from "../actions/share-dialog.tsx";
 import { previewKindOf } from "./preview-kind.ts";
 
-/** Saves a file on this machine, shows it, shares it by a link, or deletes it in the cluster. */
 export function FileActions({ record }: { readonly record: FileRecordJson }) {
   const { name, size, contentType } = record;
-  /** The file as it was when the question was shown, so that a newer one is not deleted. */
+  /** The record at the time the confirmation opened, so that a newer version is not deleted by mistake. */
   const [toDelete, setToDelete] = useState<FileRecordJson>();
   const [isSharing, setSharing] = useState(false);
   const { file: strings } = text.value;

@@ -1,3 +1,5 @@
+/** The side panel for one file on the Files page: actions, preview, replicas, version history and metadata. */
+
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
@@ -15,7 +17,6 @@ import { ReplicaCountEditor } from "./replica-count-editor.tsx";
 import { useRecord } from "./use-record.ts";
 import { VersionHistory } from "./version-history.tsx";
 
-/** Everything about one file, with its actions. */
 export function FileDetails({ name }: { readonly name: string }) {
   const { record, error } = useRecord(name);
   const { file: strings, close, loading } = text.value;
@@ -23,7 +24,7 @@ export function FileDetails({ name }: { readonly name: string }) {
   const element = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
     const details = element.current;
-    // Opened with the keyboard: in a long list its actions would be hundreds of stops away.
+    // Focus the panel if it was opened with the keyboard. Otherwise it could be hundreds of tab stops away.
     if (consumeKeyboardOpen(name)) details?.focus();
     return () => {
       if (details?.contains(document.activeElement) === true) focusInList(name);
@@ -45,7 +46,7 @@ export function FileDetails({ name }: { readonly name: string }) {
   );
 }
 
-/** Puts the focus back on the file in the list, for people who use the keyboard. */
+/** Returns the focus to the file's row in the list, for keyboard users. */
 function focusInList(name: string): void {
   const links = [...document.querySelectorAll<HTMLElement>("a.name")];
   const link = links.find((element) => element.getAttribute("href") === filesLink(name));
@@ -111,7 +112,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
   );
 }
 
-/** Each replica of a file: where it is, how it is, and when its bytes were last read as a whole. */
+/** Lists each replica of a file with its node, its state and the time of its last verification. */
 export function Placement({ record }: { readonly record: FileRecordJson }) {
   const { file: strings } = text.value;
   const states = replicaStateLabels(record, text.value);

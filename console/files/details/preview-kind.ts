@@ -1,8 +1,10 @@
-/** How a browser shows a file. */
+/** Classifies content types for the file preview: how a file is displayed, and whether it can contain scripts. */
+
+/** How the preview displays a file. */
 export type PreviewKind = "image" | "audio" | "video" | "document" | "text";
 
 const textTypes = /^(text\/|application\/(json|xml|javascript|x-yaml|yaml|toml|x-sh|sql)$|.*\+(json|xml)$)/;
-/** Types that a browser only shows or plays. Other pictures, such as SVG, may be documents with scripts. */
+/** Types that a browser displays or plays without running code. Other images, such as SVG, can contain scripts. */
 const inertTypes = /^(image\/(avif|bmp|gif|jpeg|png|webp|x-icon|vnd\.microsoft\.icon)|(audio|video)\/[\w.-]+)$/;
 
 export function previewKindOf(contentType: string): PreviewKind | undefined {
@@ -17,7 +19,7 @@ export function isInert(contentType: string): boolean {
   return inertTypes.test(mediaTypeOf(contentType));
 }
 
-/** Without its parameters, which could name another one to a browser. */
+/** Strips the parameters, because a browser could read a second media type from them. */
 export function mediaTypeOf(contentType: string): string {
   return contentType.replace(/[\s;].*$/s, "").toLowerCase();
 }

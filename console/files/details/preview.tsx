@@ -1,3 +1,8 @@
+/**
+ * Previews a file's content (text, image, audio, video or PDF) in the details panel and the full-window viewer. Scripts
+ * in a file never run with the console's origin.
+ */
+
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { DepositoClient, FileRecordJson } from "../../../client/index.ts";
@@ -7,30 +12,29 @@ import { text } from "../../text/text.ts";
 import { decodeText } from "./decode-text.ts";
 import { isInert, mediaTypeOf, previewKindOf } from "./preview-kind.ts";
 
-/** How much of a text is shown beside the list, and alone. */
+/** How many bytes of a text are shown in the details panel (`beside`) and in the viewer (`alone`). */
 const textBytes = { beside: 16 * 1024, alone: 512 * 1024 };
-/** Pictures are loaded as a whole, as is what is played where no link can be made. */
+/** The size limit for content that is loaded into memory: images, and audio or video without a presigned URL. */
 const maxInMemoryBytes = 32 * 1024 * 1024;
-/** Long enough for a film with pauses. */
+/** The lifetime of a presigned URL: long enough to watch a film with pauses. */
 const linkSeconds = 24 * 3600;
 
 type PreviewContent =
   | { readonly type: "text"; readonly content: string; readonly isComplete: boolean }
   | { readonly type: "address"; readonly url: string }
-  /** It cannot be shown here. */
+  /** The file cannot be previewed here. */
   | { readonly type: "none"; readonly reason: "noPreview" | "tooLarge" | "tooSmall" };
 
 interface PreviewProps {
   readonly record: FileRecordJson;
-  /** As large as the window, and not beside the list. */
+  /** True in the full-window viewer, false in the details panel. */
   readonly isFullSize?: boolean;
 }
 
-/** What is in a file, where a browser can show it. Scripts in files never run here. */
 export function Preview({ record, isFullSize = false }: PreviewProps) {
   const { name, size, contentType } = record;
   const [preview, setPreview] = useState<PreviewContent>();
-  /** The browser knows no such picture, film or sound. */
+  /** True if the browser cannot decode the image, video or audio. */
   const [isBroken, setBroken] = useState(false);
   const [error, setError] = useState<unknown>();
   const kind = previewKindOf(contentType);
@@ -95,8 +99,8 @@ async function loadPreview(record: FileRecordJson, { api, isFullSize, signal }: 
 }
 
 /**
- * An address from which the browser itself reads what it needs next, of an origin where a file cannot act as this page; undefined where the node
- * does not speak S3.
+ * Returns a URL from which the browser can stream the file. The URL has a different origin, so the file cannot act as
+ * the console. Returns undefined if the node does not serve S3.
  */
 async function presignedUrl(name: string, api: DepositoClient, signal: AbortSignal): Promise<string | undefined> {
   try {
@@ -107,7 +111,10 @@ async function presignedUrl(name: string, api: DepositoClient, signal: AbortSign
   }
 }
 
-/** In a tab of its own it is a document: of this page's origin only where it cannot act as one. */
+/**
+ * Returns a URL for bytes in memory. A user can open the URL in a new tab, so only types that cannot run scripts get a
+ * `blob:` URL, which has the console's origin.
+ */
 async function localUrl(bytes: Uint8Array<ArrayBuffer>, contentType: string): Promise<string> {
   const blob = new Blob([bytes], { type: isInert(contentType) ? mediaTypeOf(contentType) : contentType });
   return isInert(contentType) ? URL.createObjectURL(blob) : await dataUrl(blob);
@@ -117,12 +124,12 @@ function revokeUrl(preview: PreviewContent | undefined): void {
   if (preview?.type === "address" && preview.url.startsWith("blob:")) URL.revokeObjectURL(preview.url);
 }
 
-/** An address that has an origin of its own, wherever it is opened. */
+/** Returns a `data:` URL, which has an opaque origin wherever it is opened. */
 function dataUrl(blob: Blob): Promise<string> {
   return new Promise((resolve, reject) => {
     const reader = new FileReader();
     reader.onload = () => (typeof reader.result === "string" ? resolve(reader.result) : undefined);
-    reader.onerror = () => reject(reader.error ?? new Error("the picture could not be read"));
+    reader.onerror = () => reject(reader.error ?? new Error("the image could not be read"));
     reader.readAsDataURL(blob);
   });
 }

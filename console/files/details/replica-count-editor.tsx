@@ -1,3 +1,8 @@
+/**
+ * The control in the file details panel that changes a file's replica count. Before the user confirms, it shows how
+ * many bytes the change would copy or free on which nodes.
+ */
+
 import { useState } from "preact/hooks";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
@@ -9,17 +14,16 @@ import { client } from "../../state/session.ts";
 import type { Text } from "../../text/en.ts";
 import { text } from "../../text/text.ts";
 
-/** Changes the replica count, after showing what that would copy and free. */
 export function ReplicaCountEditor({ record }: { readonly record: FileRecordJson }) {
   const { name, replicas, version } = record;
   const [wanted, setWanted] = useState(replicas);
   const { error, run } = useAction();
-  // What the count would bring about, asked of the node whenever another one is considered.
+  // Ask the node for a dry run each time the user picks a different count.
   const query = useQuery(String(wanted), async (signal) =>
     wanted === replicas ? undefined : await client.peek()?.planEdit(name, { replicas: wanted }, { signal }),
   );
   const { data, error: planError } = query.key === String(wanted) ? query : {};
-  const plan = planError === undefined ? data : undefined; // after an error the answer is that for another count
+  const plan = planError === undefined ? data : undefined; // after an error, `data` belongs to a previous count
   const { file: strings } = text.value;
   const apply = async () => {
     const changed = await client.value?.edit(name, { replicas: wanted }, { ifMatch: `"v${version}"` });

@@ -1,3 +1,5 @@
+/** A hook that loads one file's record and keeps it current, for the details panel and the viewer. */
+
 import { effect } from "@preact/signals";
 import { useEffect, useState } from "preact/hooks";
 import type { FileRecordJson } from "../../../client/index.ts";
@@ -10,7 +12,7 @@ interface RecordState {
   readonly error: unknown;
 }
 
-/** The present record, asked for again whenever the list or the file's replicas change. */
+/** Returns the file's record, and reloads it whenever the listing or the file's replicas change. */
 export function useRecord(name: string): RecordState {
   const [state, setState] = useState<RecordState>({ record: undefined, error: undefined });
   useEffect(() => {
@@ -29,7 +31,7 @@ export function useRecord(name: string): RecordState {
         if (event.name === name) void load();
       }),
       effect(() => {
-        void listing.value; // looked at now and then
+        void listing.value; // subscribe to the listing, which is polled
         void load();
       }),
     ];

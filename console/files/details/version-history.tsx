@@ -1,3 +1,8 @@
+/**
+ * The version history in the file details panel: the noncurrent versions, moves and deletions that the folder retains
+ * for this name, with buttons to restore them.
+ */
+
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileRecordJson, FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
@@ -11,13 +16,12 @@ import { text } from "../../text/text.ts";
 
 const maxShown = 20;
 
-/** What a file was before, with the moves and deletions of its name, as far as its folder keeps it. */
 export function VersionHistory({ record: { name, version } }: { readonly record: FileRecordJson }) {
   const { isBusy, error, run } = useAction();
   const { data: versions = [] } = useQuery(`${version}`, async (signal) => {
     const entries = client.peek()?.versions.entries(name, { signal });
     const all = entries === undefined ? [] : await take(entries, maxShown);
-    // A version that was restored under this name is listed at its later place, or is the file itself.
+    // Skip versions that were restored under this name: each is listed at its later position, or is the current file.
     return all.filter((entry) => ("type" in entry ? entry.to !== name : entry.ended !== null));
   });
   const { history: strings } = text.value;

@@ -1,3 +1,5 @@
+/** The full-window file viewer. The left and right arrow keys go to the previous and next file in the list. */
+
 import { useEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -7,7 +9,6 @@ import { DownloadButton } from "../actions/download-button.tsx";
 import { Preview } from "./preview.tsx";
 import { useRecord } from "./use-record.ts";
 
-/** A file as large as the window; the arrows go on to the next one. */
 export function Viewer({ name }: { readonly name: string }) {
   const element = useRef<HTMLDialogElement>(null);
   const { record, error } = useRecord(name);
@@ -19,7 +20,7 @@ export function Viewer({ name }: { readonly name: string }) {
     return () => dialog?.close();
   }, []);
   const onKey = (event: KeyboardEvent) => {
-    // A player has its own use for them.
+    // A media player uses the arrow keys to seek.
     if (event.target instanceof HTMLMediaElement) return;
     if (event.key === "ArrowRight") viewNext(1);
     if (event.key === "ArrowLeft") viewNext(-1);
@@ -29,7 +30,7 @@ export function Viewer({ name }: { readonly name: string }) {
   };
   return (
     <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey} onClose={closeViewer}>
-      {/* At either end a button stays, with the focus: else the keys would go to a document that is framed. */}
+      {/* `aria-disabled` keeps the focus on a button. With `disabled`, key presses would go to a PDF's iframe. */}
       <header>
         <h2 id="viewer-title">{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
         {index >= 0 && <span class="dim">{strings.position(index + 1, total)}</span>}

@@ -1,3 +1,7 @@
+/**
+ * The sortable table on the Files page. It shows the files and subfolders of one folder, or the search results in it.
+ */
+
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -16,12 +20,11 @@ interface FileListProps {
   readonly selected: string | undefined;
 }
 
-/** The files and folders of one folder, or what was found in it. */
 export function FileList({ folder, selected }: FileListProps) {
   const { files: strings, loading } = text.value;
   const shown = listing.value;
   if (shown === undefined || shown.folder !== folder) {
-    // The page shows the reason above already.
+    // The connection banner already shows the reason.
     if (connection.value === "lost" || connection.value === "refused") return null;
     return listingError.value === undefined ? (
       <p class="loading">{loading}</p>
@@ -47,7 +50,7 @@ export function FileList({ folder, selected }: FileListProps) {
   );
 }
 
-/** Whether the last list went away with the focus in it. */
+/** Whether the previous table had the focus when it was unmounted. */
 let hadFocus = false;
 
 function Table({ shown, selected }: { readonly shown: Listing; readonly selected: string | undefined }) {
@@ -127,7 +130,10 @@ function Head() {
   );
 }
 
-/** The head of a column that the list can be ordered by: first as it is mostly wanted, then the other way round. */
+/**
+ * The header of a sortable column. The first click sorts names ascending, and sizes and times descending. Another click
+ * reverses the order.
+ */
 function Column({ by, label }: { readonly by: SortOrder["by"]; readonly label: string }) {
   const current = sortOrder.value;
   const isReversed = current.by === by ? !current.isReversed : by !== "name";

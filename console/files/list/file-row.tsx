@@ -1,3 +1,5 @@
+/** The file and folder rows of the file list, including selection with the mouse. */
+
 import type { ComponentChildren } from "preact";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ReplicaMap } from "../../components/replica-map.tsx";
@@ -11,10 +13,10 @@ import { filesLink, navigate } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 
 interface RowProps {
-  /** The folder that is shown. */
+  /** The folder that the list shows. */
   readonly folder: string;
   readonly index: number;
-  /** Of the whole list one link is a stop of the Tab key; the arrows lead to the others. */
+  /** Only one link in the list is a tab stop. The arrow keys reach the others. */
   readonly isTabStop: boolean;
   readonly measure: (row: HTMLElement | null) => void;
 }
@@ -39,7 +41,7 @@ interface FileRowProps extends RowProps {
 
 export function FileRow({ entry, folder, isSelected, ...rowProps }: FileRowProps) {
   const { name, size, health, changedMs } = entry;
-  // A folder that an S3 program has made has a file of its own name.
+  // S3 tools create a folder as a file that has the folder's own name.
   const displayName = escapeUnprintable(name === folder ? name : name.slice(folder.length));
   return (
     <Row entry={entry} displayName={displayName} isSelected={isSelected} {...rowProps}>
@@ -58,9 +60,9 @@ interface AnyRowProps extends Omit<RowProps, "folder"> {
   readonly entry: Entry;
   readonly displayName: string;
   readonly isSelected?: boolean;
-  /** Stands behind the name. */
+  /** Shown after the name. */
   readonly badge?: string | undefined;
-  /** The cells behind the name. */
+  /** The cells after the name. */
   readonly children: ComponentChildren;
 }
 
@@ -70,10 +72,10 @@ function Row({ entry, displayName, isSelected = false, badge, index, isTabStop, 
     setSelection([entry], !isEntrySelected(entry));
     moveCursor(entry);
   };
-  /** As in a file manager: Shift chooses all up to here, Ctrl or ⌘ this one too. */
+  /** As in a file manager, Shift selects a range, and Ctrl or ⌘ toggles this row. */
   const onRowClick = (event: MouseEvent & { readonly currentTarget: HTMLElement }) => {
     if (event.shiftKey || event.ctrlKey || event.metaKey) {
-      event.preventDefault(); // a link would open a window, where nobody is signed in
+      event.preventDefault(); // the link would open a new window, which has no session
       return event.shiftKey ? selectRangeTo(entry) : toggle();
     }
     moveCursor(entry);
@@ -88,7 +90,7 @@ function Row({ entry, displayName, isSelected = false, badge, index, isTabStop, 
       aria-selected={isEntrySelected(entry)}
       class={isSelected ? "selected" : undefined}
       onClick={onRowClick}
-      onMouseDown={(event) => event.shiftKey && event.preventDefault()} // which would mark text
+      onMouseDown={(event) => event.shiftKey && event.preventDefault()} // prevents text selection
     >
       <td class="tick" onClick={(event) => event.stopPropagation()}>
         <input

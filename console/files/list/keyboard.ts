@@ -1,30 +1,32 @@
+/**
+ * Keyboard navigation and selection in the file list, as in a file manager. The keys work when the list has the focus,
+ * or when nothing has. They operate on `rows`, because most rows of a long list are not in the DOM.
+ */
+
 import type { Entry } from "../../state/files/entries.ts";
 import { rows } from "../../state/files/listing.ts";
 import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
 import { filesLink, replaceRoute, route } from "../../state/route.ts";
 
-// The keys of the list, which are those of a file manager. They work in it, and where nothing has the focus. Most rows are not in the page, so
-// they go by the list itself.
-
-/** How a list shows a row that is far away, and how many fit into the window. */
+/** Lets the key handler scroll to a row that is not rendered, and compute the size of a page. */
 export interface Scrolling {
   readonly scrollToRow: (index: number) => void;
   readonly rowsPerPage: () => number;
 }
 
-/** The name that was followed with the keyboard. */
+/** The name of the entry that was opened with Enter. */
 let openedByKeyboard: string | undefined;
-/** The name whose row gets the focus once it is in the page. */
+/** The name of the entry whose row gets the focus once it is rendered. */
 let pendingFocus: string | undefined;
 
-/** Whether a file was opened with the keyboard, and not by passing it; asked once. */
+/** Returns whether the file was opened with Enter, rather than by moving the cursor over it, and resets that state. */
 export function consumeKeyboardOpen(name: string): boolean {
   const matches = openedByKeyboard === name;
   openedByKeyboard = undefined;
   return matches;
 }
 
-/** Puts the focus on an entry of the list, at once or when its row is there. */
+/** Focuses an entry's row immediately, or as soon as the row is rendered. */
 export function focusRow(entry: Pick<Entry, "name"> | undefined): void {
   pendingFocus = entry?.name;
   applyPendingFocus();
@@ -79,6 +81,6 @@ function onKey(event: KeyboardEvent, { scrollToRow, rowsPerPage }: Scrolling): v
   else moveCursor(next);
   scrollToRow(index);
   focusRow(next);
-  // Where the details of a file are open, they follow.
+  // An open details panel follows the cursor.
   if (!event.shiftKey && next.type === "file" && opened !== undefined) replaceRoute(filesLink(next.name));
 }

@@ -1,23 +1,25 @@
+/** Virtual scrolling for the file list: only the rows near the viewport are rendered, however long the list is. */
+
 import { observeWindowOffset, observeWindowRect, Virtualizer, windowScroll } from "@tanstack/virtual-core";
 import type { RefObject } from "preact";
 import { useCallback, useLayoutEffect, useReducer, useRef, useState } from "preact/hooks";
 import type { Entry } from "../../state/files/entries.ts";
 
-/** The height of a row with one line; the others are measured. */
+/** The estimated height of a single-line row. Taller rows are measured. */
 const defaultRowPx = 36;
-/** So many rows are there before and after those that are seen. */
+/** The number of extra rows rendered above and below the viewport. */
 const overscanRows = 15;
-/** Shorter lists are there as a whole, so that the browser's own search finds every name. */
+/** Shorter lists are rendered in full, so that the browser's find-in-page sees every name. */
 const minVirtualizedRows = 500;
 
 /**
- * Keeps only the rows near the window in the page, however long the list is. `container` is an element around the table: its padding stands for the
- * other rows.
+ * Returns the rows to render. `container` wraps the table; its padding takes the space of the rows that are not
+ * rendered.
  */
 export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTMLElement | null>) {
   const [, render] = useReducer((count: number) => count + 1, 0);
   const [topPx, setTopPx] = useState(0);
-  // Another function would have all rows measured anew.
+  // Memoized, because a new function would make the virtualizer measure all rows again.
   const getItemKey = useCallback((index: number) => rows[index]?.name ?? index, [rows]);
   const options = {
     count: rows.length,
@@ -36,7 +38,7 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
   virtualizer.setOptions(options);
   useLayoutEffect(() => virtualizer._didMount(), []);
   useLayoutEffect(() => virtualizer._willUpdate());
-  // Not at each render: that would lay the page out twice. The spare rows cover what changes above the list meanwhile.
+  // Measuring on every render would force a second layout. The overscan rows absorb small shifts above the list.
   useLayoutEffect(() => {
     const head = container.current?.querySelector("thead");
     if (container.current && head)
@@ -57,7 +59,7 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
   };
 }
 
-/** Rows that come in before those that are seen do not move these. */
+/** Keeps the visible rows in place when rows are inserted above them. */
 function useScrollAnchor(rows: readonly Entry[], virtualizer: Virtualizer<Window, HTMLElement>): void {
   const anchor = useRef<{ readonly rows: readonly Entry[]; readonly name: string | undefined; readonly px: number }>(
     undefined,
@@ -65,7 +67,7 @@ function useScrollAnchor(rows: readonly Entry[], virtualizer: Virtualizer<Window
   const pxOf = (index: number) => virtualizer.getOffsetForIndex(index, "start")?.[0] ?? 0;
   useLayoutEffect(() => {
     const previous = anchor.current;
-    // At its beginning a list stays there.
+    // A list that is scrolled to the top stays at the top.
     if (previous !== undefined && previous.rows !== rows && scrollY > virtualizer.options.scrollMargin) {
       const index = rows.findIndex(({ name }) => name === previous.name);
       if (index !== -1) scrollBy(0, pxOf(index) - previous.px);

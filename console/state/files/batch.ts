@@ -1,3 +1,8 @@
+/**
+ * Runs one action on many files and folders: delete, restore, move, or change the replica count. It tracks the progress
+ * for the batch tray, and offers undo where possible.
+ */
+
 import { batch, computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
@@ -5,17 +10,17 @@ import type { Entry, FolderEntry } from "./entries.ts";
 import { applyChange, refreshListing } from "./listing.ts";
 import { deselectNames } from "./selection.ts";
 
-/** What is to happen to each of several files. */
+/** The action to apply to each file. */
 export type BatchTask =
-  /** `canUndo`: for a while they can be had back. */
+  /** `canUndo`: the folder's rules retain deleted files, so they can be restored. */
   | { readonly type: "remove"; readonly canUndo: boolean }
-  /** Gives files back that were removed, as they were then. */
+  /** Restores deleted files to the version that was deleted. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
-  /** All of them go from one folder, or from the beginning of their names, to another. */
+  /** Replaces the prefix `from` of each name with `to`. */
   | { readonly type: "move"; readonly from: string; readonly to: string };
 
-/** A file as it was chosen. */
+/** A file, identified by the version that the user selected. */
 export interface Target {
   readonly name: string;
   readonly version: number;
@@ -26,20 +31,20 @@ export interface Target {
 export interface BatchProgress {
   readonly task: BatchTask;
   readonly done: number;
-  /** As many as were counted before. */
+  /** The number of files counted before the task started. */
   readonly total: number;
-  /** Names of files that stay as they are: replaced after they had been chosen, or another one has the new name. */
+  /** The names of skipped files: the file was replaced after it was selected, or its new name is taken. */
   readonly refused: readonly string[];
-  /** Why the rest was not tried. */
+  /** The error that stopped the task. */
   readonly error: unknown;
-  /** Undoes it, once it is over; undefined where that cannot be done. */
+  /** Reverses the finished task. Undefined if that is not possible. */
   readonly undo: (() => Promise<void>) | undefined;
   readonly isFinished: boolean;
 }
 
-/** As with deposits. */
+/** The same limit as for deposits. */
 const concurrency = 3;
-/** A hundred thousand results are not shown one by one. */
+/** Throttles progress updates, because a task can have a hundred thousand results. */
 const reportIntervalMs = 50;
 
 export const batchProgress = signal<BatchProgress | undefined>(undefined);
@@ -53,14 +58,14 @@ effect(() => {
   batchProgress.value = undefined;
 });
 
-/** Stops after what is under way; the other files stay. */
+/** Stops the task after the requests in flight. The remaining files are left unchanged. */
 export function stopBatch(): void {
   controller.abort();
 }
 
 /**
- * Does it with all files that were not replaced since they were shown, and with all that are in the folders now. It stops at an error that
- * the others would have too.
+ * Applies `task` to each selected file that was not replaced since it was listed, and to all files currently in the
+ * selected folders. Stops at the first error that is not specific to one file.
  */
 export async function runBatch(selection: readonly (Entry | Target)[], task: BatchTask, total: number): Promise<void> {
   const api = transferClient.value;
@@ -69,7 +74,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const { signal: stopped } = (controller = new AbortController());
   const done: Target[] = [];
   const refused: string[] = [];
-  /** Under the names that they had. */
+  /** The original names of the files that were processed. */
   const gone = new Set<string>();
   let error: unknown;
   let reportedMs = 0;
@@ -103,13 +108,13 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
         applyChange(name, undefined);
         gone.add(name);
       }
-      deselectNames(gone); // what comes back later was not chosen again
+      deselectNames(gone); // a file that is restored later must not be selected again
     }
     report(true);
   });
   if (transferClient.value === api) signOutIfUnauthenticated(error);
   refreshListing();
-  void refreshAccount().catch(() => undefined); // the header shows whether the node answers
+  void refreshAccount().catch(() => undefined); // the header reports connection errors
 }
 
 function isFolder(item: Entry | Target): item is FolderEntry {
@@ -122,7 +127,10 @@ function undoOf(task: BatchTask, done: readonly Target[]): BatchProgress["undo"]
   return () => runBatch(done, { type: "move", from: task.to, to: task.from }, done.length);
 }
 
-/** Ends where it is stopped: what was taken from it before is still carried out. */
+/**
+ * Yields the selected files and the files in the selected folders until `stopped` aborts. Files that were already
+ * yielded are still processed.
+ */
 async function* expandTargets(
   selection: readonly (Entry | Target)[],
   api: DepositoClient,
@@ -141,12 +149,12 @@ async function* expandTargets(
 
 interface Result {
   readonly name: string;
-  /** As it is now. */
+  /** The file after the change. */
   readonly target: Target;
   readonly problem: Error | undefined;
 }
 
-/** Carries it out, and shows at once what has changed. */
+/** Sends the changes, and applies each result to the listing immediately. */
 async function* executeTask(
   api: DepositoClient,
   task: BatchTask,
@@ -165,7 +173,7 @@ async function* executeTask(
       : task.type === "restore"
         ? mapInOrder(changes(), (file) => restore(api, file))
         : api.editMany(changes());
-  // They come in the order in which they were asked for.
+  // Results arrive in request order.
   let count = 0;
   for await (const result of results) {
     const target = submitted[count++] as Target;
@@ -182,7 +190,10 @@ async function* executeTask(
   }
 }
 
-/** An edit gives a record another `version` than the one that its history knows it by; then its bytes identify it. */
+/**
+ * Restores a deleted file. After an edit, a record's `version` differs from the version in its history, so the fallback
+ * finds the version by its SHA-256.
+ */
 async function restore(
   api: DepositoClient,
   { name, version, ifMatch }: Omit<Target, "etag"> & { readonly ifMatch: string },
@@ -208,7 +219,7 @@ interface Failed {
   readonly error: Error;
 }
 
-/** The results in the order of the files, some of which are under way at a time. */
+/** Runs `action` on up to `concurrency` files at a time, and yields the results in input order. */
 async function* mapInOrder<File extends { readonly name: string }, Done>(
   files: AsyncIterable<File>,
   action: (file: File) => Promise<Done>,
@@ -221,7 +232,7 @@ async function* mapInOrder<File extends { readonly name: string }, Done>(
   for (const item of inFlight) yield await item;
 }
 
-/** Whether it says nothing of the others. */
+/** Whether the error concerns only one file, so that the task can continue. */
 function isPerFileError(problem: Error): boolean {
   return problem instanceof DepositoProblem && ["precondition-failed", "file-not-found"].includes(problem.slug);
 }

@@ -1,15 +1,20 @@
+/**
+ * The entries of the file list: compact forms of file records and folders, and their sort orders, including the natural
+ * order of names.
+ */
+
 import type { FileRecordJson, RecordPage } from "../../../client/index.ts";
 
-/** Where the replicas of a file are, and how it is. Files of which the same is true share one. */
+/** A file's replica placement and health. Files with equal values share one object, to save memory. */
 export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
   readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "state">[];
 }
 
-/** A file as a list shows it, in a fifth of the memory of its record. */
+/** The fields of a file that the list needs. An entry takes a fifth of the memory of a full record. */
 export interface FileEntry {
   readonly type: "file";
   readonly name: string;
-  /** By which it is found in the order of names. */
+  /** The sort key for the name; see `naturalKey`. */
   readonly key: string;
   readonly size: number;
   readonly changedMs: number;
@@ -27,7 +32,7 @@ export interface FolderEntry {
 
 export type Entry = FileEntry | FolderEntry;
 
-/** All that is in a folder, and in those in it. */
+/** The totals of a folder, including its subfolders. */
 export interface FolderUsage {
   readonly files: number;
   readonly bytes: number;
@@ -35,10 +40,10 @@ export interface FolderUsage {
   readonly changedMs: number;
 }
 
-/** By the folder's name; some may not be known yet. */
+/** Keyed by folder name. Folders whose usage has not loaded yet are absent. */
 export type UsageByFolder = ReadonlyMap<string, FolderUsage>;
 
-/** By what a list is ordered; folders come first in each order. */
+/** The sort column and direction. Folders always come first. */
 export interface SortOrder {
   readonly by: "name" | "size" | "changed";
   readonly isReversed: boolean;
@@ -46,10 +51,10 @@ export interface SortOrder {
 
 export const byName: SortOrder = { by: "name", isReversed: false };
 
-/** The entries of a page of what `folder` has. */
+/** Converts one page of the listing of `folder` to entries. */
 export function entriesOf({ records, prefixes }: Pick<RecordPage, "records" | "prefixes">, folder: string): Entry[] {
   const files = records
-    // S3 programs make a folder as an empty file, which is nothing in it.
+    // S3 tools create a folder as an empty file with the folder's name. Hide that marker.
     .filter(({ name, size }) => name !== folder || size > 0)
     .map((record) => fileEntry(record, folder));
   return [...prefixes.map((prefix) => folderEntry(prefix, folder)), ...files];
@@ -117,12 +122,13 @@ function compare(one: string, other: string): number {
 }
 
 /**
- * A text in whose place names are compared, code unit by code unit, so that they stand as people read them: `day-2` before `day-10`, capitals and
- * accents beside their letters. Comparing a hundred thousand names by the rules of a language would take seconds.
+ * Returns a sort key that gives natural order when compared by code unit: `day-2` sorts before `day-10`, and case and
+ * accents are ignored. Locale-aware comparison would take seconds for a hundred thousand names.
  */
 function naturalKey(name: string): string {
   const plain = asciiOnly.test(name) ? name : name.normalize("NFD").replaceAll(accents, "");
-  // A number stands where its first digit would; of two numbers the longer one is the greater.
+  // Each number is prefixed with `0`, so that it sorts among the digits, and with its length, so that longer numbers
+  // sort later.
   return plain
     .toLowerCase()
     .replaceAll(numbers, (_, digits: string) => `0${String.fromCharCode(digits.length)}${digits}`);

@@ -1,17 +1,19 @@
+/** Loads the file count, size and modification time of each subfolder in the file list. */
+
 import { effect, signal } from "@preact/signals";
 import type { DepositoClient } from "../../../client/index.ts";
 import { owner } from "../session.ts";
 import type { UsageByFolder } from "./entries.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
-/** What the folders of the list have in them; they are known after the list. */
+/** The usage of the listed folders. It loads separately from the listing, and may arrive later. */
 export const folderUsage = signal<UsageByFolder>(new Map());
 
 let inFlight: { readonly folder: string; readonly controller: AbortController } | undefined;
-/** The folder whose sums are known, and when they are due again. */
+/** The folder whose usage was loaded last, and the earliest time for a reload. */
 let last: { readonly folder: string; readonly nextRefreshMs: number } | undefined;
 
-// The next client that signs in must not see this one's.
+// The next client that signs in must not see the previous client's data.
 effect(() => {
   void owner.value;
   cancelUsageRefresh();
@@ -24,7 +26,7 @@ export function cancelUsageRefresh(): void {
   inFlight = undefined;
 }
 
-/** Adding up millions of files takes a node long: that is asked for by itself, and less often than a short list. */
+/** Summing millions of files is slow, so usage has its own request and its own throttle, separate from the listing. */
 export async function refreshFolderUsage(folder: string, api: DepositoClient): Promise<void> {
   const isThrottled = last?.folder === folder && performance.now() < last.nextRefreshMs;
   if (inFlight?.folder === folder || isThrottled) return;
@@ -39,7 +41,7 @@ export async function refreshFolderUsage(folder: string, api: DepositoClient): P
       folders.map(({ prefix, modifiedAt, ...sum }) => [prefix, { ...sum, changedMs: Date.parse(modifiedAt) }]),
     );
   } catch {
-    // The list is as good without sums, and says what is wrong with a node.
+    // The list works without usage, and reports node errors itself.
   } finally {
     if (inFlight === request) {
       inFlight = undefined;

@@ -1,3 +1,8 @@
+/**
+ * Loads the listing of the current folder and keeps it up to date. The console fetches all pages and sorts them in the
+ * browser, because nodes list names in byte order only.
+ */
+
 import { computed, effect, signal, untracked } from "@preact/signals";
 import type { DepositoClient, FileRecordJson, RecordPage } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
@@ -7,37 +12,34 @@ import { byName, type Entry, entriesOf, type SortOrder, sortEntries } from "./en
 import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./folder-usage.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
-// The list of a folder. All of it comes into the page, a page of the node's after the other, and is ordered here: nodes know one order
-// only, that of the names' bytes.
-
 export interface Listing {
   readonly folder: string;
   readonly search: string;
-  /** In the order of names. */
+  /** Sorted by name. */
   readonly entries: readonly Entry[];
-  /** Whether it is all there, still coming, or more than a page can show. */
+  /** `whole`: complete. `coming`: still loading. `cut`: truncated at `maxShown` entries. */
   readonly extent: "whole" | "coming" | "cut";
 }
 
 const pageSize = 1000;
-/** More would be higher than browsers can scroll. */
+/** A longer list would exceed the height that browsers can scroll. */
 const maxShown = 250_000;
 const pollMs = 5000;
-/** Changes that come together are shown together. */
+/** Changes within this interval are rendered together. */
 const debounceMs = 50;
 
 export const listing = signal<Listing | undefined>(undefined);
 export const listingError = signal<unknown>(undefined);
-/** What the names of files and folders have in them, at any depth. It belongs to the folder. */
+/** The search text, matched against file and folder names at any depth. It is cleared when the folder changes. */
 export const search = signal("");
 export const sortOrder = signal<SortOrder>(byName);
-/** What the list shows, in its order. */
+/** The entries in display order. */
 export const rows = computed(() => {
   const entries = listing.value?.entries ?? [];
   return sortOrder.value === byName ? entries : sortEntries(entries, sortOrder.value, folderUsage.value);
 });
 
-// The next client that signs in must not see this one's files.
+// The next client that signs in must not see the previous client's files.
 effect(() => {
   void owner.value;
   listing.value = undefined;
@@ -48,19 +50,19 @@ effect(() => {
   search.value = "";
 });
 
-/** Files that are known to have changed, or to be gone, by name. */
+/** Known changes by file name: the new record, or undefined for a deleted file. */
 type Changes = Map<string, FileRecordJson | undefined>;
 
 interface ListingRead {
   readonly controller: AbortController;
-  /** What changed meanwhile: a page of before has them as they were. */
+  /** Changes made during the read. They override the pages, which may be older. */
   readonly changes: Changes;
 }
 
 let activeRead: ListingRead | undefined;
 let nextRefreshMs = 0;
 
-/** Reads what is shown from its beginning. A list that is there already stays until the new one is whole. */
+/** Reloads the listing from the first page. An existing listing stays visible until the new one is complete. */
 export async function readListing(): Promise<void> {
   activeRead?.controller.abort();
   activeRead = undefined;
@@ -102,7 +104,7 @@ async function readInto(
     listing.value = withChanges({ ...scope, entries: sortEntries([...found.values()], byName), extent }, changes);
     shown = found.size;
   };
-  /** They come first in a list, but may be last in its pages: a search for what only their names have finds them. */
+  /** Folders are displayed first, but may be on the last page. A search for `/` fetches them early. */
   const readFolders = async () => {
     for await (const { entries } of pagesOf({ ...scope, search: "/" }, api, signal)) add(entries);
     show();
@@ -112,7 +114,7 @@ async function readInto(
       add(entries);
       if (isLast) extent = "whole";
       else if (found.size >= maxShown) extent = "cut";
-      // Each time twice as many: so all the ordering costs no more than twice that of the last time.
+      // Render each time the count doubles, so that all sorts together cost at most twice the last one.
       if (extent !== "coming" || (isNew && found.size >= 2 * shown)) show();
       if (extent !== "coming") return;
       if (isFirst && isNew && scope.search === "") await readFolders();
@@ -146,7 +148,7 @@ async function* pagesOf(
 
 let pendingChanges: Changes = new Map();
 
-/** Shows at once that a file is there as `record` has it, or is gone. */
+/** Updates one file in the listing without a reload. An undefined `record` removes the file. */
 export function applyChange(name: string, record: FileRecordJson | undefined): void {
   activeRead?.changes.set(name, record);
   if (pendingChanges.size === 0)
@@ -167,7 +169,7 @@ function withChanges(shown: Listing, changes: Changes): Listing {
   }
   if (fresh.size === 0) return shown;
   const kept = shown.entries.filter(({ name }) => !fresh.has(name));
-  // Only a node says whether a name that is not there yet is one that is searched for.
+  // Only the node can decide whether a new name matches the search, so a search result gains no entries here.
   const known = new Set(shown.search === "" ? [] : shown.entries.map(({ name }) => name));
   const added = [...fresh.values()]
     .filter((entry) => entry !== undefined)
@@ -175,7 +177,7 @@ function withChanges(shown: Listing, changes: Changes): Listing {
   return { ...shown, entries: sortEntries([...kept, ...added], byName) };
 }
 
-/** The file as the list has it: itself, or the folder in which it lies. */
+/** Wraps a record as a listing page that contains either the file or the subfolder that holds it. */
 function asPage(
   record: FileRecordJson,
   { folder: prefix, search: searchText }: Listing,
@@ -187,7 +189,9 @@ function asPage(
 let isFollowed = false;
 let refreshTimer: ReturnType<typeof setTimeout> | undefined;
 
-/** Reads the list again as soon as it is due, while files are shown: call it when more has changed than is known. */
+/**
+ * Schedules a throttled reload while the Files page is open. Call it after changes that `applyChange` did not cover.
+ */
 export function refreshListing(): void {
   if (!isFollowed) return;
   refreshTimer ??= setTimeout(
@@ -200,14 +204,14 @@ export function refreshListing(): void {
   );
 }
 
-/** Keeps the list as it is on the node while files are shown; the result ends it. */
+/** Keeps the listing in sync with the cluster, by events and by polling. Returns a function that stops doing so. */
 export function followListing(): () => void {
   isFollowed = true;
   const changed = new Set<string>();
   let lookupTimer: ReturnType<typeof setTimeout> | undefined;
   const disposers = [
     effect(() => {
-      // Read here, so that the list follows them.
+      // Subscribe to these signals, so that a change reloads the listing.
       void [folder.value, client.value, search.value];
       untracked(() => void readListing());
     }),
@@ -217,7 +221,7 @@ export function followListing(): () => void {
         lookupTimer = undefined;
         const names = [...changed];
         changed.clear();
-        // Some are looked up by themselves, which is quicker to see; many are a new list.
+        // For a few files, individual lookups are faster. For many, reload the listing.
         if (names.length > 8) refreshListing();
         else for (const changedName of names) void refreshRecord(changedName);
       }, 100);
@@ -240,6 +244,6 @@ export function followListing(): () => void {
 async function refreshRecord(name: string): Promise<void> {
   const isShown = listing.value?.entries.some((entry) => entry.type === "file" && entry.name === name);
   if (isShown !== true) return;
-  const record = await client.value?.stat(name).catch(() => undefined); // deleted meanwhile: the next look shows it
+  const record = await client.value?.stat(name).catch(() => undefined); // if deleted, the next poll removes it
   if (record !== undefined) applyChange(name, record);
 }

@@ -1,17 +1,22 @@
+/** The console's list of the client's public folders, and the calls that publish and unpublish a folder. */
+
 import { effect, signal } from "@preact/signals";
-import type { PublicFolderJson, Publishing } from "../../../client/index.ts";
+import type { PublicFolderJson, PublishOptions } from "../../../client/index.ts";
 import { client, owner } from "../session.ts";
 
-/** Those that have a public name; undefined where they are not known, as with a key that may not publish. */
+/** The folders that have a public name. Undefined if they are not loaded, as with a key that may not publish. */
 export const publicFolders = signal<readonly PublicFolderJson[] | undefined>(undefined);
 
-// The next client that signs in must not see this one's.
+// The next client that signs in must not see the previous client's folders.
 effect(() => {
   void owner.value;
   publicFolders.value = undefined;
 });
 
-/** How much of what a folder has is public, by itself or by folders around and in it; undefined: nothing that is known. */
+/**
+ * Returns whether all or some of a folder is public, through its own settings or those of a parent or subfolder.
+ * Returns undefined if no part is known to be public.
+ */
 export function publicCoverage(folder: string): "all" | "some" | undefined {
   const folders = publicFolders.value ?? [];
   if (folders.some((publication) => folder.startsWith(publication.folder) && publication.files === "all")) return "all";
@@ -27,7 +32,7 @@ export async function readPublicFolders(signal?: AbortSignal): Promise<void> {
   if (client.peek() === api) publicFolders.value = folders;
 }
 
-export async function publish(folder: string, settings: Publishing): Promise<void> {
+export async function publish(folder: string, settings: PublishOptions): Promise<void> {
   await client.peek()?.publish(folder, settings);
   await readPublicFolders();
 }
@@ -37,7 +42,7 @@ export async function unpublish(folder: string): Promise<void> {
   await readPublicFolders();
 }
 
-/** The public name that is offered for a folder: its own as far as it can be one. */
+/** Suggests a public name for a folder: its path, reduced to the allowed characters and length. */
 export function suggestedName(folder: string): string {
   return folder
     .normalize("NFKD")

@@ -1,7 +1,9 @@
-/** What a page asks for again and again may be work for a node: that takes a twentieth of the time at most. */
+/** Throttles the console's periodic reloads of listings and folder usage, which can be expensive for a node. */
+
+/** The pause after a reload is this many times its duration, so reloads take at most 5 % of the time. */
 const idleRatio = 20;
 
-/** When something is due again that began at `startMs` and is done now. */
+/** Returns the earliest time for the next reload, given one that started at `startMs` and has just finished. */
 export function nextRefreshAt(startMs: number): number {
   const nowMs = performance.now();
   return nowMs + idleRatio * (nowMs - startMs);

@@ -1,20 +1,20 @@
+/** The selection in the file list: which files and folders are selected for a batch action, and where the cursor is. */
+
 import { computed, effect, signal } from "@preact/signals";
 import { folder } from "../route.ts";
 import { owner } from "../session.ts";
 import type { Entry } from "./entries.ts";
 import { rows } from "./listing.ts";
 
-// The files and folders of the list that were chosen, to do something with all of them.
-
-/** Entity tags by name, because a file that was replaced since was not the one that was chosen. */
+/** The entity tag of each selected name. A file that is replaced afterwards drops out of the selection. */
 const selectedEtags = signal<ReadonlyMap<string, string>>(new Map());
-/** The chosen ones that the list shows: nothing happens to what is out of sight. */
+/** The selected entries that are in the current list. Actions never affect entries that a search hides. */
 export const selectedEntries = computed(() =>
   selectedEtags.value.size === 0 ? [] : rows.value.filter(isEntrySelected),
 );
-/** The name that was reached last, with the keys or the mouse: there the keys go on. */
+/** The name of the entry last reached by keyboard or mouse. Keyboard navigation continues from there. */
 export const cursor = signal<string | undefined>(undefined);
-/** The name from which Shift chooses. */
+/** The name of the entry at which a Shift selection starts. */
 let rangeAnchor: string | undefined;
 
 effect(() => {
@@ -32,13 +32,13 @@ function etagOf(entry: Entry): string {
   return entry.type === "file" ? entry.etag : "";
 }
 
-/** Goes to an entry, where the next range begins. */
+/** Moves the cursor to an entry, and makes that entry the anchor of the next range selection. */
 export function moveCursor({ name }: Entry): void {
   cursor.value = name;
   rangeAnchor = name;
 }
 
-/** Chooses what lies between the entry where the range begins and this one, and nothing else, as Shift does in a file manager. */
+/** Replaces the selection with the range from the anchor to this entry, as Shift does in a file manager. */
 export function selectRangeTo({ name }: Entry): void {
   cursor.value = name;
   const indexes = [rangeAnchor, name].map((endpoint) => rows.value.findIndex((entry) => entry.name === endpoint));
@@ -55,7 +55,7 @@ export function setSelection(entries: readonly Entry[], isSelected: boolean): vo
   selectedEtags.value = next;
 }
 
-/** They are not chosen any more, whether they are shown or not. */
+/** Deselects these names, whether or not they are in the current list. */
 export function deselectNames(names: ReadonlySet<string>): void {
   selectedEtags.value = new Map([...selectedEtags.value].filter(([name]) => !names.has(name)));
 }

@@ -1,7 +1,12 @@
+/** Computes from the folder rules how long a deletion can be undone, for the delete confirmation dialog. */
+
 import type { FolderRulesJson } from "../../../client/index.ts";
 import type { Entry } from "./entries.ts";
 
-/** For how many days all of it can be had back after it was deleted; undefined where the rules are not known. */
+/**
+ * Returns the number of days for which all `entries` can be restored after deletion, or undefined if the rules are
+ * unknown.
+ */
 export function undoDays(
   entries: readonly Pick<Entry, "name">[],
   rules: readonly FolderRulesJson[] | undefined,
@@ -9,7 +14,8 @@ export function undoDays(
   if (rules === undefined) return undefined;
   const versioned = rules.filter(({ keepVersionsDays }) => keepVersionsDays !== undefined);
   const daysOf = ({ name }: Pick<Entry, "name">) => {
-    // The longest folder decides for a file; a folder may have others in it that keep less.
+    // The rule with the longest prefix applies to a file. A folder may also contain subfolders with a shorter
+    // retention.
     const ancestors = versioned.filter(({ folder }) => name.startsWith(folder));
     const nearest = ancestors.toSorted((one, other) => other.folder.length - one.folder.length).slice(0, 1);
     const inside = name.endsWith("/") ? versioned.filter(({ folder }) => folder.startsWith(name)) : [];

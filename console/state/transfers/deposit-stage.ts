@@ -1,70 +1,77 @@
-import type { DepositAnswerJson, FileRecordJson } from "../../../client/index.ts";
+/**
+ * The types that describe one deposit (upload) in the console and the stages it passes through. `deposits.ts` drives
+ * the stages, and the deposit tray displays them.
+ */
 
-/** The progress of one deposit of this page. */
+import type { DepositResult, FileRecordJson } from "../../../client/index.ts";
+
 export type DepositStage =
   | { readonly type: "waiting" }
-  /** `retryError`: why nothing is sent at the moment; it is tried again. */
+  /** `retryError` is set while the transfer is interrupted and being retried. */
   | {
       readonly type: "sending";
       readonly sentBytes: number;
       readonly bytesPerSecond: number;
       readonly retryError?: Error;
     }
-  /** The node is silent, or reaches no majority: it begins again by itself once there is an answer. */
+  /** No node responds, or no majority is reachable. The deposit restarts automatically after the outage. */
   | { readonly type: "cut-off" }
-  /** A file of the same name and size is there: the bytes are read to see whether it is the same. */
+  /** A file with this name exists. If the sizes match, the local file is hashed to see whether it is identical. */
   | { readonly type: "comparing" }
-  /** The bytes are there; the nodes sync them. */
+  /** All bytes are sent, and the nodes are syncing them to disk. */
   | { readonly type: "settling" }
   | {
       readonly type: "replicating";
       readonly present: number;
       readonly wanted: number;
-      readonly response: DepositAnswerJson;
+      readonly response: DepositResult;
     }
-  | { readonly type: "done"; readonly outcome: DepositAnswerJson["outcome"] }
+  | { readonly type: "done"; readonly outcome: DepositResult["outcome"] }
   /**
-   * Another file has the name: the user decides whether to replace the one with this entity tag. `isNewer`: it took the place of
-   * the one that the user wanted to replace.
+   * A different file has this name, and the user must decide whether to replace the version with this entity tag.
+   * `isNewer`: the version that the user agreed to replace has itself been replaced.
    */
   | { readonly type: "exists"; readonly etag: string; readonly isNewer: boolean }
-  /** The user wants the other file to stay. */
+  /** The user chose to keep the existing file. */
   | { readonly type: "kept" }
   | { readonly type: "failed"; readonly error: unknown }
   | { readonly type: "stopped" };
 
 export interface Deposit {
   readonly id: number;
-  /** The client that was signed in when it was added. */
+  /** The client that was signed in when the deposit was queued. */
   readonly owner: string | undefined;
   readonly name: string;
   readonly file: File;
   readonly replicas: number | undefined;
   readonly stage: DepositStage;
   readonly controller: AbortController;
-  /** The entity tag of the only file that it may replace. */
+  /** The entity tag of the only version that this deposit may replace. */
   readonly replaces: string | undefined;
-  /** How often it was cut off. */
+  /** The number of outages that have interrupted this deposit. */
   readonly outages: number;
 }
 
-/** The user need not wait any more: they were acknowledged, though the last replicas may wait for a dead node, or given up. */
+/**
+ * Stages in which the deposit is acknowledged or abandoned. An acknowledged deposit may still wait for its last
+ * replicas, but the user need not wait.
+ */
 export const finalStages: readonly DepositStage["type"][] = ["done", "replicating", "kept", "stopped"];
-/** They take one of the connections. While all are cut off, no other deposit is tried in vain. */
+/** Stages that occupy one of the upload slots. While all slots are cut off, no other deposit starts. */
 export const activeStages: readonly DepositStage["type"][] = ["sending", "cut-off", "comparing", "settling"];
 
-/** Once all bytes are there, the nodes finish the deposit. */
+/** A deposit cannot be stopped once all its bytes are sent, because the nodes complete it anyway. */
 export function canStop({ stage }: Deposit): boolean {
   return stage.type !== "settling" && !finalStages.includes(stage.type);
 }
 
-/** The deposit is safe already; the last replicas are shown as they come. */
-export function stageOf(response: DepositAnswerJson, { replicas, placement }: FileRecordJson): DepositStage {
+/** Returns the stage of an acknowledged deposit: `replicating` until all replicas are present, then `done`. */
+export function stageOf(response: DepositResult, { replicas, placement }: FileRecordJson): DepositStage {
   const present = placement.filter(({ state }) => state === "present").length;
   return replicationStage(response, present, replicas);
 }
 
-export function replicationStage(response: DepositAnswerJson, present: number, wanted: number): DepositStage {
+export function replicationStage(response: DepositResult, present: number, wanted: number): DepositStage {
   if (present >= wanted) return { type: "done", outcome: response.outcome };
   return { type: "replicating", present, wanted, response };
 }

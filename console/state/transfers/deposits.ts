@@ -1,3 +1,8 @@
+/**
+ * The console's upload queue. It deposits a few files at a time, resumes after outages, asks the user before replacing
+ * a file, and tracks each file until all its replicas exist.
+ */
+
 import { batch, computed, effect, signal, untracked } from "@preact/signals";
 import { hexOf, newSha256 } from "../../../client/base/sha256.ts";
 import { iterateChunks } from "../../../client/base/source.ts";
@@ -32,24 +37,26 @@ import {
 import type { PickedFile } from "./dropped-files.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
-/** So many are sent at a time; a browser has six connections for all it does with one node. */
+/** The number of concurrent deposits. A browser has only six connections to a node for all its requests. */
 const maxSending = 3;
-/** From this size on files go in parts: after a break only the rest is sent again. */
+/** Files of this size or more are sent in parts, so that an interrupted transfer resumes where it stopped. */
 const multipartThresholdBytes = 8 * 1024 * 1024;
-/** What a node has of such a file is worth waiting for it. */
+/** A long retry limit, because giving up would discard the parts that the node has received. */
 const multipartRetryLimitMs = 10 * 60_000;
-/** A deposit that is cut off more often may itself be the reason, as where a proxy breaks off what is too large for it. */
+/**
+ * A deposit fails after this many outages, since it may be their cause: a proxy may abort requests that are too large.
+ */
 const maxOutages = 3;
 const pollMs = 5000;
 const refreshAfterMs = 100;
 
 export const deposits = signal<readonly Deposit[]>([]);
-/** Of new files; undefined: as the cluster or the file itself has it. */
+/** The replica count for new deposits. If undefined, the default or the count of the replaced file applies. */
 export const newFileReplicas = signal<number | undefined>(undefined);
 
 export const finished = computed(() => deposits.value.filter(({ stage }) => finalStages.includes(stage.type)));
 
-/** Leaving the page or the session would end them. */
+/** Whether any deposit is queued or in flight. Leaving the page or signing out would abort it. */
 export const isSending = computed(() =>
   deposits.value.some(({ stage }) => stage.type === "waiting" || activeStages.includes(stage.type)),
 );
@@ -57,7 +64,7 @@ const isReplicating = computed(() => deposits.value.some(({ stage }) => stage.ty
 
 warnBeforeUnload(isSending);
 
-// Files are only deposited for the client that added them. After a new sign-in of that client they continue.
+// A deposit belongs to the client that queued it. If the session expires, it resumes when that client signs in again.
 effect(() => {
   const clientId = owner.value;
   untracked(() => {
@@ -70,7 +77,7 @@ effect(() => {
 
 let lastId = 0;
 
-/** Deposits what was dropped or chosen into `folder`, which is empty or ends with `/`. */
+/** Queues dropped or picked files for deposit into `folder`, which is empty or ends with `/`. */
 export function depositFiles(files: readonly PickedFile[], folder = ""): void {
   const added = files.map(
     ({ path, file }): Deposit => ({
@@ -90,7 +97,7 @@ export function depositFiles(files: readonly PickedFile[], folder = ""): void {
   sendNext();
 }
 
-/** Gives up what was not deposited yet. Where another file has the name, that one stays. */
+/** Cancels unfinished deposits. For a name conflict, this keeps the existing file. */
 export function stop(targets: readonly Deposit[]): void {
   const stoppableIds = new Set(targets.filter(canStop).map(({ id }) => id));
   for (const { id, controller } of deposits.value) if (stoppableIds.has(id)) controller.abort();
@@ -101,7 +108,10 @@ export function stop(targets: readonly Deposit[]): void {
   );
 }
 
-/** Deposits again from the start, and replaces a file of that name only if it is still the one that was shown. */
+/**
+ * Restarts failed or conflicting deposits. An existing file is replaced only if it is still the version that the user
+ * saw.
+ */
 export function retry(targets: readonly Deposit[]): void {
   const ids = new Set(targets.map(({ id }) => id));
   deposits.value = deposits.value.map((deposit) => {
@@ -139,19 +149,20 @@ function sendNext(): void {
 async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
   const { id, name, file, replicas, controller, replaces } = deposit;
   const isStopped = () => controller.signal.aborted;
-  const inParts = file.size >= multipartThresholdBytes;
+  const resumable = file.size >= multipartThresholdBytes;
   let sentBytes = 0;
-  /** Since the last break, for the speed. */
+  /** The baseline for the transfer rate, reset after each interruption. */
   let rateStart = { atMs: performance.now(), bytes: 0 };
   const onRetry = ({ error }: Retry) => {
     rateStart = { atMs: performance.now(), bytes: sentBytes };
     if (!isStopped()) setStage(id, { type: "sending", sentBytes, bytesPerSecond: 0, retryError: error });
   };
   try {
-    const sender = newTransferClient({ onRetry, limitMs: inParts ? multipartRetryLimitMs : undefined }) ?? api;
-    // A slice has no type. A browser would send that of the file, which it guesses by the name alone: the node looks at the bytes, too.
+    const sender = newTransferClient({ onRetry, timeoutMs: resumable ? multipartRetryLimitMs : undefined }) ?? api;
+    // A slice has no content type. The browser guesses a file's type from its name alone; the node also inspects the
+    // bytes.
     const response = await sender.put(name, file.slice(), {
-      inParts,
+      resumable,
       replicas,
       ifMatch: replaces,
       ifNoneMatch: replaces === undefined ? "*" : undefined,
@@ -197,26 +208,29 @@ async function afterFailure(
       return { stage: stageOf({ ...record, outcome: "unchanged" }, record) };
     return { stage: { type: "exists", etag: record.etag, isNewer: replaces !== undefined } };
   } catch (thrown) {
-    // Deleted meanwhile: nothing is in the way any more.
+    // The conflicting file was deleted in the meantime, so try again.
     if (hasSlug(thrown, "file-not-found")) return { stage: { type: "waiting" }, replaces: undefined };
     return { stage: { type: "failed", error: thrown } };
   }
 }
 
-/** Whether no deposit can succeed now, whatever it is of. */
+/** Whether the error would affect every deposit, not only this one. */
 function isOutage(error: unknown): boolean {
   return error instanceof NodesUnreachable || hasSlug(error, "no-quorum");
 }
 
-/** Reads the name's record, which takes a majority like a deposit. Each request is repeated for a while, with pauses. */
+/**
+ * Polls the file's record until the cluster responds. Like a deposit, that read needs a majority. The client's own
+ * retries provide the backoff.
+ */
 async function waitUntilAvailable(name: string, api: DepositoClient, signal: AbortSignal): Promise<void> {
   let isDown = true;
   while (isDown && !signal.aborted) isDown = await api.stat(name, { signal }).then(() => false, isOutage);
 }
 
 /**
- * Whether the cluster has these very bytes, and a node to read them from: an earlier deposit of them is refused like one of another file,
- * also when only its answer was lost.
+ * Whether the cluster already has a readable copy of exactly these bytes. The precondition fails for an identical file
+ * too, including after a successful deposit whose response was lost.
  */
 async function isAlreadyStored(
   file: File,
@@ -238,11 +252,11 @@ function hasSlug(error: unknown, slug: string): boolean {
 
 let refreshTimer: ReturnType<typeof setTimeout> | undefined;
 
-/** Refreshes once for all deposits that end together. */
+/** Refreshes the account totals once for all deposits that finish at about the same time. */
 function refreshSoon(): void {
   refreshTimer ??= setTimeout(() => {
     refreshTimer = undefined;
-    void refreshAccount().catch(() => undefined); // the header shows whether the node answers
+    void refreshAccount().catch(() => undefined); // the header reports connection errors
   }, refreshAfterMs);
 }
 
@@ -252,7 +266,7 @@ onFileEvent(({ name, version, present, replicas }) => {
       setStage(id, replicationStage(stage.response, present, replicas));
 });
 
-// An event can be missed, and none tells that a file was deleted or is another one now.
+// Also poll, because events can be missed, and no event reports that a file was deleted or replaced.
 effect(() => {
   if (!isReplicating.value) return undefined;
   let isPolling = false;
@@ -275,7 +289,7 @@ async function pollReplicas(): Promise<void> {
       const isSame = record.sha256 === response.sha256;
       setStage(id, isSame ? stageOf(response, record) : { type: "done", outcome: response.outcome });
     } catch (error) {
-      if (!hasSlug(error, "file-not-found")) return; // the next look may have an answer
+      if (!hasSlug(error, "file-not-found")) return; // the next poll tries again
       setStage(id, { type: "done", outcome: response.outcome });
     }
   }

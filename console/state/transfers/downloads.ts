@@ -1,3 +1,8 @@
+/**
+ * Downloads files and ZIP archives in the console. The page fetches the whole content, tracks the progress, and then
+ * hands the result to the browser to save.
+ */
+
 import { computed, effect, signal } from "@preact/signals";
 import type { DepositoClient, Retrieval } from "../../../client/index.ts";
 import { text } from "../../text/text.ts";
@@ -6,10 +11,10 @@ import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
-/** How much of a file is here, from 0 to 1, or why it could not be fetched. */
+/** The fraction downloaded, from 0 to 1, or the error that ended the download. */
 type Download = { readonly share: number } | { readonly error: unknown };
 
-/** By name. They go on when the details of the file are closed. */
+/** Keyed by file name. A download continues after the file's details panel is closed. */
 export const downloads = signal<ReadonlyMap<string, Download>>(new Map());
 
 warnBeforeUnload(computed(() => [...downloads.value.values()].some((state) => "share" in state)));
@@ -30,10 +35,13 @@ export async function download(name: string): Promise<void> {
   });
 }
 
-/** So many names fit into one request. */
+/** The maximum number of names in one archive request. */
 const maxNames = 10_000;
 
-/** Fetches files and folders of `folder` as one archive. @throws {RangeError} more files than one request can name */
+/**
+ * Downloads entries of `folder` as one ZIP archive.
+ * @throws {RangeError} if the selection has more than `maxNames` files and is not a single folder.
+ */
 export async function downloadZip(entries: readonly Entry[], folder: string, sizeBytes: number): Promise<void> {
   const [first] = entries;
   const isWholeFolder = entries.length === 1 && first?.type === "folder";
@@ -53,7 +61,7 @@ export async function downloadZip(entries: readonly Entry[], folder: string, siz
   });
 }
 
-/** No file has such a name: one archive is fetched at a time. */
+/** The key of the archive in `downloads`. No file has an empty name, and only one archive downloads at a time. */
 export const zipKey = "";
 
 async function collectNames(entries: readonly Entry[], api: DepositoClient): Promise<readonly string[]> {
@@ -92,22 +100,22 @@ async function fetchAs(
   }
 }
 
-/** Call it when the reason of a failure was seen. */
+/** Forgets a failed download. Call it after the user has seen the error. */
 export function clearFailure(name: string): void {
   const failed = downloads.value.get(name);
   if (failed !== undefined && "error" in failed)
     downloads.value = new Map([...downloads.value].filter(([other]) => other !== name));
 }
 
-/** Larger files are written to the browser's disk first, and not held in memory. */
+/** Larger files are buffered on disk instead of in memory. */
 const maxInMemoryBytes = 64 * 1024 * 1024;
 const folderName = "downloads";
-/** The browser goes on reading after the link was followed, and does not report when it is done. */
+/** The browser keeps reading a download after the link is clicked, and does not report when it has finished. */
 const cleanupDelayMs = 10 * 60_000;
 
 /**
- * Hands a file to the browser to be saved, once all of it is here and its digest is right. A link alone cannot do it: it would
- * need the secret in its address.
+ * Hands a file to the browser to save, once it is complete and its digest is verified. A direct link would not work,
+ * because its URL would have to contain the secret.
  */
 async function save(retrieval: Fetched, abortSignal: AbortSignal): Promise<void> {
   const bytes = await readToBlob(retrieval);
@@ -119,7 +127,10 @@ async function save(retrieval: Fetched, abortSignal: AbortSignal): Promise<void>
   setTimeout(() => URL.revokeObjectURL(link.href), cleanupDelayMs);
 }
 
-/** Its address is of this origin: it has a type that no browser shows or runs. The name says what was saved. */
+/**
+ * A `blob:` URL has the console's origin, so it gets a type that browsers neither display nor run. The saved file's
+ * name still indicates its real type.
+ */
 const type = "application/octet-stream";
 
 async function readToBlob({ stream, size }: Fetched): Promise<Blob> {
@@ -134,8 +145,8 @@ async function readToBlob({ stream, size }: Fetched): Promise<Blob> {
 }
 
 /**
- * The disk that a browser gives to this origin; undefined where it has none, as over plain HTTP, where a page cannot write to it, as in
- * Safari before 26, or where it is refused, as in private windows.
+ * Returns a directory in the origin private file system. Returns undefined if that file system is missing (plain HTTP),
+ * not writable (Safari before 26), or denied (private windows).
  */
 async function privateDirectory(): Promise<FileSystemDirectoryHandle | undefined> {
   if (!("createWritable" in (globalThis.FileSystemFileHandle?.prototype ?? {}))) return undefined;
@@ -143,11 +154,11 @@ async function privateDirectory(): Promise<FileSystemDirectoryHandle | undefined
     const root = await navigator.storage?.getDirectory?.();
     return await root?.getDirectoryHandle(folderName, { create: true });
   } catch {
-    return undefined; // memory has to do
+    return undefined; // fall back to memory
   }
 }
 
-/** Removes files that earlier tabs have left; newer ones may be in use in another tab. */
+/** Deletes buffer files left by earlier tabs. Recent files are kept, because another tab may be using them. */
 export async function removeOldDownloads(): Promise<void> {
   const directory = await privateDirectory();
   if (directory === undefined) return;

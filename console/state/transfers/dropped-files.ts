@@ -1,15 +1,22 @@
-/** A dropped or chosen file, and its path in the folder that it came with. */
+/**
+ * Turns a drag-and-drop or a file picker selection into a flat list of files to upload, walking folders recursively.
+ */
+
+/** A dropped or picked file, and its path relative to the upload's destination. */
 export interface PickedFile {
   readonly path: string;
   readonly file: File;
 }
 
-/** What was chosen in a dialog; with a folder each file says where in it it lies. */
+/** Converts a file picker's selection. If a folder was picked, each file keeps its relative path. */
 export function pickedFiles(files: FileList): readonly PickedFile[] {
   return Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 }
 
-/** All dropped files, including those in folders. Call it while the event is handled: afterwards the list is empty. */
+/**
+ * Returns all dropped files, including those in folders. Call it during the drop event: the browser empties `transfer`
+ * afterwards.
+ */
 export async function droppedFiles(transfer: DataTransfer): Promise<readonly PickedFile[]> {
   const entries = Array.from(transfer.items, (item) => item.webkitGetAsEntry()).filter((entry) => entry !== null);
   if (entries.length === 0) return pickedFiles(transfer.files);
@@ -24,7 +31,7 @@ async function filesOf(entry: FileSystemEntry): Promise<readonly PickedFile[]> {
   return isFolder(entry) ? (await Promise.all((await entriesOf(entry)).map(filesOf))).flat() : [];
 }
 
-/** All entries of a folder, which the browser returns in parts. */
+/** Returns all entries of a folder, which the browser delivers in batches. */
 async function entriesOf(folder: FileSystemDirectoryEntry): Promise<readonly FileSystemEntry[]> {
   const reader = folder.createReader();
   const all: FileSystemEntry[] = [];
@@ -37,7 +44,7 @@ async function entriesOf(folder: FileSystemDirectoryEntry): Promise<readonly Fil
   }
 }
 
-/** The browser's own error does not say which of thousands it is about. */
+/** Adds the path to the browser's error, which does not name the file. */
 function unreadable({ fullPath }: FileSystemEntry, reject: (error: Error) => void): (cause: Error) => void {
   return (cause) => reject(new Error(`${fullPath}: ${cause.message}`, { cause }));
 }

@@ -1,6 +1,8 @@
+/** Makes the browser ask for confirmation before the user leaves the page during an upload or a download. */
+
 import { effect, type ReadonlySignal } from "@preact/signals";
 
-/** The browser asks before the page is left while `isBusy`, because that would end what is under way. */
+/** The warning is active while `isBusy` is true. */
 export function warnBeforeUnload(isBusy: ReadonlySignal<boolean>): void {
   effect(() => {
     if (!isBusy.value) return undefined;

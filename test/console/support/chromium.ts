@@ -1,3 +1,5 @@
+/** Finds an installed Chromium or Chrome for the console's browser tests. */
+
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 
@@ -7,7 +9,7 @@ const applications = [
   "/Applications/Chromium.app/Contents/MacOS/Chromium",
 ];
 
-/** The browser that this machine has: the one that `CHROMIUM` names, or else the first that is found. */
+/** Returns the executable that `CHROMIUM` names, or, if that is unset, the first one found. */
 export function findChromium(): string | undefined {
   const named = process.env["CHROMIUM"];
   const folders = (process.env["PATH"] ?? "").split(delimiter);
@@ -20,6 +22,6 @@ function isExecutable(path: string): boolean {
     accessSync(path, constants.X_OK);
     return true;
   } catch {
-    return false; // not there, or not to be run
+    return false; // missing or not executable
   }
 }

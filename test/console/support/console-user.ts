@@ -1,3 +1,8 @@
+/**
+ * Playwright helpers for the console's browser tests: launch a browser, sign in, drop files, and check for errors and
+ * accessibility violations.
+ */
+
 import assert from "node:assert/strict";
 import type { TestContext } from "node:test";
 import axe from "axe-core";
@@ -5,33 +10,33 @@ import { type Browser, type BrowserContextOptions, chromium, type Page } from "p
 import type { Credentials } from "../../../cli/local/cluster-api.ts";
 import { findChromium } from "./chromium.ts";
 
-/** For everything that the page shall do at last, on a machine that is busy. */
+/** The timeout of every page action, generous enough for a busy machine. */
 const timeoutMs = 60_000;
 
-/** A file that somebody drops on the page. */
+/** A file to drop on the page. */
 export interface DroppedFile {
   readonly name: string;
   readonly type: string;
   readonly bytes: Buffer;
 }
 
-/** A browser that ends with the test. It finds nodes under any name that ends with `.test`. */
+/** Launches a browser that closes when the test ends. It resolves every `*.test` host name to 127.0.0.1. */
 export async function openBrowser(t: Pick<TestContext, "after">): Promise<Browser> {
   const executablePath = findChromium();
-  assert.ok(executablePath !== undefined, "there is no Chromium");
-  // Inside a container there is no second sandbox to be had; the pages are the project's own.
+  assert.ok(executablePath !== undefined, "Chromium was not found");
+  // Chromium's sandbox is unavailable inside a container, and the tests open only the project's own pages.
   const args = ["--no-sandbox", "--disable-dev-shm-usage", "--host-resolver-rules=MAP *.test 127.0.0.1"];
   const browser = await chromium.launch({ executablePath, args });
   t.after(() => browser.close());
   return browser;
 }
 
-/** Somebody in front of the console of one node. Whatever a browser complains of, and wherever the page asks, is kept. */
+/** A user of one node's console. Records the browser's errors, and requests to other origins. */
 export class ConsoleUser {
   readonly page: Page;
-  /** What the browser's console called an error, and errors that nobody caught. */
+  /** Errors and warnings from the browser's console, and uncaught exceptions. */
   readonly errors: string[] = [];
-  /** Requests to anybody but the node. */
+  /** The URLs of requests to any origin other than the node's. */
   readonly externalRequests: string[] = [];
 
   private constructor(page: Page, origin: string) {
@@ -60,19 +65,19 @@ export class ConsoleUser {
   }
 
   async signInAsClient({ clientId, secret }: Credentials): Promise<void> {
-    await this.page.getByLabel("Client id").fill(clientId);
+    await this.page.getByLabel("Client ID").fill(clientId);
     await this.page.getByLabel("Secret").fill(secret);
     await this.page.getByRole("button", { name: "Sign in" }).first().click();
-    await this.page.getByRole("navigation", { name: "Views" }).waitFor();
+    await this.page.getByRole("navigation", { name: "Main" }).waitFor();
   }
 
   async signInAsOperator(adminToken: string): Promise<void> {
     await this.page.getByLabel("Admin token").fill(adminToken);
     await this.page.getByRole("button", { name: "Sign in" }).last().click();
-    await this.page.getByRole("navigation", { name: "Views" }).waitFor();
+    await this.page.getByRole("navigation", { name: "Main" }).waitFor();
   }
 
-  /** Lets go of files over the page, as a mouse does. */
+  /** Simulates dragging files onto the page and dropping them. */
   async drop(files: readonly DroppedFile[]): Promise<void> {
     const sent = files.map(({ name, type, bytes }) => ({ name, type, base64: bytes.toString("base64") }));
     const transfer = await this.page.evaluateHandle((all) => {
@@ -82,11 +87,11 @@ export class ConsoleUser {
       return made;
     }, sent);
     await this.page.dispatchEvent("body", "dragover", { dataTransfer: transfer });
-    await this.page.getByText("Drop to deposit into").waitFor();
+    await this.page.getByText("Drop to upload to").waitFor();
     await this.page.dispatchEvent("body", "drop", { dataTransfer: transfer });
   }
 
-  /** @throws with every barrier that axe finds in what is shown now (WCAG 2.2 AA, and good practice). */
+  /** @throws with every violation that axe finds on the current page (WCAG 2.2 AA and best practices). */
   async assertAccessible(): Promise<void> {
     await this.page.evaluate(axe.source);
     const violations = await this.page.evaluate(async () => {
@@ -96,7 +101,7 @@ export class ConsoleUser {
     assert.deepEqual(violations, []);
   }
 
-  /** @throws with what the browser complained of, and with requests to others than the node. */
+  /** @throws if the browser logged errors, or sent requests to other origins. */
   assertNoErrors(): void {
     assert.deepEqual(
       { errors: this.errors, externalRequests: this.externalRequests },

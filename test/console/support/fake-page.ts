@@ -1,9 +1,14 @@
+/**
+ * Fake browser globals and a fake in-memory node, so that the console's state modules can be tested without a browser
+ * or a cluster.
+ */
+
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { digestHeader } from "../../../client/base/sha256.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 
-/** A file as the stand-in for a node has it. */
+/** A file stored in the fake node. */
 interface StoredFile {
   readonly bytes: string;
   readonly version: number;
@@ -15,7 +20,7 @@ interface Removal {
   readonly ifMatch: string;
 }
 
-/** What has arrived of a file that is sent in parts. */
+/** The bytes received so far of a resumable upload. */
 interface Upload {
   readonly name: string;
   readonly sizeBytes: number;
@@ -24,27 +29,24 @@ interface Upload {
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
-/**
- * As much of a browser as the console's state needs, and a stand-in for its node: files in memory, and no cluster. To be opened before anything
- * of `console/` is imported, once in a process.
- */
+/** Open it once in each process, before importing anything from `console/`. */
 export class FakePage {
   /** By `<client id> <name>`. */
   readonly files = new Map<string, StoredFile>();
   readonly replicas = 2;
-  /** How many are there right after a deposit. */
+  /** The number of replicas present right after a deposit. */
   initialReplicas = 2;
   /** Secrets other than this one are refused. */
   secret = "right";
-  /** Called before a request is answered. */
+  /** Called before each request is handled. */
   before: (method: string, path: string) => Promise<void> | void = () => undefined;
-  /** The network is gone: connections break without an answer. */
+  /** Simulates a network outage: connections are closed without a response. */
   isOffline = false;
-  /** The network is gone once so much of a file in parts has arrived. */
+  /** The outage starts once this many bytes of a resumable upload have arrived. */
   offlineAtBytes = Number.POSITIVE_INFINITY;
   /** Whether a request is forbidden. */
   refuses: (method: string) => boolean = () => false;
-  /** Streams of events that are open. */
+  /** The open event streams. */
   readonly streams = new Set<ServerResponse>();
   readonly document = Object.assign(new EventTarget(), { hidden: false, documentElement: { lang: "", dataset: {} } });
   readonly #uploads = new Map<string, Upload>();
@@ -68,7 +70,7 @@ export class FakePage {
     return page;
   }
 
-  /** Puts a file there as another client program would. */
+  /** Stores a file as if another program had deposited it. */
   store(clientId: string, name: string, bytes: string, present = this.replicas): StoredFile {
     const file = { bytes, version: ++this.#version, present };
     this.files.set(`${clientId} ${name}`, file);
@@ -133,7 +135,7 @@ export class FakePage {
     reply(response, this.#record(name, existing));
   }
 
-  /** As one of many. */
+  /** Handles one removal in a batch. */
   #remove(clientId: string, { name, ifMatch }: Removal) {
     const existing = this.files.get(`${clientId} ${name}`);
     const slug = this.refuses("DELETE")
@@ -149,7 +151,7 @@ export class FakePage {
     return { name, outcome: "removed" };
   }
 
-  /** As much of tus as a deposit in parts needs. */
+  /** Implements the subset of tus that a resumable upload needs. */
   async #handleUpload(request: IncomingMessage, response: ServerResponse, clientId: string): Promise<void> {
     const { method, url = "", headers } = request;
     const upload = this.#uploads.get(url);
@@ -180,7 +182,7 @@ export class FakePage {
       .filter(([name]) => this.files.has(`${clientId} ${name}`) && name.startsWith(prefix));
   }
 
-  /** A page of the files under a prefix, and of the folders there, in the order of their names. */
+  /** Returns a page of the files and folders under a prefix, sorted by name. */
   #list(clientId: string, query: URLSearchParams) {
     const prefix = query.get("prefix") ?? "";
     const after = query.get("after") ?? "";
@@ -221,7 +223,7 @@ export class FakePage {
   }
 }
 
-/** Resolves when it has come true. */
+/** Polls until the condition holds. */
 export async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
@@ -230,7 +232,7 @@ function etagOf(file: StoredFile | undefined): string {
   return file === undefined ? "" : `"${createHash("sha256").update(file.bytes).digest("hex")}"`;
 }
 
-/** What a retrieval says of a file. */
+/** Returns the response headers of a retrieval. */
 function headersOf(file: StoredFile) {
   const etag = etagOf(file);
   const length = { "content-length": Buffer.byteLength(file.bytes), "content-type": "text/plain" };

@@ -1,3 +1,5 @@
+/** Test fixture for the console's browser tests: a browser, one real node and a registered client. */
+
 import type { TestContext } from "node:test";
 import type { Browser } from "playwright-core";
 import type { Credentials } from "../../../cli/local/cluster-api.ts";
@@ -6,11 +8,11 @@ import { startCluster } from "../../support/cluster.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { openBrowser } from "./console-user.ts";
 
-/** A browser, and one real node with a client; all end with the test. */
+/** The browser and the node are stopped when the test ends. */
 export interface SingleNode {
   readonly browser: Browser;
   readonly api: string;
-  /** Undefined unless it speaks S3. */
+  /** Undefined unless the node serves S3. */
   readonly s3Port: number | undefined;
   readonly credentials: Credentials;
   readonly client: DepositoClient;
@@ -20,7 +22,7 @@ export async function startSingleNode(
   t: TestContext,
   { label, withS3 = false }: { readonly label?: string; readonly withS3?: boolean } = {},
 ): Promise<SingleNode> {
-  const browser = await openBrowser(t); // the first to end, so that no page asks a node that is gone
+  const browser = await openBrowser(t); // opened first so that it closes before the nodes stop
   const [s3Port] = withS3 ? await freePorts(1) : [];
   const listeners = s3Port === undefined ? {} : { s3: { host: "127.0.0.1", port: s3Port } };
   const cluster = await startCluster(t, {
