@@ -1,3 +1,5 @@
+/** Runs a fault-injection campaign: repeated rounds of load, faults and audits on clusters of real processes. */
+
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { allFaults } from "./faults/all-faults.ts";
@@ -7,22 +9,23 @@ import { openTestbed, type Testbed } from "./testbed.ts";
 
 export interface CampaignOptions {
   readonly minutes: number;
-  /** The sizes of the clusters, taken in turn. */
+  /** The cluster sizes, used in rotation. */
   readonly sizes: readonly number[];
   readonly seed: number;
-  /** Ends it after the audits of the round that is under way. */
+  /** Stops the campaign after the audits of the current round. */
   readonly stop: AbortSignal;
   readonly print: (line: string) => void;
 }
 
 const roundMs = 150_000;
-/** Apart enough that the seeds drawn within one round do not meet those of the next. */
+/** Far enough apart that the seeds of one round do not overlap with those of the next. */
 const seedsPerRound = 1000;
 const maxShownViolations = 10;
 
 /**
- * Rounds on a few clusters in turn until the time is over, or a promise is broken. The clusters keep their folders, and what they
- * acknowledged, from the first round to the last, which is nothing but a start of each and all audits. Resolves with whether every promise was kept.
+ * Runs rounds on the clusters in rotation until time is up or a guarantee is violated. Each cluster keeps its data
+ * directories and its ledger across all rounds. Its last round only starts it and runs the audits. Resolves with
+ * whether every guarantee held.
  */
 export async function runCampaign({ minutes, sizes, seed, stop, print }: CampaignOptions): Promise<boolean> {
   const deadline = performance.now() + minutes * 60_000;
@@ -39,7 +42,7 @@ export async function runCampaign({ minutes, sizes, seed, stop, print }: Campaig
     const { operations, unknown, acknowledged, reads, replicas } = report.stats;
     print(
       `round ${round}, ${nodes} nodes: ${coverage.total} faults so far; ${operations} operations on shared names, ${unknown} without a ` +
-        `response; ${acknowledged} changes kept, ${reads} reads and ${replicas} replicas of them audited`,
+        `response; ${acknowledged} changes acknowledged, ${reads} reads and ${replicas} replicas audited`,
     );
     if (report.violations.length === 0) return;
     failedTestbed = testbed;
@@ -58,12 +61,12 @@ export async function runCampaign({ minutes, sizes, seed, stop, print }: Campaig
   const whyNoFullDisk = testbeds.values().find((testbed) => testbed.whyNoFullDisk !== undefined)?.whyNoFullDisk;
   if (neverInjected.length > 0)
     print(
-      `NOT SHOWN, since it never struck: ${neverInjected.join(", ")}${whyNoFullDisk ? `; full disk: ${whyNoFullDisk}` : ""}`,
+      `NOT SHOWN, because these faults were never injected: ${neverInjected.join(", ")}${whyNoFullDisk ? `; full disk: ${whyNoFullDisk}` : ""}`,
     );
   return failedTestbed === undefined;
 }
 
-/** Writes down what is needed to understand a broken round, beside the logs of its nodes. */
+/** Saves what is needed to debug a failed round, next to the logs of its nodes. */
 function saveFailure({ cluster, ledger }: Testbed, { violations, history }: RoundReport): readonly string[] {
   const { folder } = cluster;
   mkdirSync(folder, { recursive: true });
@@ -72,7 +75,7 @@ function saveFailure({ cluster, ledger }: Testbed, { violations, history }: Roun
   writeFileSync(join(folder, "history.json"), history.map((invocation) => `${JSON.stringify(invocation)}\n`).join(""));
   writeFileSync(join(folder, "ledger.json"), JSON.stringify([...ledger.entries.values()], null, 1));
   return [
-    `BROKEN: ${texts.length} times`,
+    `BROKEN: ${texts.length} violations`,
     ...texts.slice(0, maxShownViolations),
     `violations.txt, history.json, ledger.json, logs and data directories are kept in ${folder}`,
   ];

@@ -1,13 +1,15 @@
+/** Measures how long deposits are unavailable when the leader is killed or stopped. */
+
 import type { Exit } from "../../cli/local/cluster-process.ts";
 import { Cluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 
-/** How a leader goes. */
 type ShutdownKind = "kill" | "stop";
 
 /**
- * How long no deposit begun after the leader was killed (SIGKILL), or told to stop (SIGTERM), is acknowledged. The node is
- * started again afterwards, and all are ready when this resolves. @throws when a leader that was told to stop did not exit with 0.
+ * Kills (SIGKILL) or stops (SIGTERM) the leader, and returns the time until a deposit started after that is
+ * acknowledged. Restarts the node and waits until all nodes are ready.
+ * @throws if a stopped leader does not exit with 0.
  */
 export async function measureFailoverGap(
   cluster: Cluster,
@@ -20,14 +22,14 @@ export async function measureFailoverGap(
     shutdownKind === "kill" ? leader.kill().then(() => undefined) : leader.stop();
   const resumedMs = await cluster.eventually("a deposit succeeds again", async () => load.firstAfter(shutdownMs));
   const exit = await exited;
-  if (shutdownKind === "stop" && exit?.code !== 0) throw new Error(`${leader.id} ended with ${exit?.code}`);
+  if (shutdownKind === "stop" && exit?.code !== 0) throw new Error(`${leader.id} exited with ${exit?.code}`);
   leader.start();
   await cluster.waitReady();
   await cluster.waitConnected();
   return resumedMs - shutdownMs;
 }
 
-/** Of the values in order, the one that so many of them do not exceed; `quantile` in (0, 1]. */
+/** The nearest-rank percentile, for a `quantile` in (0, 1]. */
 function percentile(values: readonly number[], quantile: number): number {
   const index = Math.max(0, Math.ceil(quantile * values.length) - 1);
   return values.toSorted((one, other) => one - other)[index] ?? Number.NaN;
@@ -39,7 +41,10 @@ function formatGaps(gapsMs: readonly number[]): string {
   return `median ${median}, p99 ${p99}, max ${max} ms of ${gapsMs.length}`;
 }
 
-/** Kills the leader so many times, and stops it as often, under load, as a user's cluster is configured. Resolves with whether no acknowledged deposit was lost. */
+/**
+ * Kills the leader `times` times and stops it as often, under load and with the default Raft timings. Resolves with
+ * whether every acknowledged deposit survived.
+ */
 export async function measureFailover(
   times: number,
   stop: AbortSignal,

@@ -4,11 +4,11 @@ import { Reply } from "../support/api-client.ts";
 import { sha256Of } from "../support/sha256.ts";
 import { Ledger, type LedgerClient } from "./ledger.ts";
 
-test("Campaign: a name is left alone while a deposit without an answer may still come to pass, behind any change", async () => {
+test("Campaign: a name is not changed again while a deposit with a lost response could still take effect after that change", async () => {
   const done = new AbortController();
   const ledger = new Ledger();
   const calls: string[] = [];
-  /** Removes whatever may be removed; asks again after a lost response. */
+  /** Makes the writer remove whatever it may, and retry after a lost response. */
   const random = () => (calls.at(-1)?.startsWith("lost") ? 0.9 : 0.05);
   const client: LedgerClient = {
     deposit: async (_node, name, body) => {
@@ -28,7 +28,7 @@ test("Campaign: a name is left alone while a deposit without an answer may still
       if (calls.length === 4) done.abort();
       return new Reply(204, {}, Buffer.alloc(0));
     },
-    edit: () => assert.fail("nothing is recounted"),
+    edit: () => assert.fail("no replica count is changed"),
   };
   await ledger.runWriters({ client, writers: 1, nodes: () => ["n1"], random, end: done.signal });
   assert.deepEqual(calls, ["lost kept/0/0", "deposited kept/0/0", "deposited kept/0/1", "removed kept/0/1"]);

@@ -1,3 +1,5 @@
+/** A campaign's ledger of acknowledged changes, and the writers that produce those changes. */
+
 import { randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import { wasNotSent } from "../linearizability/recorder.ts";
@@ -5,24 +7,24 @@ import type { ApiClient, Reply } from "../support/api-client.ts";
 import { between, pick, type Random, type Range } from "../support/seeded-random.ts";
 import { sha256Of } from "../support/sha256.ts";
 
-/** What the ledger needs of a depositor. */
+/** The client operations that the writers use. */
 export type LedgerClient = Pick<ApiClient, "deposit" | "edit" | "remove">;
 
-/** What may stand under a name. */
+/** One possible state of a name. */
 export type LedgerState =
   | { readonly type: "present"; readonly sha256: string; readonly replicas: number }
   | { readonly type: "absent" };
 
-/** One name of the ledger. Only one writer changes it, one request after the other. */
+/** One name in the ledger. A single writer changes it, one request at a time. */
 export interface LedgerEntry {
   readonly name: string;
-  /** One: what was acknowledged. More: an answer was lost, and any of them may stand. */
+  /** One state if the last change was acknowledged. Several if a response was lost; any of them may be the real one. */
   possible: readonly LedgerState[];
-  /** It was changed after its deposit, or that was tried. */
+  /** Whether a change was attempted after the deposit. */
   isEdited: boolean;
-  /** It may not be changed or removed any more. */
+  /** Whether the file may no longer be changed or removed. */
   isSpared: boolean;
-  /** An answer was lost, and what was asked for may happen yet: after anything else that is asked for now. */
+  /** Whether a response was lost. That request may still take effect, even after any later request. */
   isPending: boolean;
 }
 
@@ -31,7 +33,7 @@ export interface LedgerTotals {
   unknown: number;
 }
 
-/** Sizes and how often: most within one block, some over several, a few of more than one chunk. */
+/** File sizes with cumulative shares: most fit in one block, some span several, and a few exceed one chunk. */
 const sizes: readonly { readonly share: number; readonly bytes: Range }[] = [
   { share: 0.85, bytes: { from: 0, to: 6000 } },
   { share: 0.98, bytes: { from: 60_000, to: 140_000 } },
@@ -44,17 +46,17 @@ const replicaCounts = [1, 2, 3];
 const absent: LedgerState = { type: "absent" };
 
 /**
- * Everything that one cluster acknowledged, kept for its whole life: fresh names with 1 to 3 replicas, some of which are
- * recounted or removed later, and what others `adopt`. It is what the audit holds against every node.
+ * Every change that one cluster has ever acknowledged: new names with 1 to 3 replicas, some of which later get another
+ * replica count or are removed, plus the names added by `adopt`. The audits compare every node with it.
  */
 export class Ledger {
   readonly entries = new Map<string, LedgerEntry>();
   readonly totals: LedgerTotals = { acknowledged: 0, unknown: 0 };
-  /** Answers that the contract does not allow, in words. */
+  /** Descriptions of responses that the API contract does not allow. */
   readonly unexpectedResponses: string[] = [];
   #writers = 0;
 
-  /** Names that stand with two replicas or more as they were deposited: all their replicas are there to stay. */
+  /** Files with two or more replicas that were never changed, so none of their replicas is due for deletion. */
   unchangedFiles(): readonly { readonly name: string; readonly sha256: string }[] {
     return [...this.entries.values()].flatMap((entry) => {
       const fileState = knownState(entry);
@@ -63,7 +65,7 @@ export class Ledger {
     });
   }
 
-  /** Lets no client change or remove this name from now on; false when that was tried before. */
+  /** Stops the writers from changing or removing this name. Returns false if a change was already attempted. */
   spare(name: string): boolean {
     const entry = this.entries.get(name);
     if (entry === undefined || entry.isEdited) return false;
@@ -71,12 +73,12 @@ export class Ledger {
     return true;
   }
 
-  /** Takes over a name that others wrote, and do not any more. */
+  /** Adds a name that other clients wrote and have stopped writing. */
   adopt(name: string, fileState: LedgerState): void {
     this.entries.set(name, { name, possible: [fileState], isEdited: true, isSpared: true, isPending: false });
   }
 
-  /** Writers that deposit, recount and remove through any node, until `end`. */
+  /** Runs writers that deposit, change replica counts and remove through random nodes, until `end`. */
   async runWriters(options: {
     readonly client: LedgerClient;
     readonly writers: number;
@@ -121,14 +123,14 @@ export class Ledger {
     return { entry, after: { type: "present", sha256: sha256Of(bytes), replicas: pick(replicaCounts, random) }, bytes };
   }
 
-  /** Asks for one change, again after a lost response half of the time; then what may stand is noted. */
+  /** Sends one change, retries half of the time after a lost response, and records the possible states. */
   async #applyChange(
     change: Change,
     { client, nodes, random }: { client: LedgerClient; nodes: () => readonly string[]; random: Random },
   ): Promise<void> {
     const { entry, after, bytes } = change;
     const before = entry.possible;
-    // While it is under way either may stand in the entry meanwhile.
+    // While the request is in flight, either state is possible.
     entry.possible = [...before, after];
     let mayHaveHappened = false;
     for (let attempt = 0; attempt < 3; attempt++) {
@@ -167,13 +169,13 @@ export class Ledger {
 interface Change {
   readonly entry: LedgerEntry;
   readonly after: LedgerState;
-  /** Undefined: it needs none. */
+  /** Undefined for a removal or a change of the replica count. */
   readonly bytes: Buffer | undefined;
 }
 
 type Effect = "done" | "none" | "unknown";
 
-/** What is known to stand; undefined while more than one thing may. */
+/** The entry's state, or undefined while more than one is possible. */
 export function knownState(entry: LedgerEntry): LedgerState | undefined {
   return entry.possible.length === 1 ? entry.possible[0] : undefined;
 }
@@ -184,19 +186,19 @@ function send(client: LedgerClient, node: string, { entry, after, bytes }: Chang
   return client.deposit(node, entry.name, bytes, { replicas: after.replicas, digest: true, timeoutMs });
 }
 
-/** What an answer says; undefined when the contract does not allow it here. */
+/** The effect that a response implies, or undefined if the API contract does not allow that response here. */
 function effectOf(reply: Reply, { after, bytes }: Change, isRetry: boolean): Effect | undefined {
   const { status } = reply;
   if (status === 429 || status === 507) return "none";
   if (status === 503) return reply.slug === "not-enough-nodes" ? "none" : "unknown";
   if (status === 408) return "unknown";
-  // The attempt whose answer was lost may have removed it.
+  // An earlier attempt whose response was lost may have removed the file.
   if (after.type === "absent") return status === 204 || (status === 404 && isRetry) ? "done" : undefined;
   if (status !== 200 && status !== 201) return undefined;
   const { record } = reply;
   if (record.sha256 !== after.sha256 || record.replicas !== after.replicas) return undefined;
   if (bytes === undefined) return "done";
-  // A node that was paused since has its replica all the same.
+  // A node that has been paused since then still has its replica.
   const storedReplicas = record.placement.filter(({ state }) => state === "present" || state === "away").length;
   const isDurable = storedReplicas >= Math.floor(after.replicas / 2) + 1 || isRetry;
   return isDurable && (record.outcome === "created" || isRetry) ? "done" : undefined;

@@ -1,27 +1,29 @@
+/** Lets overlapping faults stop, pause and restart nodes, and restarts nodes that exit on their own. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterMember } from "../support/cluster-member.ts";
 
-/** A node that ended although no fault held it down. */
+/** A node that exited although no fault stopped it. */
 export interface UnexpectedExit {
   readonly member: ClusterMember;
-  /** How it ended, and the last it said. */
+  /** The exit status and the node's last output. */
   readonly text: string;
 }
 
 const pollIntervalMs = 50;
-/** As a service manager would wait. */
+/** Mimics a service manager's restart delay. */
 const restartAfterMs = 250;
 
 /**
- * The hands of all faults on one node. Faults overlap: it is down while any of them holds it down, paused while any holds it
- * paused, and runs again when the last one lets go.
+ * Controls one node for all faults. Faults overlap, so they are reference-counted: the node is down or paused while any
+ * fault holds it so, and runs again when the last one is undone.
  */
 export class NodeControl {
   readonly member: ClusterMember;
   #downCount = 0;
   #pauseCount = 0;
   #isStopping = false;
-  /** When it was last let go of, or started. */
+  /** When the node was last resumed or started. */
   #lastDisturbedMs = Number.NEGATIVE_INFINITY;
 
   constructor(member: ClusterMember) {
@@ -31,19 +33,19 @@ export class NodeControl {
   get id(): string {
     return this.member.id;
   }
-  /** Some fault holds it down or paused. */
+  /** Whether a fault is holding the node down or paused. */
   get isHeld(): boolean {
     return this.#downCount + this.#pauseCount > 0;
   }
 
-  /** Whether it has run without a break since then, awake and not held. */
+  /** Whether the node has been running since `ms` without being stopped or paused. */
   isUndisturbedSince(ms: number): boolean {
     return !this.isHeld && this.member.isRunning && this.#lastDisturbedMs <= ms;
   }
 
   /**
-   * `kill -9`, or SIGTERM; resolves once it is gone. Every call needs its own `bringUp`.
-   * @throws when it did not obey SIGTERM in time; then it is not held down.
+   * Sends SIGKILL or SIGTERM, and resolves once the node has exited. Every call needs a matching `bringUp`.
+   * @throws if the node does not exit in time after SIGTERM; it is then not held down.
    */
   async takeDown(how: "kill" | "stop"): Promise<void> {
     this.#downCount++;
@@ -64,10 +66,10 @@ export class NodeControl {
     if (this.#downCount === 0) this.start();
   }
 
-  /** SIGSTOP. Every call needs its own `resume`. */
+  /** Sends SIGSTOP. Every call needs a matching `resume`. */
   pause(): void {
     this.#pauseCount++;
-    // A node that is asked to stop is measured by how long that takes.
+    // Do not pause a node that is stopping, because its shutdown is timed.
     if (this.member.isRunning && !this.#isStopping) this.member.pause();
   }
 
@@ -77,7 +79,7 @@ export class NodeControl {
     if (this.#pauseCount === 0) this.member.resume();
   }
 
-  /** Starts it unless it runs or is held down. */
+  /** Starts the node unless it is running or held down. */
   start(): void {
     if (this.member.isRunning || this.#downCount > 0) return;
     this.#lastDisturbedMs = performance.now();
@@ -86,9 +88,7 @@ export class NodeControl {
   }
 }
 
-/**
- * Starts nodes again that ended although no fault holds them down, until `end`; hands each such end to `onExit`.
- */
+/** Restarts nodes that exit on their own, until `signal` is aborted. Reports each such exit to `onExit`. */
 export async function supervise(
   controls: readonly NodeControl[],
   onExit: (exit: UnexpectedExit) => void,

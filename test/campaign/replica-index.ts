@@ -1,23 +1,23 @@
+/** Finds replicas on a node's disk by digest, so that faults can damage them. */
+
 import { type LocatedReplica, locateReplicas, readHeader } from "../support/replicas-on-disk.ts";
 
-/** Where a node keeps which bytes. A header is read once: what lies in a replica's place never changes, unless by damage. */
+/** Each header is read only once, because the content at a location changes only through damage. */
 export class ReplicaIndex {
   readonly #dataDir: string;
-  /** By place. */
   #digestByLocation: ReadonlyMap<string, string> = new Map();
-  /** By digest. */
   #replicaByDigest: ReadonlyMap<string, LocatedReplica> = new Map();
 
   constructor(dataDir: string) {
     this.#dataDir = dataDir;
   }
 
-  /** A replica with this digest in its header, of those there were at the last `refresh`. */
+  /** A replica with this digest in its header, as of the last `refresh`. */
   replicaOf(sha256: string): LocatedReplica | undefined {
     return this.#replicaByDigest.get(sha256);
   }
 
-  /** Of every replica there was at the last `refresh`, what its header says. */
+  /** The digest in the header of every replica, as of the last `refresh`. */
   get digests(): readonly string[] {
     return [...this.#digestByLocation.values()];
   }

@@ -1,3 +1,5 @@
+/** A campaign client that rotates its secret under load, and checks that no node accepts an old one. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { getGlobalDispatcher } from "undici";
 import { basicAuth, type Credentials } from "../../cli/local/cluster-api.ts";
@@ -7,7 +9,9 @@ import { ApiClient, Reply, type TimedOutRequest } from "../support/api-client.ts
 import { between, type Random } from "../support/seeded-random.ts";
 
 const rotationIntervalMs = { from: 5000, to: 25_000 };
-/** A new secret is of use only to who learns of it: it is asked for until a node answers, however long the faults last. */
+/**
+ * The client must learn its new secret, so the rotation is retried until a node responds, however long the faults last.
+ */
 const retryPolicy = { limitMs: 600_000 };
 const probeTimeoutMs = 5000;
 
@@ -18,9 +22,9 @@ export interface RotatingSecretClientOptions {
   readonly onUnanswered: (request: TimedOutRequest) => void;
 }
 
-/** A depositor whose secret is replaced now and then, while its requests are under way. */
+/** An API client whose secret is rotated periodically while its requests are in flight. */
 export class RotatingSecretClient extends ApiClient {
-  /** Nodes that took a secret that had been replaced, in words. */
+  /** Descriptions of nodes that accepted an old secret. */
   readonly unexpectedResponses: string[] = [];
   readonly #nodes: ReadonlyMap<string, string>;
   #secret: string;
@@ -32,7 +36,7 @@ export class RotatingSecretClient extends ApiClient {
     this.#secret = credentials.secret;
   }
 
-  /** The same depositor by the library, which loses some of the answers. */
+  /** A library client for the same account, which drops some of its responses. */
   createLibraryClient(random: Random): LibraryClient {
     const { credentials } = this;
     return new LibraryClient({
@@ -53,7 +57,7 @@ export class RotatingSecretClient extends ApiClient {
     return secret === this.#secret ? reply : tooManyRequests;
   }
 
-  /** Replaces the secret again and again until `stop`; the last one is known when this resolves. */
+  /** Rotates the secret repeatedly until `stop`. The latest secret is known when this resolves. */
   async rotateSecrets(random: Random, stop: AbortSignal): Promise<void> {
     for (;;) {
       await delay(between(rotationIntervalMs, random), undefined, { signal: stop }).catch(() => undefined);
@@ -67,15 +71,15 @@ export class RotatingSecretClient extends ApiClient {
     }
   }
 
-  /** What was replaced must open nothing, wherever it is tried. */
+  /** Checks that the node rejects the old secret. */
   async #probe(node: string, previous: Credentials): Promise<void> {
     const headers = { authorization: basicAuth(previous) };
     const reply = await super
       .send(node, "GET", "/v1/clients/me", { headers, timeoutMs: probeTimeoutMs })
-      .catch(() => undefined); // it is down, or paused
-    if (reply?.status === 200) this.unexpectedResponses.push(`${node} takes a secret that was replaced`);
+      .catch(() => undefined); // the node is down or paused
+    if (reply?.status === 200) this.unexpectedResponses.push(`${node} accepts an old secret`);
   }
 }
 
-/** As of a node that has too much to do. */
+/** Mimics an overloaded node's response, which means that the request had no effect. */
 const tooManyRequests = new Reply(429, {}, Buffer.alloc(0));

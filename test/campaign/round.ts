@@ -1,3 +1,5 @@
+/** Runs one round of a campaign: load and faults on a cluster, followed by all audits. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Invocation } from "../linearizability/checker.ts";
 import { runClients } from "../linearizability/clients.ts";
@@ -24,29 +26,28 @@ import { waitHealed } from "./wait-healed.ts";
 
 export interface RoundOptions {
   readonly testbed: Testbed;
-  /** Another one for each round of a cluster: goes into names and bytes. */
+  /** Unique for each round of a cluster. It becomes part of file names and contents. */
   readonly tag: string;
   readonly seed: number;
-  /** How long faults strike; the audits come after. With 0 there is nothing but a start and the audits. */
+  /** How long faults are injected before the audits. With 0, the round only starts the cluster and audits it. */
   readonly durationMs: number;
   /** The faults to draw from; all of them by default. */
   readonly faults?: readonly Fault[];
   readonly coverage: FaultCoverage;
-  /** Ends the faults early; the audits are done all the same. */
+  /** Ends fault injection early. The audits still run. */
   readonly stop: AbortSignal;
 }
 
-/** What a round was made of. */
 export interface RoundStats {
   /** Operations of the history, those with unknown outcome included. */
   readonly operations: number;
-  /** Of those, how many outcomes were not learned. */
+  /** How many of those have an unknown outcome. */
   readonly unknown: number;
-  /** Changes of names that are kept, which were acknowledged. */
+  /** Acknowledged changes to names in the ledger. */
   readonly acknowledged: number;
-  /** Reads of the audits. */
+  /** Reads made by the audits. */
   readonly reads: number;
-  /** Intact replicas that records name, found on the disks. */
+  /** Intact replicas found on the disks that belong to records. */
   readonly replicas: number;
 }
 
@@ -56,29 +57,29 @@ export interface RoundReport {
   readonly history: readonly Invocation[];
 }
 
-/** By bare HTTP, and as many by the library. */
+/** This many clients use plain HTTP, and as many use the library. */
 const clients = 3;
 const writers = 3;
 const operationTimeoutMs = 3000;
-/** It asks other nodes, and again. */
+/** Longer, because the library retries and tries other nodes. */
 const libraryTimeoutMs = 10_000;
 const namesInUse = 4;
 const maxOperationsPerName = 400;
 const maxUnknownPerName = 12;
-/** What a file has that was deposited without a count. */
+/** The replica count of a file that is deposited without one. */
 const defaultReplicas = 2;
 const finalReaders = 8;
 const finalAttempts = 10;
 const finalRetryMs = 1000;
-/** What a healed cluster does not answer in this time is not late. */
+/** If a healed cluster has not responded within this time, the request is hung, not just slow. */
 const finalTimeoutMs = 60_000;
 
 /**
- * One round on a cluster: start, hurt, heal, judge, stop.
+ * One round on a cluster: start, inject faults, heal, audit, stop.
  *
- *   clients on few names, some by the library, while their secret is replaced ──► history ──► checker
- *   writers ──► ledger ──► every name from every node, records, disks      what was acknowledged is read in all later rounds too
- *   faults, overlapping ──► all undone ──► whole again in time?
+ *   clients on a few names (HTTP and library, with secret rotation) ──► history ──► checker
+ *   writers ──► ledger ──► audit of every name on every node, records and disks (again in all later rounds)
+ *   overlapping faults ──► all undone ──► healed in time?
  */
 export async function runRound(options: RoundOptions): Promise<RoundReport> {
   const round = new Round(options);
@@ -143,7 +144,7 @@ class Round {
     );
   }
 
-  /** Clients, writers and faults, for as long as the round shall last; every fault is undone at the end. */
+  /** Runs clients, writers and faults for the round's duration. Every fault is undone at the end. */
   async runUnderFaults(): Promise<void> {
     const { testbed, tag, seed, durationMs, faults = allFaults, coverage, stop } = this.#options;
     const { ledger } = testbed;
@@ -159,7 +160,7 @@ class Round {
       client.rotateSecrets(seededRandom(seed), end),
       ledger.runWriters({ client, writers, nodes: () => this.#nodes, random: seededRandom(seed), end }),
     ]);
-    // What fails here is the campaign itself: no node can make it fail.
+    // A rejection is a bug in the campaign itself, because no node behaviour can cause one.
     for (const result of results) if (result.status === "rejected") throw result.reason;
     this.#acknowledged = ledger.totals.acknowledged - before.acknowledged;
     for (const text of ledger.unexpectedResponses.slice(before.unexpectedResponses))
@@ -172,7 +173,7 @@ class Round {
     testbed.responses.markHealed(performance.now());
   }
 
-  /** Reads every name there is, from every node. */
+  /** Reads every name from every node. */
   async audit(): Promise<void> {
     const [client] = this.#requireStarted();
     const { testbed } = this.#options;
@@ -187,14 +188,14 @@ class Round {
     this.#records = listed.records;
   }
 
-  /** Ends the nodes in order, and looks at what they leave. */
+  /** Stops the nodes cleanly and audits their disks. */
   async stop(): Promise<void> {
     const { testbed } = this.#options;
     await Promise.all(
       testbed.cluster.members.map(async (member) => {
         const { code } = await member.stop();
         if (code !== 0)
-          this.addViolation("ended", `${member.id} was told to stop, and ended with ${code}: ${member.stderr}`);
+          this.addViolation("ended", `${member.id} got SIGTERM and exited with ${code}: ${member.stderr}`);
       }),
     );
     const { violations, replicas } = await auditDisks(testbed.cluster.members, this.#records);
@@ -232,11 +233,11 @@ class Round {
     const { ledger, rules } = this.#options.testbed;
     for (const { name, sha256 } of ledger.unchangedFiles()) {
       if (!rules.isDamaged(sha256)) continue;
-      for (const node of this.#nodes) await client.verify(node, name).catch(() => undefined); // the disk audit judges
+      for (const node of this.#nodes) await client.verify(node, name).catch(() => undefined); // the disk audit catches failures
     }
   }
 
-  /** The last word of the history on each name; what it says stands in the ledger from now on. */
+  /** Ends each shared name's history with a final read, and adds the result to the ledger. */
   async #readSharedNames(): Promise<void> {
     const [, recorder] = this.#requireStarted();
     const random = seededRandom(this.#options.seed);

@@ -1,3 +1,5 @@
+/** Sets up the cluster that a campaign runs on, with its proxies, ledger and monitors. */
+
 import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { Cluster } from "../support/cluster.ts";
@@ -12,38 +14,43 @@ import { ReplicaIndex } from "./replica-index.ts";
 import { RotatingSecretClient } from "./rotating-secret-client.ts";
 import { campaignRepair } from "./timings.ts";
 
-/** Of memory that is only taken as it is used. Smaller, it would be the fullest by far, and never left in peace. */
+/**
+ * Memory is allocated only as the disk is used. A smaller disk would be by far the fullest, and be rebalanced
+ * constantly.
+ */
 const smallDiskMiB = 16_384;
-/** Not one of those whose metadata may be damaged: these are the last. */
+/** Not one of the nodes whose metadata may be damaged, which come last. */
 const smallDiskIndex = 1;
 
-/** One cluster of real processes for a whole campaign: its folders, what it acknowledged and its client live from round to round. */
+/**
+ * One cluster of real processes for a whole campaign. Its data directories, ledger and client persist across rounds.
+ */
 export interface Testbed {
   readonly cluster: Cluster;
   /** One for each node. */
   readonly controls: readonly NodeControl[];
   readonly ledger: Ledger;
   readonly rules: DamageRules;
-  /** What lies on each node's disk, by id, as far as it was looked at. */
+  /** The replicas on each node's disk as of the last scan, by node id. */
   readonly replicas: ReadonlyMap<string, ReplicaIndex>;
   /** The nodes whose disk can be filled, by id. */
   readonly smallDisks: ReadonlyMap<string, SmallDisk>;
-  /** Why no disk can be filled here; undefined: one can. */
+  /** Why no disk can be filled on this machine, or undefined if one can. */
   readonly whyNoFullDisk: string | undefined;
   readonly logs: LogReader;
   readonly responses: ResponseMonitor;
   /** Registered when the cluster runs for the first time. */
   client(): Promise<RotatingSecretClient>;
-  /** Ends it; its folder goes, or stays to be looked at with all data directories in it. */
+  /** Stops the cluster, and removes its folder or keeps it with all data directories for inspection. */
   close(folder: "remove" | "keep"): Promise<void>;
 }
 
-/** Lays a cluster out behind proxies, one of its disks small if this machine allows; starts nothing. */
+/** Creates a cluster behind proxies, with one small disk if this machine allows it. Does not start the nodes. */
 export async function openTestbed(nodes: number): Promise<Testbed> {
   const disks = new Map<string, SmallDisk>();
   let whyNoFullDisk: string | undefined;
   const disk = await openSmallDisk(smallDiskMiB).catch((error: unknown) => {
-    whyNoFullDisk = `none may be mounted here: ${String(error)}`;
+    whyNoFullDisk = `cannot mount a file system here: ${String(error)}`;
     return undefined;
   });
   const cluster = await Cluster.create({

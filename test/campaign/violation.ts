@@ -1,16 +1,17 @@
 /**
- * What breaks a promise.
+ * A violation of a guarantee, as a campaign reports it.
  *
- *   lost             acknowledged bytes, or an acknowledged removal, that a healed cluster does not show
- *   non-linearizable a history that no order explains, or (undecided) one that the checker could not judge in its limits
- *   surprise         an answer that the contract does not allow
- *   not healed       no leader, a node not ready, replicas missing, or no answer, long after the last fault
- *   replicas         disks that do not hold what the records say
- *   unanswered       a request to an awake node of a healed cluster, neither answered nor reset within its limit
- *   orphaned blobs   blobs that no record names, or stages, long after the last fault
- *   leftover         bytes that a node should have removed when it stopped
- *   ended            a node that ended by itself, or did not when it was told to
- *   log              what a node must never say
+ *   lost             a healed cluster does not show an acknowledged deposit or removal
+ *   non-linearizable no sequential order explains a history
+ *   undecided        the checker reached its step limit on a history
+ *   surprise         a response that the API contract does not allow
+ *   not healed       no leader, a node not ready, replicas missing, or no response, long after the last fault
+ *   replicas         the disks do not match the records
+ *   unanswered       a running node of a healed cluster neither responded to a request nor reset it in time
+ *   orphaned blobs   blobs without a record, or stages, long after the last fault
+ *   leftover         data that a node should have removed when it stopped
+ *   ended            a node exited on its own, or did not exit cleanly on SIGTERM
+ *   log              a log line that must never appear
  */
 export interface Violation {
   readonly kind:

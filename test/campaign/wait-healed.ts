@@ -1,3 +1,5 @@
+/** Waits for a campaign's cluster to recover after the last fault. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { Testbed } from "./testbed.ts";
 
@@ -6,9 +8,9 @@ const attemptTimeoutMs = 5000;
 const retryDelayMs = 200;
 
 /**
- * Waits, after the last fault, until every node is ready, all know each other, there is a leader and every replica is present.
- * Nodes may still end and be started again meanwhile.
- * @throws with what is missing after minutes.
+ * Waits until every node is ready and connected, there is a leader, and every replica is present. Nodes may still exit
+ * and be restarted in the meantime.
+ * @throws with the unmet condition after three minutes.
  */
 export async function waitHealed({ cluster }: Testbed): Promise<void> {
   const deadline = performance.now() + healTimeoutMs;

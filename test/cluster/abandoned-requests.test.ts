@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DepositoClient } from "../../client/index.ts";
 import { startCluster } from "../support/cluster.ts";
 
-test("What a client gave up at a paused node, and did elsewhere, does not come back when the node wakes", async (t) => {
+test("A request that a client abandoned at a paused node and retried elsewhere has no effect when the node resumes", async (t) => {
   const cluster = await startCluster(t);
   const leader = await cluster.waitForLeader();
   const paused = cluster.members.find((member) => member !== leader);
@@ -21,7 +21,7 @@ test("What a client gave up at a paused node, and did elsewhere, does not come b
   ]);
   for (const name of names) await elsewhere.put(name, "third");
   paused.resume();
-  // It takes connections in their order, and ends once it has done what came with them.
+  // The node accepts connections in order, and exits only after it has handled their requests.
   await clientOf(paused.api).put("afterwards", "taken");
   await paused.stop();
   for (const name of names) assert.equal(await (await elsewhere.get(name)).text(), "third", name);

@@ -6,13 +6,13 @@ import { startCluster } from "../support/cluster.ts";
 const count = 1500;
 const nameOf = (at: number) => `many/${String(at).padStart(5, "0")}`;
 
-test("Many files: a node is killed in the middle of each, and everything is there in the end, or is named", async (t) => {
+test("Batch operations: putMany, getMany and removeMany each handle every file although a node is killed midway", async (t) => {
   const cluster = await startCluster(t, { nodes: 3 });
   const endpoints = cluster.members.map(({ api }) => api);
   const { clientId, secret } = await DepositoClient.register({ endpoints });
   const client = new DepositoClient({ endpoints, clientId, secret, retry: { limitMs: 60_000 } });
 
-  /** Goes through all results, and kills the leader, to which most requests go, after a third of them. */
+  /** Collects all results. After a third of them, kills the leader, which gets most of the requests. */
   async function withKilledLeader<T extends object>(results: AsyncIterable<T>): Promise<readonly T[]> {
     const all: T[] = [];
     const leader = await cluster.waitForLeader();
@@ -36,7 +36,7 @@ test("Many files: a node is killed in the middle of each, and everything is ther
     records.map(({ name }) => name),
     [...done],
   );
-  assert.equal(done.size, count, "each counted once, though some were sent again");
+  assert.equal(done.size, count, "each file is reported once, although some were retried");
 
   const got = await withKilledLeader(client.getMany(records));
   for (const file of got) assert.ok("bytes" in file && Buffer.from(file.bytes).toString() === `bytes of ${file.name}`);

@@ -11,7 +11,7 @@ import { Terminal } from "../support/terminal.ts";
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** What a command said with `--json`. */
+/** Parses the output of a command run with `--json`. */
 function objects(text: string): Json[] {
   return text
     .split("\n")
@@ -24,10 +24,10 @@ describe("Command line", () => {
   let folder: string;
   let environment: Record<string, string>;
 
-  /** One command of a person who works in `folder`. */
+  /** Runs a command with `folder` as its working directory. */
   const run = (args: readonly string[], where: RunIn = {}) => runDeposito(args, environment, { folder, ...where });
 
-  /** One that must succeed. */
+  /** Runs a command and asserts that it succeeds. */
   const done = async (args: readonly string[], where: RunIn = {}): Promise<Ran> => {
     const ran = await run(args, where);
     assert.equal(ran.code, 0, `${args.join(" ")}\n${ran.stderr}`);
@@ -50,7 +50,7 @@ describe("Command line", () => {
     assert.deepEqual(
       new Set(profile?.["endpoints"] as string[]),
       new Set(cluster.members.map(({ api }) => api)),
-      "a login learns the other nodes",
+      "login discovers the other nodes",
     );
   });
   after(async () => {
@@ -58,7 +58,7 @@ describe("Command line", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("a login keeps its secret in a file that only its owner can read, shows it only when asked, and replaces it", async () => {
+  test("login saves the secret in an owner-only file; profile show hides it by default, and profile rotate replaces it", async () => {
     const file = join(folder, "config", "deposito", "profiles.json");
     assert.equal(statSync(file).mode & 0o777, 0o600);
     const { profiles } = JSON.parse(readFileSync(file, "utf8")) as { profiles: { default: { secret: string } } };
@@ -68,10 +68,10 @@ describe("Command line", () => {
     await done(["profile", "rotate"]);
     await done(["ls"]);
     const old = await runDeposito(["ls"], { ...environment, DEPOSITO_CLIENT_SECRET: secret }, { folder });
-    assert.equal(old.code, 4, "the old secret has ended");
+    assert.equal(old.code, 4, "the old secret is rejected");
   });
 
-  test("a folder is deposited, compared, and retrieved byte for byte; what is there already is not sent again", async () => {
+  test("a folder is deposited, checked and retrieved byte for byte; unchanged files are not transferred again", async () => {
     mkdirSync(join(folder, "photos", "2026"), { recursive: true });
     const large = Buffer.alloc(3_000_000, "large ");
     writeFileSync(join(folder, "photos", "cat.jpg"), large);
@@ -85,7 +85,7 @@ describe("Command line", () => {
       (await done(["put", "photos/*.jpg", "--prefix", "photos/"])).stdout,
       /^unchanged {2}photos\/cat\.jpg {2}2\.9 MiB/,
     );
-    assert.match((await done(["check", "photos"])).stderr, /2 the same, 0 different, 0 not deposited/);
+    assert.match((await done(["check", "photos"])).stderr, /2 identical, 0 different, 0 not deposited/);
 
     assert.deepEqual((await done(["ls", "--names"])).stdout, "photos/\n");
     assert.deepEqual(
@@ -95,7 +95,11 @@ describe("Command line", () => {
     await done(["get", "photos/", "--output", "back"]);
     assert.deepEqual(readFileSync(join(folder, "back", "photos", "cat.jpg")), large);
     assert.equal(readFileSync(join(folder, "back", "photos", "2026", "açaí #1.jpg"), "utf8"), "small");
-    assert.deepEqual(readdirSync(join(folder, "back", "photos")).sort(), ["2026", "cat.jpg"], "nothing else is left");
+    assert.deepEqual(
+      readdirSync(join(folder, "back", "photos")).sort(),
+      ["2026", "cat.jpg"],
+      "no other files are left behind",
+    );
     const again = objects((await done(["get", "photos/", "--output", "back", "--json"])).stdout);
     assert.deepEqual(new Set(again.map(({ outcome }) => outcome)), new Set(["unchanged"]));
 
@@ -108,13 +112,13 @@ describe("Command line", () => {
     );
   });
 
-  test("standard input is deposited under the name it is given, and comes back on standard output", async () => {
+  test("put deposits standard input under the given name, and cat writes it to standard output", async () => {
     await done(["put", "-", "--name", "notes/today.txt"], { input: "first line\nsecond line\n" });
     assert.equal((await done(["cat", "notes/today.txt"])).stdout, "first line\nsecond line\n");
     assert.equal((await done(["cat", "notes/today.txt", "--range", "6-9"])).stdout, "line");
   });
 
-  test("a count is changed: a dry run says what would be copied, and --wait ends with all replicas there", async () => {
+  test("replicas: --dry-run prints what would be copied, and --wait returns when all replicas are present", async () => {
     await done(["put", "-", "--name", "count.txt", "--replicas", "1"], { input: "counted" });
     assert.match((await done(["replicas", "count.txt", "3", "--dry-run"])).stdout, /^would copy 14 B to n\d, n\d\n$/);
     const waited = await done(["replicas", "count.txt", "3", "--wait", "--json"]);
@@ -122,33 +126,37 @@ describe("Command line", () => {
     assert.match((await done(["stat", "count.txt"])).stdout, /n1 +present[^]*n2 +present|n2 +present[^]*n1 +present/);
   });
 
-  test("every way to end has its own exit code, and says what failed and what to do", async () => {
+  test("each kind of failure has its own exit code, and prints what failed and what to do", async () => {
     const [closed = 0] = await freePorts(1);
     await done(["put", "-", "--name", "there.txt"], { input: "there" });
     const cases: readonly (readonly [number, readonly string[], RegExp])[] = [
       [
         1,
         ["replicas", "there.txt", "9"],
-        /^error: 9 replicas were asked for.*\nhint: .*\nrequest-id: [0-9a-f-]{36}\n$/,
+        /^error: 9 replicas were requested.*\nhint: .*\nrequest-id: [0-9a-f-]{36}\n$/,
       ],
-      [2, [], /^Usage: deposito [^]*Exit codes:[^]*on a terminal: a menu/],
+      [2, [], /^Usage: deposito [^]*Exit codes:[^]*in a terminal to open an interactive menu/],
       [1, ["get", ".."], /^error: \.\.: the name has a '\.' or '\.\.' segment\nhint: /],
-      [2, ["ls", "--endpoint", ""], /^error: no node is named\nhint: /],
+      [2, ["ls", "--endpoint", ""], /^error: no node address was given\nhint: /],
       [2, ["puts"], /^error: unknown command 'puts'\n.*Did you mean put\?/],
-      [2, ["ls", "--profile", "nobody"], /^error: there is no profile nobody\nhint: there are default\n$/],
+      [
+        2,
+        ["ls", "--profile", "nobody"],
+        /^error: the profile nobody does not exist\nhint: available profiles: default\n$/,
+      ],
       [3, ["cat", "missing.txt"], /^error: missing\.txt: .*\nhint: deposito ls .*\nrequest-id: /],
       [3, ["share", "missing.txt"], /^error: missing\.txt: .*\nhint: deposito ls .*\nrequest-id: /],
-      [3, ["put", "missing-here.txt"], /^error: missing-here\.txt does not exist here\n$/],
-      [4, ["node", "drain", "n3"], /^error: this needs the admin token/],
+      [3, ["put", "missing-here.txt"], /^error: missing-here\.txt does not exist on this machine\n$/],
+      [4, ["node", "drain", "n3"], /^error: this command requires the cluster's admin token/],
       [5, ["put", "-", "--name", "there.txt", "--new"], /^error: .*\nhint: deposito stat /],
-      [6, ["ls", "--patience", "0", "--endpoint", `127.0.0.1:${closed}`], /error: no node answered: .*\nhint: /],
+      [6, ["ls", "--patience", "0", "--endpoint", `127.0.0.1:${closed}`], /error: no node responded: .*\nhint: /],
     ];
     const ran = await Promise.all(cases.map(([, args]) => run(args, { input: "other bytes" })));
     for (const [index, { code, stdout, stderr }] of ran.entries()) {
       const [expected, args, said] = cases[index] ?? assert.fail();
       assert.equal(code, expected, `${args.join(" ")}: ${stderr}`);
       assert.match(stderr, said);
-      assert.equal(stdout, "", "results and failures do not mix");
+      assert.equal(stdout, "", "a failure writes nothing to standard output");
     }
     const { code, stderr } = await run(["cat", "missing.txt", "--json"]);
     const [{ error, slug, status } = {}] = objects(stderr);
@@ -158,14 +166,20 @@ describe("Command line", () => {
     );
   });
 
-  test("a folder that an S3 program has made is no file to share, to print or to count", async () => {
+  test("share, cat and replicas do not treat an S3 folder marker as a file", async () => {
     const client = await cluster.registerClient();
     await client.deposit("n1", "photos/", "");
     const { clientId, secret } = client.credentials;
     const owner = { ...environment, DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: secret };
     const cases: readonly (readonly [readonly string[], RegExp])[] = [
-      [["share", "photos/"], /^error: photos\/ is a folder\nhint: a link opens one file: deposito ls .* photos\//],
-      [["share", "photos"], /^error: photos is a folder\nhint: a link opens one file: deposito ls .* photos\//],
+      [
+        ["share", "photos/"],
+        /^error: photos\/ is a folder\nhint: only single files can be shared; deposito ls .* photos\//,
+      ],
+      [
+        ["share", "photos"],
+        /^error: photos is a folder\nhint: only single files can be shared; deposito ls .* photos\//,
+      ],
       [["cat", "photos/"], /^error: photos\/ is a folder\nhint: deposito get photos\//],
       [["replicas", "photos", "3"], /^error: photos is a folder\nhint: deposito replicas photos\/ COUNT changes/],
     ];
@@ -176,7 +190,7 @@ describe("Command line", () => {
     }
   });
 
-  test("many files are removed only when that is confirmed", async (t) => {
+  test("rm --recursive removes files only after confirmation", async (t) => {
     await done(["put", "-", "--name", "old/1"], { input: "1" });
     await done(["put", "-", "--name", "old/2"], { input: "2" });
     const refused = await run(["rm", "--recursive", "old/"]);
@@ -189,18 +203,18 @@ describe("Command line", () => {
     assert.equal((await run(["ls", "old/"])).code, 3);
   });
 
-  test("on a terminal a bar shows how far the bytes are, and then the replicas", async (t) => {
+  test("on a terminal, a progress bar shows the bytes sent and then the replicas created", async (t) => {
     writeFileSync(join(folder, "movie.bin"), Buffer.alloc(40_000_000, "frames"));
     const put = Terminal.open(t, ["put", "movie.bin", "--replicas", "1"], { environment, folder });
     assert.equal(await put.exited, 0, put.text);
     assert.match(put.written, /movie\.bin {2}[█░]{20} +\d+ % .*\/ 38\.1 MiB/);
-    assert.equal(put.text, "created  movie.bin  38.1 MiB  1 replica", "the bar is gone at the end");
+    assert.equal(put.text, "created  movie.bin  38.1 MiB  1 replica", "the progress bar is erased at the end");
     const more = Terminal.open(t, ["replicas", "movie.bin", "3", "--wait"], { environment, folder });
     assert.equal(await more.exited, 0, more.text);
     assert.match(more.written, /replicating 1\/3/);
   });
 
-  test("an operator moves leadership, drains a node, lets one in and takes it out again", async () => {
+  test("an operator transfers leadership, drains a node, and adds and removes another", async () => {
     const operate = async (...args: readonly string[]): Promise<string> => {
       const token = { DEPOSITO_ADMIN_TOKEN: cluster.secrets.DEPOSITO_ADMIN_TOKEN };
       const { code, stdout, stderr } = await runDeposito(args, { ...environment, ...token }, { folder });
@@ -209,7 +223,10 @@ describe("Command line", () => {
     };
     assert.equal(await operate("leader", "n1"), "n1\n");
     await operate("node", "drain", "n3");
-    assert.match(await operate("status"), /^test: n1 leads.*\n3 of 3 voters up; 1 more may fail\n[^]*n3 .*draining/);
+    assert.match(
+      await operate("status"),
+      /^test: n1 is the leader.*\n3 of 3 voters up; 1 more may fail\n[^]*n3 .*draining/,
+    );
     await operate("node", "drain", "n3", "--cancel");
 
     const n4 = await cluster.createSpareNode("n4");
@@ -218,19 +235,19 @@ describe("Command line", () => {
     const { host, port } = n4.node.peer;
     assert.equal(await operate("node", "add", "n4", `${host}:${port}`, "--wait"), "n4  is a voter\n");
     const drained = await operate("node", "drain", "n4", "--wait");
-    assert.equal(drained, "n4  has no replicas left, and stays a member\n");
+    assert.equal(drained, "n4  has no replicas left and stays a member\n");
     n4.expectExit();
     assert.equal(await operate("node", "remove", "n4", "--wait"), "n4  is removed\n");
   });
 
-  test("a client does not mind that the node it asks first is killed", async () => {
+  test("a command fails over to the next node when the first one is killed", async () => {
     await done(["put", "-", "--name", "survivor.txt", "--replicas", "3"], { input: "still here" });
     const [{ endpoints } = {}] = objects((await done(["profile", "show", "--json"])).stdout);
     const [first] = endpoints as string[];
     await cluster.members.find(({ api }) => api === first)?.kill();
     const { stdout, stderr } = await done(["cat", "survivor.txt"]);
     assert.equal(stdout, "still here");
-    assert.match(stderr, /does not answer .*asking the next node/);
-    assert.equal((await done(["cat", "survivor.txt"])).stderr, "", "the next command asks another one first");
+    assert.match(stderr, /is not responding .*trying the next node/);
+    assert.equal((await done(["cat", "survivor.txt"])).stderr, "", "the next command starts with another node");
   });
 });

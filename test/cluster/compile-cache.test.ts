@@ -7,20 +7,20 @@ import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { serve, temporaryFolder, writeConfig } from "../support/serve.ts";
 
-test("Start: a node keeps its compiled code for the next start while it runs, as it may be killed", async (t) => {
+test("Startup: a node writes its compile cache while it is running, because it may be killed later", async (t) => {
   const folder = temporaryFolder(t);
   const [api = 0, peer = 0] = await freePorts(2);
   const nodes = localNodes({ count: 1, apiPort: () => api, peerPort: () => peer, dataDir: (id) => join(folder, id) });
   const cache = join(folder, "cache");
   const configFile = writeConfig(folder, nodes, newSecrets());
-  // Tests have a place of their own for it, where it may lie already.
+  // Tests use their own compile cache directory, which may already be populated.
   const environment = { XDG_CACHE_HOME: cache, NODE_COMPILE_CACHE: "" };
   const node = serve(t, { id: "n1", configFile, environment });
   const giveUpAt = performance.now() + hangTimeoutMs;
   const isKept = () =>
     existsSync(cache) && readdirSync(cache, { recursive: true, withFileTypes: true }).some((each) => each.isFile());
   while (!isKept()) {
-    assert.ok(performance.now() < giveUpAt, "nothing is kept");
+    assert.ok(performance.now() < giveUpAt, "no compile cache was written");
     assert.ok(node.isRunning, node.stderr);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }

@@ -7,7 +7,7 @@ import { startCluster } from "../support/cluster.ts";
 const folderBits = 0o700;
 const fileBits = 0o600;
 
-/** The folder itself, and all in it. A running node may have deleted some of it when it is looked at. */
+/** The folder and everything in it. A running node may delete some of these paths before they are checked. */
 function pathsIn(folder: string): readonly string[] {
   return [folder, ...readdirSync(folder, { recursive: true, encoding: "utf8" }).map((name) => join(folder, name))];
 }
@@ -20,7 +20,7 @@ function openPaths(folder: string): readonly string[] {
   });
 }
 
-test("Data directory: no other account reads anything in it, also where it was open before", async (t) => {
+test("Data directory: only the owner can read it, even if its permissions were wider before the start", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const node = cluster.node("n1");
   const folder = join(cluster.folder, "n1");

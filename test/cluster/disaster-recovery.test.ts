@@ -9,7 +9,7 @@ import { type Cluster, startCluster } from "../support/cluster.ts";
 import { deleteReplica, replicasIn } from "../support/replicas-on-disk.ts";
 import { type Ran, runDeposito } from "../support/run-deposito.ts";
 
-/** A cluster, what was deposited in it, and the commands of an operator. */
+/** A recovery drill: a cluster, the files deposited in it, and the operator's backup and restore commands. */
 class Drill {
   readonly cluster: Cluster;
   readonly client: ApiClient;
@@ -38,7 +38,7 @@ class Drill {
     return runDeposito([name, "--config", configFile, "--node", node, ...options], { ...secrets });
   }
 
-  /** @throws when it does not succeed. */
+  /** @throws if the command fails. */
   async succeed(name: "backup" | "restore", node: string, ...options: string[]): Promise<Ran> {
     const ran = await this.command(name, node, ...options);
     assert.equal(ran.code, 0, ran.stderr);
@@ -49,30 +49,30 @@ class Drill {
     await Promise.all(this.cluster.members.map((member) => member.kill()));
   }
 
-  /** Takes everything but the blobs. */
+  /** Deletes the hard state, the log and the catalog, and keeps the blobs. */
   destroyMetadata(id: string): void {
     const { dataDir } = this.cluster.node(id);
     for (const name of readdirSync(dataDir).filter((each) => /^(hard-state|log-|catalog-)/.test(each)))
       rmSync(join(dataDir, name), { recursive: true });
   }
 
-  /** The group that a node belongs to, by its own word. */
+  /** The id of the cluster that the node last founded, according to its log. */
   groupOf(id: string): string {
     const founded = this.cluster
       .node(id)
       .logLines(2000)
       .map((line) => JSON.parse(line) as { readonly msg: string; readonly cluster?: string })
-      .filter(({ msg }) => msg === "group founded");
-    return founded.at(-1)?.cluster ?? assert.fail(`${id} was never founded`);
+      .filter(({ msg }) => msg === "cluster founded");
+    return founded.at(-1)?.cluster ?? assert.fail(`${id} never founded a cluster`);
   }
 
-  /** Every file through every node, as it was. */
+  /** Asserts that every node serves every file with its original bytes and version. */
   async assertAll(): Promise<void> {
     for (const { id } of this.cluster.members)
       for (const [name, { bytes, version }] of this.files) {
         const reply = await this.client.retrieve(id, name);
         assert.equal(reply.status, 200, `${name} from ${id}: ${reply.slug}`);
-        assert.ok(reply.bytes.equals(bytes), `${name} from ${id} has other bytes`);
+        assert.ok(reply.bytes.equals(bytes), `${name} from ${id} has different bytes`);
         assert.equal(reply.header("deposito-version"), String(version));
       }
   }
@@ -83,14 +83,14 @@ async function drill(t: Parameters<typeof startCluster>[0]): Promise<Drill> {
   return new Drill(cluster, await cluster.registerClient());
 }
 
-test("A group that lost the metadata of a majority is restored from a backup: every file is there again", async (t) => {
+test("A cluster that lost the metadata on a majority of its nodes is restored from a backup with every file", async (t) => {
   const d = await drill(t);
   const { cluster, client, file } = d;
   await d.deposit(8, 2);
   await d.deposit(4, 3);
   assert.match((await d.succeed("backup", "n2", "--out", file)).stdout, /cluster test .* 12 files/);
   const former = d.groupOf("n1");
-  // One node will have lost a small and a large replica besides, of files that the backup knows.
+  // One node also loses a small and a large replica of files that are in the backup.
   const onN3 = (await replicasIn(cluster.node("n3").dataDir)).toSorted((a, b) => a.sizeBytes - b.sizeBytes);
   const lost = [onN3.at(0), onN3.at(-1)].filter((replica) => replica !== undefined);
   assert.ok(lost[0] !== lost[1]);
@@ -99,32 +99,32 @@ test("A group that lost the metadata of a majority is restored from a backup: ev
   for (const id of ["n1", "n2"]) d.destroyMetadata(id);
   for (const { location } of lost) await deleteReplica(location);
 
-  await t.test("metadata that is still there is replaced only when that is said", async () => {
+  await t.test("restore overwrites existing metadata only with --replace", async () => {
     const refused = await d.command("restore", "n3", "--from", file);
     assert.equal(refused.code, 1);
-    assert.match(refused.stderr, /holds the metadata of the group .*--replace/);
+    assert.match(refused.stderr, /holds the metadata of cluster .*--replace/);
     for (const { id } of cluster.members) await d.succeed("restore", id, "--from", file, "--replace");
   });
 
-  await t.test("the new group has every file of the backup, in the version it had", async () => {
+  await t.test("the new cluster has every file of the backup, with its original version", async () => {
     await cluster.start();
     assert.notEqual(d.groupOf("n1"), former);
     assert.equal(d.groupOf("n3"), d.groupOf("n1"));
     await d.assertAll();
   });
 
-  await t.test("what is not on a disk any more is made anew, and what came after the backup is not known", async () => {
-    await cluster.eventually("the lost replicas are back", async () => {
+  await t.test("missing replicas are repaired, and files deposited after the backup do not exist", async () => {
+    await cluster.eventually("the lost replicas are repaired", async () => {
       for (const { sha256 } of lost) if (!(await cluster.replicasOnDisk(sha256)).includes("n3")) return undefined;
       return true;
     });
     await cluster.waitFullyReplicated();
     assert.equal((await client.record("n2", "late")).slug, "file-not-found");
     const again = (await client.deposit("n2", "late", randomBytes(100), { replicas: 3 })).record;
-    assert.ok(again.version > late.version, "no version is given twice");
+    assert.ok(again.version > late.version, "versions are not reused");
   });
 
-  await t.test("it lives like any other: a node is killed, and comes back", async () => {
+  await t.test("the restored cluster survives a node being killed and restarted", async () => {
     const leader = await cluster.waitForLeader();
     await leader.kill();
     const next = await cluster.waitForLeader(leader);
@@ -135,14 +135,14 @@ test("A group that lost the metadata of a majority is restored from a backup: ev
   });
 });
 
-test("The directory of the one node that is left is backup enough: with what its log had beyond its catalog", async (t) => {
+test("An offline backup of the one surviving node is enough, and includes log entries that its catalog had not applied", async (t) => {
   const d = await drill(t);
   await d.deposit(8, 3);
-  await d.assertAll(); // two nodes are enough for a deposit: the third must have heard of it, too
+  await d.assertAll(); // two nodes are enough to commit a deposit, so make sure that the third has it too
   await d.killAll();
   for (const id of ["n1", "n2"]) d.destroyMetadata(id);
   const online = await d.command("backup", "n3", "--out", d.file);
-  assert.match(online.stderr, /n3 .* does not run.*--offline/);
+  assert.match(online.stderr, /n3 .* is not running.*--offline/);
   await d.succeed("backup", "n3", "--out", d.file, "--offline");
   assert.equal(statSync(d.file).mode & 0o077, 0, "only its owner may read it");
   for (const { id } of d.cluster.members) await d.succeed("restore", id, "--from", d.file, "--replace");
@@ -150,7 +150,7 @@ test("The directory of the one node that is left is backup enough: with what its
   await d.assertAll();
 });
 
-test("A restored group and its former one never mix", async (t) => {
+test("A restored cluster never mixes with the old one", async (t) => {
   const d = await drill(t);
   const { cluster, file } = d;
   await d.deposit(5, 3);
@@ -162,24 +162,27 @@ test("A restored group and its former one never mix", async (t) => {
     await d.succeed("restore", id, "--from", file, "--replace");
   }
 
-  await t.test("a restored node that meets a running one of the former group refuses to start", async () => {
+  await t.test("a restored node refuses to start if it reaches a running node of the old cluster", async () => {
     const member = cluster.node("n1");
     member.start();
     member.expectExit();
     assert.equal((await member.exited).code, 1);
-    assert.match(member.stderr, /the group .* runs, and knows it by another data directory.*given up is stopped/);
+    assert.match(
+      member.stderr,
+      /the cluster .* is running and knows it by another data directory.*abandon the running cluster, stop all/,
+    );
   });
 
   const aside = join(cluster.folder, "set-aside");
-  await t.test("a group is not founded before every node was restored", async () => {
+  await t.test("the cluster is not founded until every node has been restored", async () => {
     await former.kill();
     renameSync(former.dataDir, aside);
     for (const member of cluster.members) member.start();
-    await cluster.eventually("a restored node says who was not restored", async () => {
+    await cluster.eventually("a restored node logs which node was not restored", async () => {
       const said = cluster
         .node("n1")
         .logLines(100)
-        .find((line) => line.includes("bring another catalog"));
+        .find((line) => line.includes("were not restored from the same backup"));
       return said?.includes('"n3"') === true ? true : undefined;
     });
     await former.kill();
@@ -190,12 +193,12 @@ test("A restored group and its former one never mix", async (t) => {
     await d.assertAll();
   });
 
-  await t.test("a directory of the former group that comes back is not answered", async () => {
+  await t.test("a node that starts with a data directory of the old cluster is ignored", async () => {
     await former.kill();
     rmSync(former.dataDir, { recursive: true });
     renameSync(aside, former.dataDir);
     former.start();
-    await cluster.eventually("it is alone", async () =>
+    await cluster.eventually("the old node finds no leader", async () =>
       (await readiness(former.api)).reasons.includes("no leader is known") ? true : undefined,
     );
     await d.deposit(3, 2);
@@ -205,7 +208,7 @@ test("A restored group and its former one never mix", async (t) => {
   });
 });
 
-test("A backup founds a group of fewer nodes: those that are gone are forgotten, and their replicas made elsewhere", async (t) => {
+test("A backup can be restored to fewer nodes: the missing nodes are removed, and their replicas are re-created elsewhere", async (t) => {
   const d = await drill(t);
   const { cluster, file } = d;
   await d.deposit(8, 2);
@@ -220,13 +223,13 @@ test("A backup founds a group of fewer nodes: those that are gone are forgotten,
   const members = cluster.members.slice(0, 2);
   for (const member of members) member.start();
   await cluster.waitReady(members);
-  await cluster.eventually("n3 is forgotten", async () =>
+  await cluster.eventually("n3 is removed from the status", async () =>
     (await cluster.status())?.nodes.every(({ id }) => id !== "n3") ? true : undefined,
   );
   for (const [name, { bytes }] of d.files) {
     const { record } = await d.client.record("n1", name);
     if (record.placement.every(({ state }) => state === "missing")) {
-      assert.ok(record.replicas === 1 && gone.has(record.sha256), `${name} lay on n3 alone`);
+      assert.ok(record.replicas === 1 && gone.has(record.sha256), `${name} was stored only on n3`);
       continue;
     }
     const reply = await d.client.retrieve("n2", name);

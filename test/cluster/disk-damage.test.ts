@@ -15,7 +15,7 @@ import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 
-/** A replica with these bytes, no bit of it damaged, lies on each of the nodes again. */
+/** Waits until each of the nodes has an intact replica with this digest again. */
 async function waitRepaired(cluster: Cluster, sha256: string, nodes: readonly string[]) {
   await cluster.eventually("all replicas are intact again", async () => {
     const intact = await cluster.replicasOnDisk(sha256);
@@ -24,16 +24,16 @@ async function waitRepaired(cluster: Cluster, sha256: string, nodes: readonly st
   await cluster.waitFullyReplicated();
 }
 
-/** The bytes, whichever node is asked and however often: never others. */
+/** Asserts that each node in `from` serves exactly these bytes. */
 async function assertServed(client: ApiClient, name: string, bytes: Uint8Array, from: readonly string[] = nodeIds) {
   for (const node of from) {
     const reply = await client.retrieve(node, name);
     assert.equal(reply.status, 200, `${name} from ${node}: ${reply.slug}`);
-    assert.ok(reply.bytes.equals(bytes), `${name} from ${node} has other bytes`);
+    assert.ok(reply.bytes.equals(bytes), `${name} from ${node} has different bytes`);
   }
 }
 
-/** Of each part one byte; test/storage/blobs/blob-format.test.ts has every bit. */
+/** One byte offset in each part of a replica. test/storage/blobs/blob-format.test.ts covers every bit. */
 const damages = (sizeBytes: number) => ({
   "its header": 40,
   "its middle": headerBytes + Math.floor(sizeBytes / 2),
@@ -54,7 +54,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
         assert.ok(!(await cluster.replicasOnDisk(sha256)).includes("n1"), `${where} is damaged`);
         struck.push({ name, bytes, sha256 });
       }
-      // A node remembers small files that it was given a moment ago.
+      // The restart clears the node's cache of recently deposited small files.
       await cluster.node("n1").restart();
       await cluster.waitReady();
       for (const { name, bytes } of struck) await assertServed(client, name, bytes, ["n1", "n1", "n3"]);
@@ -63,7 +63,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     });
   }
 
-  await t.test("a range that touches the damage is right too", async () => {
+  await t.test("a range that overlaps the damage is served correctly", async () => {
     const bytes = randomBytes(5 * blockBytes);
     const { sha256 } = (await client.deposit("n1", "range", bytes, { replicas: 3 })).record;
     flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), headerBytes + 3 * blockBytes + 5);
@@ -79,7 +79,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     await waitRepaired(cluster, sha256, nodeIds);
   });
 
-  await t.test("a door without a replica reads the other one, and the damaged one is replaced", async () => {
+  await t.test("a coordinator without a replica reads the intact one, and the damaged one is replaced", async () => {
     const bytes = randomBytes(200_000);
     const { sha256, placement } = (await client.deposit("n1", "remote", bytes, { replicas: 2 })).record;
     const holders = placement.map(({ node }) => node);
@@ -101,7 +101,7 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     }
   });
 
-  await t.test("a replica whose file was cut short is replaced", async () => {
+  await t.test("a truncated replica is replaced", async () => {
     for (const keptBytes of [0, 200_000]) {
       const [name, bytes] = [`cut/${keptBytes}`, randomBytes(300_000)];
       const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
@@ -111,42 +111,49 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
     }
   });
 
-  await t.test("with every replica damaged it is an error, never bad bytes, and a new deposit heals it", async () => {
-    const [name, bytes] = ["lost", randomBytes(2000)];
-    const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
-    // Doors remember small files that they took in.
-    await Promise.all(cluster.members.map((member) => member.kill()));
-    for (const { dataDir } of cluster.members) flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 7);
-    await cluster.start();
-    for (const node of nodeIds)
-      await cluster.eventually(`${node} says that it is lost`, async () => {
-        const { status, slug } = await client.retrieve(node, name);
-        assert.ok(status === 410 || status === 503, `${node}: ${status} ${slug}`);
-        return slug === "file-lost" || undefined;
-      });
-    await cluster.eventually("the record tells that none is left", async () =>
-      (await client.record("n2", name)).record.placement.every(({ state }) => state === "damaged") ? true : undefined,
-    );
-    const again = await client.deposit("n2", name, bytes, { replicas: 3 });
-    assert.equal(again.status, 200, again.bytes.toString());
-    await assertServed(client, name, bytes);
-    await client.remove("n1", name);
-  });
+  await t.test(
+    "if every replica is damaged, a read fails instead of returning bad bytes, and a new deposit repairs the file",
+    async () => {
+      const [name, bytes] = ["lost", randomBytes(2000)];
+      const { sha256 } = (await client.deposit("n1", name, bytes, { replicas: 3 })).record;
+      // A coordinator caches the small files that it received.
+      await Promise.all(cluster.members.map((member) => member.kill()));
+      for (const { dataDir } of cluster.members)
+        flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 7);
+      await cluster.start();
+      for (const node of nodeIds)
+        await cluster.eventually(`${node} reports the file as lost`, async () => {
+          const { status, slug } = await client.retrieve(node, name);
+          assert.ok(status === 410 || status === 503, `${node}: ${status} ${slug}`);
+          return slug === "file-lost" || undefined;
+        });
+      await cluster.eventually("the record shows every replica as damaged", async () =>
+        (await client.record("n2", name)).record.placement.every(({ state }) => state === "damaged") ? true : undefined,
+      );
+      const again = await client.deposit("n2", name, bytes, { replicas: 3 });
+      assert.equal(again.status, 200, again.bytes.toString());
+      await assertServed(client, name, bytes);
+      await client.remove("n1", name);
+    },
+  );
 
-  await t.test("damage late in every replica breaks the download off, and what came before is right", async () => {
-    const bytes = randomBytes(80 * blockBytes);
-    const { sha256 } = (await client.deposit("n1", "late", bytes, { replicas: 3 })).record;
-    for (const { dataDir } of cluster.members)
-      flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 70 * blockBytes);
-    await assert.rejects(client.retrieve("n1", "late").then(({ status }) => assert.notEqual(status, 503)));
-    const head = await client.retrieve("n2", "late", { range: `bytes=0-${60 * blockBytes - 1}` });
-    if (head.status === 206) assert.ok(head.bytes.equals(bytes.subarray(0, 60 * blockBytes)));
-    else assert.ok([410, 503].includes(head.status), `${head.status}`);
-    await client.remove("n1", "late");
-  });
+  await t.test(
+    "damage near the end of every replica aborts the download, and the bytes before it are correct",
+    async () => {
+      const bytes = randomBytes(80 * blockBytes);
+      const { sha256 } = (await client.deposit("n1", "late", bytes, { replicas: 3 })).record;
+      for (const { dataDir } of cluster.members)
+        flipReplicaByte(await locateByDigest(dataDir, sha256), headerBytes + 70 * blockBytes);
+      await assert.rejects(client.retrieve("n1", "late").then(({ status }) => assert.notEqual(status, 503)));
+      const head = await client.retrieve("n2", "late", { range: `bytes=0-${60 * blockBytes - 1}` });
+      if (head.status === 206) assert.ok(head.bytes.equals(bytes.subarray(0, 60 * blockBytes)));
+      else assert.ok([410, 503].includes(head.status), `${head.status}`);
+      await client.remove("n1", "late");
+    },
+  );
 });
 
-/** Files that were acknowledged, with their bytes. */
+/** Acknowledged files with their bytes. */
 class Deposited {
   readonly #client: ApiClient;
   readonly #files = new Map<string, Buffer>();
@@ -161,7 +168,7 @@ class Deposited {
     });
     return await Promise.all(turns);
   }
-  /** Every one of them through `node`, and the same list as through another node. */
+  /** Asserts that `node` serves every file, and lists the same records as `other`. */
   async assertAll(node: string, other: string): Promise<void> {
     for (const [name, bytes] of this.#files) await assertServed(this.#client, name, bytes, [node]);
     const [here, there] = [
@@ -173,7 +180,7 @@ class Deposited {
   }
 }
 
-/** Two nodes do not see in the same moment that a third one has died. */
+/** Drops the health fields, because two nodes do not notice at the same moment that a third is down. */
 function withoutStanding(list: unknown): unknown {
   const { records } = list as {
     readonly records: readonly (RecordBody & { readonly state?: string; readonly remedy?: string })[];
@@ -181,7 +188,7 @@ function withoutStanding(list: unknown): unknown {
   return records.map(({ placement: _, state: __, remedy: ___, ...record }) => record);
 }
 
-/** Kills the node, lets the others go on, damages it, and starts it again. */
+/** Kills the node, deposits through the others, damages the node's data with `act`, and restarts it. */
 async function strike(cluster: Cluster, member: ClusterMember, files: Deposited, act: () => void): Promise<void> {
   await member.kill();
   const other = nodeIds.find((id) => id !== member.id) ?? "n1";
@@ -193,7 +200,7 @@ async function strike(cluster: Cluster, member: ClusterMember, files: Deposited,
   await files.assertAll(member.id, other);
 }
 
-/** Whether its word counts in a majority again: the third node is down while it is asked. */
+/** Asserts that the node counts towards a majority again, by depositing while another node is down. */
 async function assertVotes(cluster: Cluster, member: ClusterMember, files: Deposited): Promise<void> {
   const third = cluster.members.find((other) => other !== member && other.id !== "n1") ?? cluster.node("n1");
   await third.kill();
@@ -207,7 +214,7 @@ async function assertVotes(cluster: Cluster, member: ClusterMember, files: Depos
   }
 }
 
-test("A node whose metadata is damaged comes back from its peers and serves no wrong data", async (t) => {
+test("A node with damaged metadata recovers from its peers and serves no wrong data", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const files = new Deposited(client);
@@ -240,23 +247,28 @@ test("A node whose metadata is damaged comes back from its peers and serves no w
     await assertVotes(cluster, member, files);
   });
 
-  await t.test("both slots of the hard-state file are damaged: it refuses, and the others go on", async () => {
-    await member.kill();
-    for (const offset of [100, 4096 + 100]) damage(join(member.dataDir, "hard-state"), offset);
-    member.start();
-    member.expectExit();
-    const { code } = await member.exited;
-    assert.equal(code, 1);
-    assert.equal(member.stderr.split("\n").length, 1, member.stderr);
-    assert.match(member.stderr, /^deposito: .*hard-state/);
-    await files.add("n1", 2, 2);
-    await files.assertAll("n1", "n2");
-  });
+  await t.test(
+    "both slots of the hard-state file are damaged: the node refuses to start, and the others keep serving",
+    async () => {
+      await member.kill();
+      for (const offset of [100, 4096 + 100]) damage(join(member.dataDir, "hard-state"), offset);
+      member.start();
+      member.expectExit();
+      const { code } = await member.exited;
+      assert.equal(code, 1);
+      assert.equal(member.stderr.split("\n").length, 1, member.stderr);
+      assert.match(member.stderr, /^deposito: .*hard-state/);
+      await files.add("n1", 2, 2);
+      await files.assertAll("n1", "n2");
+    },
+  );
 });
 
 const skip = await whyNoSmallDisk();
 
-test("A full disk stops one node at most: the cluster lives and loses nothing", { skip }, async (t: TestContext) => {
+test("A full disk stops at most one node: the cluster keeps serving and loses nothing", {
+  skip,
+}, async (t: TestContext) => {
   const disks = new Map([
     ["n2", await openSmallDisk(64)],
     ["n3", await openSmallDisk(64)],
@@ -271,7 +283,7 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
   member.expectExit();
   const acknowledged = new Map<string, Buffer>();
   let count = 0;
-  /** A new file; its record, or the slug of the refusal. A node that ends in the middle answers nothing. */
+  /** Deposits a new file. Returns its record, the refusal's status and slug, or "no answer" if the node exited. */
   const deposit = async (replicas: number, through: readonly string[] = nodeIds) => {
     const [name, bytes] = [`f${count++}`, randomBytes(100_000)];
     const node = through[count % through.length] ?? "n1";
@@ -283,34 +295,39 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
   };
   const presentOf = (answer: string | RecordBody) =>
     typeof answer === "string" ? answer : answer.placement.filter(({ state }) => state === "present").length;
-  /** Free space is measured once a second: what is written until then could take the last of it. */
+  /** Free space is measured once a second, and writes until then could use up the rest. */
   const knowsItIsFull = (id: string) =>
-    cluster.eventually(`${id} knows how full its disk is`, async () => {
+    cluster.eventually(`${id} reports that its disk is nearly full`, async () => {
       const own = (await cluster.statusOf(cluster.node(id)))?.nodes.find((node) => node.id === id);
       return own !== undefined && own.freeBytes !== null && own.freeBytes < 1 << 20 ? true : undefined;
     });
   for (let index = 0; index < 12; index++) assert.equal(presentOf(await deposit(3)), 3);
 
-  await t.test("below minFreeBytes it takes no more bytes: its replicas are missing until there is room", async () => {
-    diskOf("n3").fill(512 << 10);
-    await knowsItIsFull("n3");
-    await cluster.eventually("n3 takes no bytes", async () => (presentOf(await deposit(3)) === 2 ? true : undefined));
-    for (let index = 0; index < 6; index++) assert.equal(presentOf(await deposit(2)), 2);
-    assert.ok(member.isRunning);
-  });
+  await t.test(
+    "below minFreeBytes a node accepts no new replicas, which stay missing until there is free space",
+    async () => {
+      diskOf("n3").fill(512 << 10);
+      await knowsItIsFull("n3");
+      await cluster.eventually("n3 accepts no replicas", async () =>
+        presentOf(await deposit(3)) === 2 ? true : undefined,
+      );
+      for (let index = 0; index < 6; index++) assert.equal(presentOf(await deposit(2)), 2);
+      assert.ok(member.isRunning);
+    },
+  );
 
-  await t.test("reads and removals go on there", async () => {
+  await t.test("the full node still serves reads and removals", async () => {
     const [[name, bytes] = assert.fail("nothing was acknowledged")] = acknowledged;
     assert.ok((await client.retrieve("n3", name)).bytes.equals(bytes));
     assert.equal((await client.remove("n3", name)).status, 204);
     acknowledged.delete(name);
     const digest = sha256Of(bytes);
-    await cluster.eventually("its bytes are gone from every disk", async () =>
+    await cluster.eventually("the file's replicas are deleted from every disk", async () =>
       (await cluster.replicasOnDisk(digest)).length === 0 ? true : undefined,
     );
   });
 
-  await t.test("where too few nodes have room, the answer is 507 and nothing is stored", async () => {
+  await t.test("if too few nodes have free space, the response is 507 and nothing is stored", async () => {
     diskOf("n2").fill(512 << 10);
     await knowsItIsFull("n2");
     await cluster.eventually("a deposit is refused for lack of space", async () =>
@@ -319,16 +336,16 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
     assert.equal((await client.record("n1", `f${count - 1}`)).slug, "file-not-found");
     assert.equal(presentOf(await deposit(1)), 1);
     diskOf("n2").free();
-    // Each door hears of it by itself.
+    // Each coordinator learns of the free space separately.
     for (const coordinator of nodeIds)
-      await cluster.eventually(`n2 takes bytes again, as ${coordinator} knows`, async () =>
+      await cluster.eventually(`${coordinator} places replicas on n2 again`, async () =>
         presentOf(await deposit(3, [coordinator])) === 2 ? true : undefined,
       );
   });
 
-  await t.test("with not a byte left it ends by itself, and the others go on", async (sub) => {
-    await cluster.eventually("n3 has ended", async () => {
-      diskOf("n3").fill(0); // anew each time: LevelDB gives space back when it compacts
+  await t.test("a node with no free space at all exits, and the others keep serving", async (sub) => {
+    await cluster.eventually("n3 has exited", async () => {
+      diskOf("n3").fill(0); // refill each time, because LevelDB frees space when it compacts
       const answer = await deposit(2);
       if (typeof answer === "string") assert.match(answer, /^(no answer|503 |507 )/);
       return member.isRunning ? undefined : true;
@@ -340,11 +357,11 @@ test("A full disk stops one node at most: the cluster lives and loses nothing", 
   });
 
   await t.test(
-    "started on the full disk it does no harm; with space again it comes back and becomes whole",
+    "starting the node on the full disk does no harm; with free space it rejoins and its replicas are repaired",
     async (sub) => {
       member.start();
       for (let index = 0; index < 6; index++) assert.equal(presentOf(await deposit(2, ["n1", "n2"])), 2);
-      sub.diagnostic(member.isRunning ? "it runs" : `it ended: ${member.stderr}`);
+      sub.diagnostic(member.isRunning ? "n3 is running" : `n3 exited: ${member.stderr}`);
       diskOf("n3").free();
       await member.restart();
       await cluster.waitReady();

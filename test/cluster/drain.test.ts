@@ -30,7 +30,7 @@ test("Drain", async (t) => {
     try {
       await act(load);
       const before = load.acknowledged.size;
-      await cluster.eventually("deposits go on", async () => load.acknowledged.size > before + 10 || undefined);
+      await cluster.eventually("deposits continue", async () => load.acknowledged.size > before + 10 || undefined);
     } finally {
       await load.stop();
       assert.deepEqual(await reads.stop(), []);
@@ -41,7 +41,7 @@ test("Drain", async (t) => {
   };
 
   await t.test(
-    "the leader is drained under load with no failed read or deposit, and nothing is left on it",
+    "the leader is drained under load with no failed read or deposit, and no replica is left on it",
     async () => {
       const load = await underLoad(async () => {
         const answer = await cluster.adminRequest("n2", "POST", `/v1/cluster/nodes/${drained}/drain`);
@@ -58,7 +58,8 @@ test("Drain", async (t) => {
           () => JSON.stringify(left),
         );
       });
-      // A deposit that was on its way when the drain began may still have named it; nothing else is collected so soon.
+      // A deposit that was in flight when the drain started may still have chosen this node. Nothing else is
+      // garbage-collected this soon.
       const onDisk = async () => (await cluster.allReplicasOnDisk()).get(drained);
       await cluster.eventually(
         `the disk of ${drained} has no blob`,
@@ -67,20 +68,23 @@ test("Drain", async (t) => {
       );
       const elsewhere = [...(await cluster.allReplicasOnDisk()).values()].flat().map(({ sha256 }) => sha256);
       const deposited = [...files.values(), ...[...load.acknowledged.values()].map(({ sha256 }) => sha256)];
-      assert.deepEqual(elsewhere.toSorted(), [...deposited, ...deposited].toSorted(), "each of them twice");
-      assert.deepEqual(await load.lostFrom(drained), [], "it still serves");
+      assert.deepEqual(elsewhere.toSorted(), [...deposited, ...deposited].toSorted(), "each file has two replicas");
+      assert.deepEqual(await load.lostFrom(drained), [], "the drained node still serves every file");
     },
   );
 
-  await t.test("once the drain is cancelled it takes replicas again, and every file stays whole", async () => {
-    await underLoad(async () => {
-      const cancelled = await cluster.adminRequest("n3", "DELETE", `/v1/cluster/nodes/${drained}/drain`);
-      assert.deepEqual(cancelled, { status: 202, body: { id: drained, membership: "voter" } });
-      await cluster.eventually(`${drained} takes replicas`, async () => {
-        const node = await statusOfDrained();
-        return node?.condition === "up" && node.replicas.present > 0 ? true : undefined;
+  await t.test(
+    "after the drain is cancelled the node accepts replicas again, and every file stays fully replicated",
+    async () => {
+      await underLoad(async () => {
+        const cancelled = await cluster.adminRequest("n3", "DELETE", `/v1/cluster/nodes/${drained}/drain`);
+        assert.deepEqual(cancelled, { status: 202, body: { id: drained, membership: "voter" } });
+        await cluster.eventually(`${drained} accepts replicas`, async () => {
+          const node = await statusOfDrained();
+          return node?.condition === "up" && node.replicas.present > 0 ? true : undefined;
+        });
       });
-    });
-    for (const [name, sha256] of files) assert.ok((await cluster.replicasOnDisk(sha256)).length >= 2, name);
-  });
+      for (const [name, sha256] of files) assert.ok((await cluster.replicasOnDisk(sha256)).length >= 2, name);
+    },
+  );
 });

@@ -12,7 +12,7 @@ test("Failover", async (t) => {
   const client = await cluster.registerClient();
 
   await t.test(
-    "a leader that is stopped hands leadership over and exits with 0; deposits go on, none is lost",
+    "a stopped leader transfers leadership and exits with 0; deposits continue and none is lost",
     async (sub) => {
       const load = new DepositLoad({ client, nodes, writers: 4, replicas: 2, sizeBytes: 500 });
       sub.after(() => load.stop());
@@ -25,7 +25,7 @@ test("Failover", async (t) => {
   );
 
   await t.test(
-    "3 replicas on two live nodes: the deposit succeeds, and becomes whole after the third returns",
+    "a deposit with 3 replicas succeeds on two live nodes, and is fully replicated after the third returns",
     async () => {
       await cluster.node("n3").kill();
       const { record } = await client.deposit("n1", "f", "three of two", { replicas: 3 });
@@ -41,7 +41,7 @@ test("Failover", async (t) => {
     },
   );
 
-  await t.test("a paused leader that wakes up answers no stale read", async (sub) => {
+  await t.test("a paused leader serves no stale read when it resumes", async (sub) => {
     await depositForPauses(client, "n1");
     let answered = 0;
     for (let round = 0; round < 4; round++) {
@@ -53,7 +53,7 @@ test("Failover", async (t) => {
     assert.ok(answered > 0, "no read was answered at all");
   });
 
-  await t.test("a minority refuses, and says so", async () => {
+  await t.test("a minority refuses requests with no-quorum", async () => {
     await cluster.node("n2").kill();
     await cluster.node("n3").kill();
     const replies = await Promise.all([
@@ -70,7 +70,7 @@ test("Failover", async (t) => {
     assert.equal(
       (await client.send("n1", "GET", "/v1/cluster")).status,
       503,
-      "even the status needs to know the client",
+      "the status also fails, because it must authenticate the client",
     );
     assert.equal((await client.send("n1", "GET", "/livez")).status, 200);
   });

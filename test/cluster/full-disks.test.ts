@@ -9,11 +9,11 @@ import { openSmallDisk, whyNoSmallDisk } from "../support/small-disk.ts";
 const nodeIds = ["n1", "n2", "n3"] as const;
 const diskMiB = 96;
 const minFreeBytes = 48 << 20;
-/** Most lie in files that they share, the others in a file each. */
+/** Most of these sizes are stored in segments; the rest get a file each. */
 const sizes = [200_000, 120_000, 250_000, 400_000];
 const concurrency = 8;
 
-/** Deposits on every node until one is refused; what was acknowledged. */
+/** Deposits through every node until a deposit is refused. Returns the acknowledged files. */
 async function depositUntilFull(client: ApiClient, prefix: string): Promise<ReadonlyMap<string, Buffer>> {
   const acknowledged = new Map<string, Buffer>();
   let count = 0;
@@ -34,7 +34,7 @@ async function depositUntilFull(client: ApiClient, prefix: string): Promise<Read
   return acknowledged;
 }
 
-test("Full disks: deposits are refused, all else goes on, and with a third of the files removed there is room again", {
+test("Full disks: only deposits are refused, and removing a third of the files frees their space", {
   skip: await whyNoSmallDisk(),
 }, async (t) => {
   const disks = new Map<string, Awaited<ReturnType<typeof openSmallDisk>>>();
@@ -47,15 +47,15 @@ test("Full disks: deposits are refused, all else goes on, and with a third of th
   const client = await cluster.registerClient();
   const files = new Map(await depositUntilFull(client, "first"));
   const first = files.size;
-  assert.ok(first > 50, `${first} files make it full`);
-  // Two of three files that share one are left: more than half of it is needed.
+  assert.ok(first > 50, `only ${first} files fit on the disk`);
+  // Two thirds of the files in each segment remain, so more than half of it is still live.
   const removed = [...files.keys()].filter((_, at) => at % 3 === 1);
   await inParallel(removed, concurrency, async (name) => {
     assert.equal((await client.remove("n1", name)).status, 204);
     files.delete(name);
   });
   const again = new Map<string, Buffer>();
-  await cluster.eventually("there is room for most of what was removed", async () => {
+  await cluster.eventually("most of the removed files' space can be reused", async () => {
     for (const [name, bytes] of await depositUntilFull(client, `again/${again.size}`)) again.set(name, bytes);
     return again.size >= 0.7 * removed.length ? true : undefined;
   });

@@ -1,8 +1,13 @@
+/**
+ * The child process of large-file.test.ts. It runs one transfer with only the client library loaded, so that its peak
+ * memory can be measured.
+ */
+
 import { once } from "node:events";
 import { DepositoClient } from "../../client/index.ts";
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 
-/** What a process that runs nothing but the library shall do, as JSON in its arguments. */
+/** The transfer to run, passed as JSON in the first argument. */
 export interface Transfer {
   readonly direction: "put" | "get";
   readonly endpoints: readonly string[];
@@ -11,7 +16,7 @@ export interface Transfer {
   readonly sizeBytes: number;
 }
 
-/** What it tells at its end. */
+/** What the process reports to its parent when it finishes. */
 export interface TransferReport {
   readonly sizeBytes: number;
   readonly sha256: string;
@@ -24,7 +29,7 @@ const transfer = JSON.parse(process.argv[2] ?? "") as Transfer;
 let retries = 0;
 const client = new DepositoClient({ ...transfer, retry: { onRetry: () => retries++ } });
 
-/** In the middle, the first time, it says so and waits for a word. */
+/** The first time it is halfway through, the process notifies its parent and waits for a reply. */
 let hasReportedHalf = false;
 async function* pauseAtHalf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let bytes = 0;
@@ -49,7 +54,7 @@ async function get(): Promise<{ readonly sizeBytes: number; readonly sha256: str
   const { stream, sha256 } = await client.get(name);
   let sizeBytes = 0;
   for await (const chunk of pauseAtHalf(stream)) sizeBytes += chunk.byteLength;
-  return { sizeBytes, sha256 }; // a stream that ends was verified
+  return { sizeBytes, sha256 }; // the library has verified any stream that ends without an error
 }
 
 const done = await (transfer.direction === "put" ? put() : get());

@@ -10,12 +10,12 @@ import type { ClusterMember } from "../support/cluster-member.ts";
 import type { Transfer, TransferReport } from "./large-file-child.ts";
 
 const child = fileURLToPath(new URL("large-file-child.ts", import.meta.url));
-/** 2048 for the long form; the memory must not tell the difference. */
+/** Use 2048 for the long run. Memory use must not depend on the size. */
 const sizeMiB = Number(process.env["DEPOSITO_TEST_FILE_MIB"] ?? 64);
 const sizeBytes = sizeMiB * 1024 * 1024;
 const mostMiB = 200;
 
-/** Runs one transfer in a process of its own, and kills the node it talks to when half of the bytes went by. */
+/** Runs one transfer in a child process, and kills its coordinator halfway through. */
 async function transferOver(coordinator: ClusterMember, transfer: Transfer): Promise<TransferReport> {
   const process = fork(child, [JSON.stringify(transfer)]);
   const { promise, resolve, reject } = Promise.withResolvers<TransferReport>();
@@ -23,11 +23,11 @@ async function transferOver(coordinator: ClusterMember, transfer: Transfer): Pro
     if (message !== "half") return resolve(message as TransferReport);
     void coordinator.kill().then(() => process.send("go on"));
   });
-  process.once("exit", (code) => reject(new Error(`the process of the transfer ended with ${code}`)));
+  process.once("exit", (code) => reject(new Error(`the transfer process exited with ${code}`)));
   return await promise;
 }
 
-test(`Library: a file of ${sizeMiB} MiB goes in and out while its node is killed, within ${mostMiB} MiB of memory`, async (t) => {
+test(`Library: a file of ${sizeMiB} MiB is deposited and retrieved within ${mostMiB} MiB of memory while its coordinator is killed`, async (t) => {
   const cluster = await startCluster(t);
   const [n1, n2, n3] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
   const { clientId, secret } = await DepositoClient.register({ endpoints: [n1.api] });
@@ -47,7 +47,7 @@ test(`Library: a file of ${sizeMiB} MiB goes in and out while its node is killed
   );
   for (const done of [put, get]) {
     assert.deepEqual([done.sizeBytes, done.sha256], [sizeBytes, sha256]);
-    assert.ok(done.retries > 0, "the node was not missed");
-    assert.ok(done.peakMiB <= mostMiB, `${done.peakMiB} MiB were needed`);
+    assert.ok(done.retries > 0, "the transfer was not retried");
+    assert.ok(done.peakMiB <= mostMiB, `peak memory was ${done.peakMiB} MiB`);
   }
 });

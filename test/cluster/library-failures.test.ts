@@ -6,22 +6,22 @@ import { dropResponse, flipAfter, startFaultyProxy } from "../client/support/fau
 import { pseudoBytes } from "../client/support/pseudo-bytes.ts";
 import { startCluster } from "../support/cluster.ts";
 
-/** More than the buffers between two processes hold: a killed node cannot have handed out all of it. */
+/** More than the socket buffers hold, so a killed node cannot already have sent all of it. */
 const sizeBytes = 24 * 1024 * 1024;
 
-test("Library: nodes die, wires break, bytes are damaged", async (t) => {
+test("Library: killed nodes, broken connections and corrupted bytes", async (t) => {
   const cluster = await startCluster(t);
   const endpoints = cluster.members.map(({ api }) => api);
   const credentials = await DepositoClient.register({ endpoints });
   const retries: Retry[] = [];
   const retry = { onRetry: (retry: Retry) => retries.push(retry) };
   const client = new DepositoClient({ endpoints, ...credentials, retry });
-  /** Behind a bad wire at first; what is not repeated there goes to the node itself. */
+  /** A client with these endpoints: usually a faulty proxy first, then a real node for the retries. */
   const through = (...urls: readonly string[]) => new DepositoClient({ endpoints: urls, ...credentials, retry });
   const [first, second, third] = endpoints as [string, string, string];
   t.beforeEach(() => void retries.splice(0));
 
-  await t.test("the node that takes a deposit is killed in the middle, and another takes it", async () => {
+  await t.test("a deposit fails over to another node when its coordinator is killed midway", async () => {
     const coordinator = cluster.node(0);
     const halfThenKill = async function* () {
       let sent = 0;
@@ -38,7 +38,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await cluster.waitReady();
   });
 
-  await t.test("the node that hands out a file is killed, and another goes on where it was", async () => {
+  await t.test("a download resumes at another node when its coordinator is killed", async () => {
     const own = through(second, third, first);
     const coordinator = cluster.node(1);
     const file = await own.get("killed/put");
@@ -60,7 +60,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await cluster.waitReady();
   });
 
-  await t.test("a deposit, an edit and a removal whose answers were lost count as done", async () => {
+  await t.test("a deposit, an edit and a removal succeed although their first responses are lost", async () => {
     const lossy = () => startFaultyProxy(second, { toClient: () => dropResponse });
     const created = await through(await lossy(), third).put("lost", "once", { ifNoneMatch: "*", replicas: 1 });
     assert.equal(created.outcome, "created");
@@ -72,7 +72,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await assert.rejects(client.stat("lost"), { slug: "file-not-found" });
   });
 
-  await t.test("a refusal stands when another depositor was the reason", async () => {
+  await t.test("a retry is still refused if another writer caused the failed precondition", async () => {
     await client.put("taken", "by another");
     const lossy = await startFaultyProxy(second, { toClient: () => dropResponse });
     await assert.rejects(through(lossy, third).put("taken", "mine", { ifNoneMatch: "*" }), {
@@ -80,7 +80,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     });
   });
 
-  await t.test("bytes that are damaged on their way are noticed at either end", async () => {
+  await t.test("bytes corrupted in transit are detected in both directions", async () => {
     const toNode = () => startFaultyProxy(second, { toNode: () => flipAfter(sizeBytes / 2) });
     const inMemory = await new Response(toReadableStream(pseudoBytes(sizeBytes))).bytes();
     await assert.rejects(through(await toNode()).put("damaged", inMemory), { slug: "digest-mismatch", status: 422 });
@@ -95,7 +95,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await assert.rejects(file.bytes(), DigestMismatch);
   });
 
-  await t.test("a stream that can be read only once is not begun again", async () => {
+  await t.test("a stream that can be read only once is not retried", async () => {
     let passed = 0;
     const broken = await startFaultyProxy(second, {
       toNode: () => (bytes) => ((passed += bytes.length) > sizeBytes / 2 ? undefined : bytes),
@@ -104,7 +104,7 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await assert.rejects(client.stat("once"), { slug: "file-not-found" });
   });
 
-  await t.test("a transfer ends at once when it is aborted, and leaves nothing", async () => {
+  await t.test("an aborted transfer stops immediately and stores nothing", async () => {
     const stop = new AbortController();
     const reason = new Error("changed my mind");
     const onProgress = ({ bytes }: { readonly bytes: number }) => bytes > sizeBytes / 4 && stop.abort(reason);
@@ -122,26 +122,23 @@ test("Library: nodes die, wires break, bytes are damaged", async (t) => {
     await assert.rejects(file.bytes(), reason);
   });
 
-  await t.test(
-    "without a majority it comes back when it was told to, and goes through once there is one again",
-    async () => {
-      await cluster.node(1).kill();
-      await cluster.node(2).kill();
-      const seen: Retry[] = [];
-      const onRetry = (retry: Retry) => {
-        seen.push(retry);
-        for (const member of cluster.members) if (retry.pauseMs > 0 && !member.isRunning) member.start();
-      };
-      const patient = new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 60_000, onRetry } });
-      assert.equal((await patient.put("quorum", "x")).size, 1);
-      const refusal = seen.map(({ error }) => error).find((error) => error instanceof DepositoProblem);
-      assert.deepEqual([refusal?.slug, refusal?.status, refusal?.retryAfterSeconds], ["no-quorum", 503, 1]);
-      const pauses = seen.map(({ pauseMs }) => pauseMs);
-      assert.ok(Math.max(...pauses) >= 1000, `Retry-After: 1, and it paused for ${pauses.join(", ")} ms`);
-    },
-  );
+  await t.test("without a majority the client honours Retry-After, and succeeds once a majority is back", async () => {
+    await cluster.node(1).kill();
+    await cluster.node(2).kill();
+    const seen: Retry[] = [];
+    const onRetry = (retry: Retry) => {
+      seen.push(retry);
+      for (const member of cluster.members) if (retry.pauseMs > 0 && !member.isRunning) member.start();
+    };
+    const patient = new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 60_000, onRetry } });
+    assert.equal((await patient.put("quorum", "x")).size, 1);
+    const refusal = seen.map(({ error }) => error).find((error) => error instanceof DepositoProblem);
+    assert.deepEqual([refusal?.slug, refusal?.status, refusal?.retryAfterSeconds], ["no-quorum", 503, 1]);
+    const pauses = seen.map(({ pauseMs }) => pauseMs);
+    assert.ok(Math.max(...pauses) >= 1000, `Retry-After was 1, but the client paused for ${pauses.join(", ")} ms`);
+  });
 
-  await t.test("when no node answers, the error names each and why", async () => {
+  await t.test("when no node responds, the error lists each node with its reason", async () => {
     await Promise.all(cluster.members.map((member) => member.kill()));
     await assert.rejects(
       new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 500 } }).cluster(),

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { DepositoClient, DepositoProblem, type FileRecordJson } from "../../client/index.ts";
 import { startCluster } from "../support/cluster.ts";
 
-test("Library: files on a cluster that is well", async (t) => {
+test("Library: file operations on a healthy cluster", async (t) => {
   const cluster = await startCluster(t);
   const endpoints = cluster.members.map(({ api }) => api);
   const registered = await DepositoClient.register({ endpoints, label: "library" });
   const client = new DepositoClient({ endpoints, ...registered });
 
-  await t.test("what was deposited is read back, with what is known of it", async () => {
+  await t.test("a deposited file is read back with its metadata", async () => {
     const record = await client.put("notes/olá.txt", "good morning", { replicas: 3, contentType: "text/plain" });
     assert.equal(record.outcome, "created");
     const file = await client.get("notes/olá.txt");
@@ -41,7 +41,7 @@ test("Library: files on a cluster that is well", async (t) => {
     }
   });
 
-  await t.test("a part is read, and a whole file only if it changed", async () => {
+  await t.test("get supports ranges and ifNoneMatch", async () => {
     const { etag } = await client.put("part", "0123456789");
     const part = await client.get("part", { range: { start: 2, end: 5 } });
     assert.deepEqual([await part.text(), part.range, part.size], ["234", { start: 2, end: 5 }, 10]);
@@ -50,7 +50,7 @@ test("Library: files on a cluster that is well", async (t) => {
     await assert.rejects(client.get("part", { range: { start: 5, end: 5 } }), RangeError);
   });
 
-  await t.test("a record is read, changed as it was seen, and removed", async () => {
+  await t.test("a record is read, edited with ifMatch, and removed", async () => {
     await client.put("edited", "x", { replicas: 1 });
     const plan = await client.planEdit("edited", { replicas: 3 });
     assert.equal(plan.copyTo.length, 2);
@@ -63,7 +63,7 @@ test("Library: files on a cluster that is well", async (t) => {
     await assert.rejects(client.stat("edited"), { slug: "file-not-found", status: 404 });
   });
 
-  await t.test("all records are listed in name order, folders as one when asked for", async () => {
+  await t.test("records are listed in name order, and a delimiter groups them into folders", async () => {
     const names = ["l/a", "l/b/1", "l/b/2", "l/c", "l/\u{ff5e}", "l/\u{1f600}"];
     for (const name of names) await client.put(name, name);
     const listed: FileRecordJson[] = [];
@@ -79,16 +79,19 @@ test("Library: files on a cluster that is well", async (t) => {
     assert.equal((await client.page({ prefix: "l/", limit: 2 })).next, "l/b/1");
   });
 
-  await t.test("a name that a URL would change is refused, and nothing is deposited under another", async () => {
-    for (const name of ["a/../b", "./a", "", "\ud800"])
-      await assert.rejects(
-        async () => await client.put(name, "x"),
-        (error) => error instanceof DepositoProblem && error.slug === "invalid-name" && error.status === 400,
-      );
-    await assert.rejects(client.stat("b"), { slug: "file-not-found" });
-  });
+  await t.test(
+    "a name that URL normalization would change is refused, and nothing is deposited under another name",
+    async () => {
+      for (const name of ["a/../b", "./a", "", "\ud800"])
+        await assert.rejects(
+          async () => await client.put(name, "x"),
+          (error) => error instanceof DepositoProblem && error.slug === "invalid-name" && error.status === 400,
+        );
+      await assert.rejects(client.stat("b"), { slug: "file-not-found" });
+    },
+  );
 
-  await t.test("a client tells what it has, and changes its secret", async () => {
+  await t.test("a client reads its account and rotates its secret", async () => {
     const { clientId, label } = await client.account();
     assert.deepEqual([clientId, label], [registered.clientId, "library"]);
     const renewed = await client.rotateSecret();

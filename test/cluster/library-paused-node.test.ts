@@ -16,16 +16,16 @@ const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? Date.now() % 1_000_000)
 test("Library: three real nodes, one of which is paused", async (t) => {
   t.diagnostic(`seed ${seed}`);
   const cluster = await startCluster(t);
-  await t.test("a get and a put are answered by the others, before anything is given up or waited for", () =>
+  await t.test("a get and a put are served by the other nodes without waiting for a timeout or a backoff", () =>
     besidePaused(cluster),
   );
   await t.test(
-    "files stay linearizable while answers get lost, nodes are paused in turn, and the secret is replaced",
+    "files stay linearizable while responses are lost, nodes are paused one at a time, and the secret is rotated",
     () => staysLinearizable(cluster),
   );
 });
 
-/** With the usual settings: 15 s of patience, and 30 s of silence that are granted to a node. */
+/** Uses the default settings: a retry timeout of 15 s, and 30 s for which a node may be silent. */
 async function besidePaused(cluster: Cluster): Promise<void> {
   const leader = await cluster.waitForLeader();
   const follower = cluster.members.find((member) => member !== leader);
@@ -38,7 +38,7 @@ async function besidePaused(cluster: Cluster): Promise<void> {
     const endpoints = [paused, ...others].map(({ api }) => api);
     paused.pause();
     try {
-      // While there is no leader, a node may say so.
+      // Until a new leader is elected, the other nodes may refuse requests.
       if (paused === leader) await cluster.waitForLeader(leader);
       const client = new DepositoClient({ endpoints, ...credentials, retry });
       await client.put(paused.id, "bytes");
@@ -89,7 +89,7 @@ async function staysLinearizable(cluster: Cluster): Promise<void> {
   assert.deepEqual(recorder.unexpectedResponses, []);
   const verdict = checkHistory(recorder.history);
   assert.equal(verdict.type, "linearizable", verdict.type === "violation" ? describeViolation(verdict) : verdict.type);
-  assert.ok(client.lostResponses > 0, "no answer was lost");
+  assert.ok(client.lostResponses > 0, "no response was lost");
 }
 
 async function pausedWhile(member: ClusterMember, act: () => Promise<void>): Promise<void> {
@@ -101,7 +101,7 @@ async function pausedWhile(member: ClusterMember, act: () => Promise<void>): Pro
   }
 }
 
-/** Resolves when so many more operations have their answers. */
+/** Resolves when `more` further operations have completed. */
 async function answered(recorder: Recorder, more: number): Promise<void> {
   const count = () => recorder.history.filter(({ outcome }) => outcome !== undefined).length;
   const enough = count() + more;

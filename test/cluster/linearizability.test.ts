@@ -7,11 +7,14 @@ import { openTestbed } from "../campaign/testbed.ts";
 
 const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? Date.now() % 1_000_000);
 const durationMs = 20_000;
-/** Some seeds leave no majority for most of a round, which then proves little: more rounds follow until so many are answered. */
+/**
+ * With some seeds most of a round has no majority, which proves little. Rounds repeat until this many operations got a
+ * response.
+ */
 const leastAnswered = 50;
 const mostRounds = 4;
 
-test("Linearizability: files stay linearizable, and all that was acknowledged stays, under faults over faults", async (t) => {
+test("Linearizability: under overlapping faults, files stay linearizable and no acknowledged change is lost", async (t) => {
   t.diagnostic(`seed ${seed}`);
   const testbed = await openTestbed(3);
   t.after(() => testbed.close("remove"));
@@ -25,11 +28,11 @@ test("Linearizability: files stay linearizable, and all that was acknowledged st
     assert.deepEqual(violations, []);
     answered += stats.operations - stats.unknown;
   }
-  assert.ok(answered >= leastAnswered, `${answered} operations were answered`);
-  assert.ok(coverage.total >= 5, "too few faults struck");
+  assert.ok(answered >= leastAnswered, `only ${answered} operations got a response`);
+  assert.ok(coverage.total >= 5, "too few faults were injected");
 });
 
-test("Linearizability: replicas removed under a running node are replaced, also those that it has cached", async (t) => {
+test("Linearizability: replicas deleted from a running node's disk are replaced, including those that it has cached", async (t) => {
   const testbed = await openTestbed(3);
   t.after(() => testbed.close("remove"));
   const faults = allFaults.filter(({ name }) => name === "remove replicas by hand");

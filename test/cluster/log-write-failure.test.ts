@@ -5,10 +5,10 @@ import type { ClusterMember } from "../support/cluster-member.ts";
 import { limitFileSize, whyNoFileSizeLimit } from "../support/file-size-limit.ts";
 
 const editors = 16;
-/** Each writes some hundred bytes in every log: far more than the limit together. */
+/** Each edit appends a few hundred bytes to every log, so together they far exceed the file size limit. */
 const maxTurns = 1000;
 
-test("A node whose writes are refused in the middle of the log ends: every change stays acknowledged, and it comes back whole", {
+test("A node exits when a write to its log fails; no acknowledged change is lost, and the node recovers after a restart", {
   skip: whyNoFileSizeLimit,
 }, async (t) => {
   const cluster = await startCluster(t);
@@ -25,12 +25,16 @@ test("A node whose writes are refused in the middle of the log ends: every chang
         const reply = await client.edit(turn % 2 === 0 ? leader.id : other.id, `f${editor}`, { contentType });
         assert.equal(reply.status, 200, reply.bytes.toString());
         if (!member.isRunning) return contentType;
-        assert.ok(turn < maxTurns, "it writes beyond the limit");
+        assert.ok(turn < maxTurns, "the node keeps running past the file size limit");
       }
     }),
   );
   assert.equal((await member.exited).code, 1);
-  assert.match(member.stderr, /^deposito: [^\n]*too large[^\n]*$/, "the log may be on that disk, and say nothing");
+  assert.match(
+    member.stderr,
+    /^deposito: [^\n]*too large[^\n]*$/,
+    "the reason goes to stderr, because the log file may be on the same disk",
+  );
   member.start();
   await cluster.waitReady();
   await cluster.waitFullyReplicated();

@@ -18,7 +18,7 @@ async function assertServed(client: ApiClient, files: ReadonlyMap<string, Buffer
     }
 }
 
-test("A node whose blobs vanished while it was down starts once they are said to be lost, serves no error for them, and has them all made anew", async (t) => {
+test("A node whose blobs vanished while it was down starts once its segment index is removed too, serves every file, and repairs all its replicas", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const files = new Map<string, Buffer>();
@@ -41,14 +41,14 @@ test("A node whose blobs vanished while it was down starts once they are said to
   member.start();
   await cluster.waitReady();
   await assertServed(client, files);
-  await cluster.eventually("everything is on n2 again", async () =>
+  await cluster.eventually("n2 has all its replicas again", async () =>
     (await onN2()).length === had.length ? true : undefined,
   );
   await cluster.waitFullyReplicated();
   await assertServed(client, files);
 });
 
-test("A disk without inodes takes no new bytes and says so; a node that meets the last one stops alone", {
+test("A node that is short of inodes accepts no replicas and reports no free space; running out stops at most that node", {
   skip: await whyNoSmallDisk(),
 }, async (t) => {
   const disk = await openSmallDisk(64);
@@ -69,11 +69,11 @@ test("A disk without inodes takes no new bytes and says so; a node that meets th
   };
   assert.equal(await presentAfter(3), 3);
 
-  await t.test("with few left it is passed over, and serves on", async () => {
+  await t.test("with few inodes left, the node gets no new replicas and keeps serving", async () => {
     disk.fillInodes(500);
-    await cluster.eventually("n3 takes no bytes", async () => ((await presentAfter(3)) === 2 ? true : undefined));
-    // n3 refuses at once; the others hear of it within a second or two.
-    await cluster.eventually("n1 has heard that n3 has no room", async () => {
+    await cluster.eventually("n3 accepts no replicas", async () => ((await presentAfter(3)) === 2 ? true : undefined));
+    // n3 refuses immediately; the other nodes learn of it within a second or two.
+    await cluster.eventually("n1 knows that n3 has no free space", async () => {
       const status = await cluster.statusOf(cluster.node("n1"));
       return status?.nodes.find(({ id }) => id === "n3")?.freeBytes === 0 ? true : undefined;
     });
@@ -81,19 +81,19 @@ test("A disk without inodes takes no new bytes and says so; a node that meets th
     await assertServed(client, files);
   });
 
-  await t.test("with none left every deposit goes elsewhere, and no more than this node ends", async (sub) => {
+  await t.test("with no inodes left, every deposit is placed elsewhere, and no other node exits", async (sub) => {
     disk.fillInodes(0);
     for (let at = 0; at < 5; at++) assert.equal(await presentAfter(2), 2);
-    sub.diagnostic(member.isRunning ? "it runs" : member.logLines(1).join("").slice(0, 200));
+    sub.diagnostic(member.isRunning ? "n3 is running" : member.logLines(1).join("").slice(0, 200));
   });
 
-  await t.test("with inodes again it becomes whole", async () => {
+  await t.test("with free inodes again, the node's missing replicas are repaired", async () => {
     disk.free();
     if (!member.isRunning) await member.restart();
     await cluster.waitReady();
     await cluster.waitFullyReplicated();
-    // The door hears within a second or two that n3 has room again.
-    await cluster.eventually("n3 takes bytes", async () => ((await presentAfter(3)) === 3 ? true : undefined));
+    // The coordinator learns within a second or two that n3 has free space again.
+    await cluster.eventually("n3 accepts replicas", async () => ((await presentAfter(3)) === 3 ? true : undefined));
     await cluster.waitFullyReplicated();
     await assertServed(client, files);
   });

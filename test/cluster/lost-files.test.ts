@@ -1,4 +1,7 @@
-/** What people delete their originals on: a file whose only replica is gone is lost for every command, and comes back by a deposit. */
+/**
+ * People delete their originals based on these commands. Every command must report a file whose only replica is gone as
+ * lost, and a new deposit must restore it.
+ */
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -12,7 +15,7 @@ import type { ApiClient } from "../support/api-client.ts";
 import { Cluster } from "../support/cluster.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 
-/** Below and above the size from which `put` asks before it sends. */
+/** One size below and one above the threshold at which `put` checks for an identical file before uploading. */
 const sizes = { "small.txt": 1000, "large.bin": 400_000 };
 const names = Object.keys(sizes);
 
@@ -53,28 +56,28 @@ describe("A lost file", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  test("three replicas on three nodes hold up a drain, which says so instead of waiting", async () => {
+  test("three replicas on three nodes block a drain, and --wait reports that instead of waiting", async () => {
     await client.deposit("n1", "everywhere", "bytes", { replicas: 3 });
     const drain = await run(["node", "drain", "n3", "--wait"], operator());
     assert.equal(drain.code, 8, drain.stderr);
-    assert.match(drain.stdout, /n3 keeps replicas that no other node can take:\n.*3\/3 +5 B /);
-    assert.match(drain.stderr, /hint: too few nodes can take replicas: add one/);
+    assert.match(drain.stdout, /n3 holds replicas that no other node can take:\n.*3\/3 +5 B /);
+    assert.match(drain.stderr, /hint: too few nodes can take replicas: add a node/);
     assert.equal((await run(["node", "drain", "n3", "--cancel"], operator())).code, 0);
     assert.equal((await client.remove("n1", "everywhere")).status, 204);
   });
 
-  test("with its node silent it is out of reach, and the same check may succeed later", async () => {
+  test("while its only holder is down, check reports the file as unreachable, which is a temporary failure", async () => {
     for (const name of names) await onlyOn("n3", name);
     assert.deepEqual(await findings(), [0, "same"]);
     await cluster.node("n3").kill();
-    const silent = await cluster.eventually("n3 is not heard of", async () => {
+    const silent = await cluster.eventually("n3 is detected as down", async () => {
       const found = await findings();
       return found[0] === 0 ? undefined : found;
     });
     assert.deepEqual(silent, [6, "unreachable"]);
   });
 
-  test("once its node is given up, every command calls it lost, and none says that waiting helps", async () => {
+  test("once its holder is removed, every command reports the file as lost, and none suggests waiting", async () => {
     const member = cluster.node("n3");
     await rm(member.dataDir, { recursive: true });
     cluster.untrack(member);
@@ -83,18 +86,18 @@ describe("A lost file", () => {
     assert.deepEqual(await findings(), [8, "lost"]);
     const check = await run(["check", ...names]);
     assert.match(check.stdout, /^lost {2}/);
-    assert.match(check.stderr, /2 the same but not safe\nhint: .*deposit them again/);
+    assert.match(check.stderr, /2 identical but not safe\nhint: .*upload the file again/);
     const stat = await run(["stat", "large.bin"]);
-    assert.match(stat.stdout, /state +lost: no node has the bytes any more/);
-    assert.doesNotMatch(stat.stdout, /being made/);
+    assert.match(stat.stdout, /state +lost: no node has the data any more/);
+    assert.doesNotMatch(stat.stdout, /being created/);
     assert.match((await run(["ls"])).stdout, / lost {2}large\.bin\n/);
     const get = await run(["get", "large.bin", "--output", "back"]);
     assert.equal(get.code, 8, get.stderr);
-    assert.match(get.stderr, /every replica is damaged or gone.*\nhint: deposit it again/);
+    assert.match(get.stderr, /every replica is damaged or gone.*\nhint: upload the file again/);
   });
 
-  test("it is counted, and listed by name for its client and without it for operators", async () => {
-    // While the files of the node that is gone are settled, some count twice for a moment.
+  test("status counts lost files, and lists them with names for their client and without names for operators", async () => {
+    // While the removed node's files are being processed, some are briefly counted twice.
     const expected = { total: 2, short: 2, atRisk: 0, unreadable: 2, lost: 2, isExact: true };
     await cluster.eventually("both are counted as lost", async () => {
       const { files } = clusterStatus.parse(JSON.parse((await run(["status", "--json"])).stdout));
@@ -109,7 +112,7 @@ describe("A lost file", () => {
     assert.doesNotMatch(all.stdout, /large|small/);
   });
 
-  test("a deposit of the same bytes sends them, and it is safe again", async () => {
+  test("depositing the same bytes uploads them, and makes the file safe again", async () => {
     const put = await run(["put", ...names, "--json"]);
     assert.equal(put.code, 0, put.stderr);
     const outcomes = put.stdout.trim().split("\n");
@@ -124,10 +127,13 @@ describe("A lost file", () => {
     }
   });
 
-  /** A deposit prefers its door unless that is fuller than the rest. */
+  /**
+   * Deposits a file with its only replica on `node`. Placement prefers the coordinator unless it is fuller than the
+   * other nodes.
+   */
   async function onlyOn(node: string, name: string): Promise<void> {
     const bytes = readFileSync(join(folder, name));
-    await cluster.eventually(`${name} is on ${node} alone`, async () => {
+    await cluster.eventually(`${name} is stored only on ${node}`, async () => {
       const { record } = await client.deposit(node, name, bytes, { replicas: 1 });
       if (record.placement.every((each) => each.node === node)) return true;
       await client.remove(node, name);

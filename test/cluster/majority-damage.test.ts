@@ -7,7 +7,7 @@ import { readiness } from "../../cli/local/cluster-api.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { levelDbFolder } from "../support/disk-faults.ts";
 
-/** Kills every node and empties on some of them what LevelDB cannot be opened without; those of `back` are started again. */
+/** Kills every node, empties LevelDB's CURRENT file on the `damaged` ones, and restarts those in `back`. */
 async function strike(
   cluster: Cluster,
   damaged: readonly string[],
@@ -19,7 +19,10 @@ async function strike(
   for (const member of back) member.start();
 }
 
-/** What a node has lost is only missed where its catalog does not have it yet: so this strikes until a leader is missed. */
+/**
+ * Lost log entries matter only if the node's catalog has not applied them yet, so this repeats the damage until no
+ * leader can be elected.
+ */
 async function loseEntries(
   cluster: Cluster,
   damaged: readonly string[],
@@ -29,10 +32,10 @@ async function loseEntries(
   for (;;) {
     await change();
     await strike(cluster, damaged, "log", back);
-    const isMissed = await cluster.eventually("they serve, or cannot", async () => {
+    const isMissed = await cluster.eventually("the nodes are ready, or report lost log entries", async () => {
       const answers = await Promise.all(back.map(({ api }) => readiness(api)));
       if (answers.every(({ ready }) => ready)) return "no";
-      return answers.every(({ reasons }) => reasons.includes("lost entries")) ? "yes" : undefined;
+      return answers.every(({ reasons }) => reasons.includes("lost log entries")) ? "yes" : undefined;
     });
     if (isMissed === "yes") return;
     for (const member of cluster.members) if (!back.includes(member)) member.start();
@@ -40,11 +43,11 @@ async function loseEntries(
   }
 }
 
-/** Resolves once each of `members` gives a reason like `pattern`, and has logged the same as an error. */
+/** Resolves once each of `members` is not ready for a reason that matches `pattern`, and has logged it as an error. */
 async function allSay(cluster: Cluster, pattern: RegExp, members = cluster.members): Promise<void> {
   let reasons: readonly string[] = [];
   await cluster.eventually(
-    "every node says what is wrong",
+    "every node reports the problem",
     async () => {
       const answers = await Promise.all(members.map(({ api }) => readiness(api)));
       reasons = answers.map((answer) => answer.reasons);
@@ -61,7 +64,7 @@ async function allSay(cluster: Cluster, pattern: RegExp, members = cluster.membe
   }
 }
 
-test("Where a majority is damaged", async (t) => {
+test("Damage on a majority of the nodes", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const bytes = randomBytes(1000);
@@ -71,7 +74,7 @@ test("Where a majority is damaged", async (t) => {
   };
 
   await t.test(
-    "no node is elected while the voter that has all promises is away, and both others say so and what to do",
+    "no leader is elected while the only voter with all acknowledged entries is down, and the other two report why and what to do",
     async () => {
       const back = cluster.members.filter(({ id }) => id !== "n3");
       await loseEntries(cluster, ["n1", "n2"], () => client.deposit("n1", "b", randomBytes(1000), { replicas: 3 }));
@@ -83,13 +86,13 @@ test("Where a majority is damaged", async (t) => {
     },
   );
 
-  await t.test("the nodes without a catalog get it from the one that has one", async () => {
+  await t.test("nodes without a catalog fetch it from the one node that has it", async () => {
     await strike(cluster, ["n1", "n3"], "catalog");
     await cluster.waitReady();
     await assertServed();
   });
 
-  await t.test("and no node has a catalog, none serves anything, and every one says so and what to do", async () => {
+  await t.test("if no node has a catalog, none serves requests, and each reports why and what to do", async () => {
     await strike(cluster, ["n1", "n2", "n3"], "catalog");
     await allSay(cluster, /no node of the cluster has a usable catalog.*Disaster recovery/);
     const reply = await client.record("n2", "a");

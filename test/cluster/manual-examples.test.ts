@@ -12,10 +12,10 @@ import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 
 const manual = readFileSync(new URL("../../docs/programs.md", import.meta.url), "utf8");
 
-/** How an example of the manual runs. */
+/** How to run one example from the manual. */
 interface Example {
   readonly language: string;
-  /** Ends well where the language is there. */
+  /** A command that succeeds if the language is installed. */
   readonly probe: readonly string[];
   readonly file: string;
   readonly run: readonly string[];
@@ -34,7 +34,7 @@ const examples: readonly Example[] = [
   },
 ];
 
-test("Programs: the manual's examples deposit once and read back, though one node is down and another loses its answer", async (t) => {
+test("Programs: the manual's examples deposit a file once and read it back, although one node is down and another's response is lost", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const node = cluster.node("n1").api;
   const [closed = 0] = await freePorts(1);
@@ -42,7 +42,7 @@ test("Programs: the manual's examples deposit once and read back, though one nod
   for (const { language, probe, file, run } of examples)
     await t.test(language, async (sub) => {
       const [program = "", ...rest] = probe;
-      if (spawnSync(program, rest).status !== 0) return sub.skip(`NOT RUN: there is no ${program} here`);
+      if (spawnSync(program, rest).status !== 0) return sub.skip(`NOT RUN: ${program} is not installed`);
       const client = await cluster.registerClient();
       const nodes = [`http://127.0.0.1:${closed}`, await losesFirstAnswer(node), node];
       const { clientId, secret } = client.credentials;
@@ -55,7 +55,7 @@ test("Programs: the manual's examples deposit once and read back, though one nod
       const [command = "", ...given] = run;
       const env = { ...process.env, ...environment };
       const { stdout } = await promisify(execFile)(command, given, { cwd: folder, env });
-      assert.match(stdout, /^201\n/, "the first answer, though its file was there when it was asked for again");
+      assert.match(stdout, /^201\n/, "the retry gets the stored response, although the file already exists");
       assert.ok(readFileSync(join(folder, "again.pdf")).equals(bytes));
       const { records } = (await client.list("n1", {})).json() as { records: readonly { name: string }[] };
       assert.deepEqual(
@@ -65,7 +65,7 @@ test("Programs: the manual's examples deposit once and read back, though one nod
     });
 });
 
-/** The address of a proxy that passes on a first request, and breaks off in place of the answer. */
+/** Starts a proxy that forwards requests but drops the connection instead of the first response. Returns its URL. */
 async function losesFirstAnswer(node: string): Promise<string> {
   let hasLost = false;
   const proxy = createServer((asked, response) => {
@@ -80,7 +80,7 @@ async function losesFirstAnswer(node: string): Promise<string> {
   return `http://127.0.0.1:${await listenOnFreePort(proxy)}`;
 }
 
-/** The script with the little of a page that it uses: somebody chooses the file, and saves the copy. */
+/** Wraps the script in a minimal stub of a web page, in which a user chooses the file and saves the copy. */
 function inPage(script: string, { CLIENT, NODES }: { readonly CLIENT: string; readonly NODES: string }): string {
   const here = script
     .replace(/(?<=const nodes = ).*/, `${JSON.stringify(NODES.split(" "))};`)

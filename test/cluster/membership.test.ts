@@ -17,7 +17,7 @@ function slugOf({ body }: { readonly body: unknown }): string {
   return (body as { readonly type: string }).type.replace("/problems/", "");
 }
 
-/** It ended by itself, with one line that says why. */
+/** Asserts that the node exits on its own, with one line that says it was removed. */
 async function endsAsRemoved(member: ClusterMember): Promise<void> {
   const { code } = await member.exited;
   assert.equal(code, 9, member.stderr);
@@ -30,7 +30,7 @@ async function termOf(cluster: Cluster): Promise<number> {
   return status.term;
 }
 
-/** Everything one node's event stream tells, as text. */
+/** Collects one node's event stream as text. */
 function follow(t: TestContext, cluster: Cluster, through: string): { text: string } {
   const seen = { text: "" };
   const stop = new AbortController();
@@ -39,7 +39,7 @@ function follow(t: TestContext, cluster: Cluster, through: string): { text: stri
     const reply = await fetch(`${cluster.node(through).api}/v1/cluster/events`, { headers, signal: stop.signal });
     for await (const chunk of reply.body ?? []) seen.text += Buffer.from(chunk).toString();
   })();
-  const ended = reading.catch(() => undefined); // the node may end first
+  const ended = reading.catch(() => undefined); // the node may exit first
   t.after(async () => {
     stop.abort();
     await ended;
@@ -48,7 +48,7 @@ function follow(t: TestContext, cluster: Cluster, through: string): { text: stri
 }
 
 describe("Membership", () => {
-  test("a group grows from three to five while deposits go on, and shrinks by its leader; nothing is lost", async (t) => {
+  test("a cluster grows from three nodes to five under load, then removes its leader; nothing is lost", async (t) => {
     const cluster = await startCluster(t);
     const client = await cluster.registerClient();
     const events = follow(t, cluster, "n1");
@@ -58,7 +58,7 @@ describe("Membership", () => {
     assert.equal(slugOf(await addNode(cluster, "n1", n4)), "node-unreachable");
     for (const member of [n4, n5]) member.start();
     assert.match(await waitForJoinHint(cluster, n4), /\\"id\\":\\"n4\\"/);
-    assert.match((await readiness(n4.api)).reasons, /not in the group yet: add this node/);
+    assert.match((await readiness(n4.api)).reasons, /not in the cluster yet: add this node/);
     await waitForJoinHint(cluster, n5);
     const wrong = await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes", { id: "n6", peer: n5.node.peer });
     assert.equal(slugOf(wrong), "node-mismatch");
@@ -66,7 +66,7 @@ describe("Membership", () => {
     assert.deepEqual(await addNode(cluster, "n1", n4), { status: 202, body: { id: "n4", membership: "learner" } });
     const busy = await addNode(cluster, "n2", n5);
     if (busy.status === 409) assert.equal(slugOf(busy), "node-busy");
-    else assert.equal((await membershipOf(cluster, "n4")) ?? "", "voter", "it was that quick");
+    else assert.equal((await membershipOf(cluster, "n4")) ?? "", "voter", "n4 was already promoted");
     await waitForMembership(cluster, "n4", "voter");
     if (busy.status === 409) assert.equal((await addNode(cluster, "n2", n5)).status, 202);
     await waitForMembership(cluster, "n5", "voter");
@@ -83,7 +83,9 @@ describe("Membership", () => {
     await endsAsRemoved(n5);
     await waitForMembership(cluster, "n5", "removed");
     const before = load.acknowledged.size;
-    await cluster.eventually("deposits go on", async () => (load.acknowledged.size > before + 20 ? true : undefined));
+    await cluster.eventually("deposits continue", async () =>
+      load.acknowledged.size > before + 20 ? true : undefined,
+    );
     await load.stop();
     await cluster.waitFullyReplicated();
     t.diagnostic(`${load.acknowledged.size} acknowledged, ${load.failed} not`);
@@ -99,7 +101,7 @@ describe("Membership", () => {
       assert.ok(events.text.includes(`event: ${event}\ndata: ${JSON.stringify(data).slice(0, -1)}`), events.text);
   });
 
-  test("a dead node is replaced by another one; its id comes back only as a new node, and its former incarnation never", async (t) => {
+  test("a dead node is replaced; its id can rejoin only as a new node, and its old incarnation never can", async (t) => {
     const cluster = await startCluster(t);
     const client = await cluster.registerClient();
     const bytes = randomBytes(5000);
@@ -107,7 +109,7 @@ describe("Membership", () => {
     const leader = await cluster.waitForLeader();
     const dead = cluster.members.find((member) => member !== leader) as ClusterMember;
     await dead.kill();
-    await cluster.eventually("it is missed", async () =>
+    await cluster.eventually("the node is detected as down", async () =>
       (await cluster.status())?.nodes.some(({ id, state }) => id === dead.id && state === "down") ? true : undefined,
     );
     assert.equal((await removeNode(cluster, leader.id, dead.id)).status, 202);
@@ -124,7 +126,7 @@ describe("Membership", () => {
     assert.equal((await client.record("n4", "r3")).record.placement.length, 3);
     assert.ok((await client.retrieve("n4", "r3")).bytes.equals(bytes));
 
-    // As it was, it is told that it was removed, as often as it is started.
+    // With its old data directory, the node learns at every start that it was removed.
     dead.start();
     dead.expectExit();
     await endsAsRemoved(dead);
@@ -141,7 +143,7 @@ describe("Membership", () => {
     dead.start();
     dead.expectExit();
     await endsAsRemoved(dead);
-    // Where its catalog is damaged and cannot tell it, others do.
+    // If its catalog is damaged and cannot show the removal, its peers report it.
     for (const name of readdirSync(dead.dataDir))
       if (name.startsWith("catalog-")) writeFileSync(join(dead.dataDir, name, "CURRENT"), "");
     dead.start();
@@ -154,29 +156,35 @@ describe("Membership", () => {
     const client = await cluster.registerClient();
     await client.deposit("n1", "f", "kept", { replicas: 3 });
 
-    await t.test("because its data directory was lost is a new node then, and refused until then", async () => {
-      const leader = await cluster.waitForLeader();
-      const [emptied, other] = cluster.members.filter((member) => member !== leader) as [ClusterMember, ClusterMember];
-      await emptied.kill();
-      for (const name of readdirSync(emptied.dataDir)) rmSync(join(emptied.dataDir, name), { recursive: true });
-      assert.match(await emptied.startAndAwaitExit(), /new or was emptied.*DELETE \/v1\/cluster\/nodes/);
+    await t.test(
+      "after losing its data directory can rejoin as a new node, and is refused before the removal",
+      async () => {
+        const leader = await cluster.waitForLeader();
+        const [emptied, other] = cluster.members.filter((member) => member !== leader) as [
+          ClusterMember,
+          ClusterMember,
+        ];
+        await emptied.kill();
+        for (const name of readdirSync(emptied.dataDir)) rmSync(join(emptied.dataDir, name), { recursive: true });
+        assert.match(await emptied.startAndAwaitExit(), /new or was emptied.*DELETE \/v1\/cluster\/nodes/);
 
-      assert.equal((await removeNode(cluster, leader.id, emptied.id)).status, 202);
-      await waitForMembership(cluster, emptied.id, "removed");
-      emptied.start();
-      await waitForJoinHint(cluster, emptied);
-      assert.equal((await addNode(cluster, leader.id, emptied)).status, 202);
-      await waitForMembership(cluster, emptied.id, "voter");
-      await cluster.waitFullyReplicated();
-      await other.kill();
-      await cluster.waitForLeader(other);
-      assert.equal((await client.deposit(emptied.id, "g", "its vote counts", { replicas: 2 })).status, 201);
-      assert.equal((await client.retrieve(emptied.id, "f")).bytes.toString(), "kept");
-      other.start();
-      await cluster.waitReady();
-    });
+        assert.equal((await removeNode(cluster, leader.id, emptied.id)).status, 202);
+        await waitForMembership(cluster, emptied.id, "removed");
+        emptied.start();
+        await waitForJoinHint(cluster, emptied);
+        assert.equal((await addNode(cluster, leader.id, emptied)).status, 202);
+        await waitForMembership(cluster, emptied.id, "voter");
+        await cluster.waitFullyReplicated();
+        await other.kill();
+        await cluster.waitForLeader(other);
+        assert.equal((await client.deposit(emptied.id, "g", "its vote counts", { replicas: 2 })).status, 201);
+        assert.equal((await client.retrieve(emptied.id, "f")).bytes.toString(), "kept");
+        other.start();
+        await cluster.waitReady();
+      },
+    );
 
-    await t.test("while it sleeps ends when it wakes up, and the others go on", async () => {
+    await t.test("while it is paused exits when it resumes, and the others keep serving", async () => {
       const leader = await cluster.waitForLeader();
       const asleep = cluster.members.find((member) => member !== leader) as ClusterMember;
       asleep.pause();
@@ -189,7 +197,7 @@ describe("Membership", () => {
       assert.equal((await client.deposit(leader.id, "h", "two are left", { replicas: 2 })).status, 201);
     });
 
-    await t.test("before it had a catalog says so, and comes in when it is added again", async () => {
+    await t.test("before it had a catalog reports the removal, and joins when it is added again", async () => {
       const leader = await cluster.waitForLeader();
       const n4 = await cluster.createSpareNode("n4");
       const founder = decodeSlot(readFileSync(join(leader.dataDir, "hard-state")).subarray(0, slotBytes));
@@ -200,13 +208,13 @@ describe("Membership", () => {
       await directory.close();
       n4.start();
       await waitForJoinHint(cluster, n4);
-      assert.match((await readiness(n4.api)).reasons, /not in the group any more: add this node/);
+      assert.match((await readiness(n4.api)).reasons, /not in the cluster any more: add this node/);
       assert.equal((await addNode(cluster, leader.id, n4)).status, 202);
       await waitForMembership(cluster, "n4", "voter");
     });
   });
 
-  test("a node that was away while others came and went finds its way back", async (t) => {
+  test("a node that was down while other nodes were added and removed rejoins the cluster", async (t) => {
     const cluster = await startCluster(t);
     const client = await cluster.registerClient();
     const away = cluster.node("n1");

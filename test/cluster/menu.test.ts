@@ -8,7 +8,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { Terminal } from "../support/terminal.ts";
 
-/** A person's own machine: a home, and a folder to work in. */
+/** Simulates a user's machine: a home directory and a working directory. */
 function personIn(folder: string, locale: string) {
   return {
     folder,
@@ -33,7 +33,7 @@ async function connectTo(
   terminal.enter(new URL(cluster.node(0).api).port);
 }
 
-/** One with the port above it free that its peers would use. */
+/** A free API port whose peer port, 100 higher, is also free. */
 async function freeServerPort(): Promise<number> {
   for (;;) {
     const [port = 0] = await freePorts(1);
@@ -42,14 +42,14 @@ async function freeServerPort(): Promise<number> {
 }
 
 describe("Menu", () => {
-  test("in English a new client deposits, lists, changes the count, retrieves, and comes back; in Portuguese, too", async (t) => {
+  test("a new client deposits, changes the replica count and retrieves in English, then reconnects and lists in Portuguese", async (t) => {
     const cluster = await startCluster(t);
     const folder = temporaryFolder(t);
     const bytes = "what was deposited\n".repeat(1000);
     writeFileSync(join(folder, "letter.txt"), bytes);
 
     const terminal = Terminal.open(t, [], personIn(folder, "en_US.UTF-8"));
-    await terminal.waitFor("? Take part as");
+    await terminal.waitFor("? Run as");
     terminal.press("down", "enter");
     await connectTo(terminal, cluster, { host: "Host", port: "Port" });
     await terminal.waitFor("? Client identifier, to reconnect");
@@ -60,14 +60,14 @@ describe("Menu", () => {
     terminal.press("enter");
     await terminal.waitFor("? Path of the file");
     terminal.enter("nothing.txt");
-    await terminal.waitFor("There is no such file here");
+    await terminal.waitFor("No such file");
     terminal.press(...Array.from("nothing.txt", () => "backspace" as const));
     terminal.enter("letter.txt");
     await terminal.waitFor("? Name of the file (letter.txt)");
     terminal.press("enter");
     await terminal.waitFor("? Number of replicas (2)");
     terminal.enter("4");
-    await terminal.waitFor("A whole number from 1 to 3");
+    await terminal.waitFor("Enter a whole number from 1 to 3");
     terminal.press("backspace", "enter");
     await terminal.waitFor(/Size 18\.6 KiB, hash [0-9a-f]{64}/);
     await terminal.waitFor("created  letter.txt  2 replicas");
@@ -93,29 +93,29 @@ describe("Menu", () => {
     assert.equal(await terminal.exited, 0, terminal.text);
 
     const again = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
-    await again.waitFor("? Participar como");
+    await again.waitFor("? Executar como");
     again.press("down", "enter");
     await connectTo(again, cluster, { host: "Host", port: "Porta" });
     await again.waitFor("? Identificador do cliente, para reconectar");
     again.enter(clientId);
     await again.waitFor(`Bem-vindo de volta, cliente ${clientId}`);
-    await again.waitFor("? E agora?");
+    await again.waitFor("? O que deseja fazer?");
     again.press("down", "down", "down", "enter");
     await again.waitFor(/18,6 KiB +3\/3 +letter\.txt/);
-    await again.waitFor(/letter\.txt\n\? E agora\?/);
+    await again.waitFor(/letter\.txt\n\? O que deseja fazer\?/);
     again.press("ctrl-c");
     assert.equal(await again.exited, 130, again.text);
   });
 
-  test("a server asks for its port, keeps its secrets to its owner, serves, and ends with Ctrl-C", async (t) => {
+  test("a server prompts for its port, saves its secrets in an owner-only file, serves, and exits on Ctrl-C", async (t) => {
     const folder = temporaryFolder(t);
     const port = await freeServerPort();
     const terminal = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
-    await terminal.waitFor("? Participar como");
+    await terminal.waitFor("? Executar como");
     terminal.press("enter");
     await terminal.waitFor("? Porta (4001)");
     terminal.enter(String(port));
-    await terminal.waitFor(`O servidor responde em http://127.0.0.1:${port}`);
+    await terminal.waitFor(`O servidor está disponível em http://127.0.0.1:${port}`);
     const answer = await fetch(`http://127.0.0.1:${port}/readyz`);
     assert.equal(answer.status, 200);
     const secrets = join(folder, "data", "deposito", `server-${port}`, "secrets.env");
@@ -125,11 +125,11 @@ describe("Menu", () => {
     await assert.rejects(fetch(`http://127.0.0.1:${port}/readyz`));
   });
 
-  test("a cluster for developing ends with one Ctrl-C, though it listens for what is typed", async (t) => {
+  test("a dev cluster exits on a single Ctrl-C, although it reads keyboard input", async (t) => {
     const args = ["dev", "--nodes", "1", "--base-port", String(await freeServerPort())];
     const folder = temporaryFolder(t);
     const profiles = join(folder, "config", "deposito", "profiles.json");
-    // A person may have called a cluster elsewhere so.
+    // The user may already have a profile named "dev" for another cluster.
     const dev = { endpoints: ["http://dev.example"], clientId: "a client elsewhere", secret: "only here" };
     mkdirSync(dirname(profiles), { recursive: true });
     writeFileSync(profiles, JSON.stringify({ current: "dev", profiles: { dev } }));
@@ -140,6 +140,10 @@ describe("Menu", () => {
     const kept = Object.values<{ readonly secret: string }>(JSON.parse(readFileSync(profiles, "utf8")).profiles);
     assert.deepEqual([kept.length, kept.find(({ secret }) => secret === dev.secret)], [2, dev]);
     const { current, profiles: all } = JSON.parse(readFileSync(profiles, "utf8"));
-    assert.deepEqual(all[current], dev, "what is in use stays in use, for other terminals and scheduled commands");
+    assert.deepEqual(
+      all[current],
+      dev,
+      "the current profile stays selected, because other terminals and scheduled commands use it",
+    );
   });
 });

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 
-test("Metrics: the manual explains every one of a node's; it, the alerts and the dashboard know none that there is not", async (t) => {
+test("Metrics: the manual documents every metric, and the manual, alerts and dashboard name only metrics that exist", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const text = await cluster.metricsOf("n1");
   const manual = readFileSync(new URL("../../docs/metrics.md", import.meta.url), "utf8");
@@ -19,7 +19,7 @@ test("Metrics: the manual explains every one of a node's; it, the alerts and the
     assert.deepEqual(
       [...new Set(names)].filter((name) => !told.has(name)),
       [],
-      `${file} asks for what no node shows`,
+      `${file} uses metrics that no node exports`,
     );
   }
 });

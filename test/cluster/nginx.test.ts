@@ -16,9 +16,9 @@ import { freePorts } from "../support/free-ports.ts";
 const manual = readFileSync(new URL("../../docs/configuration.md", import.meta.url), "utf8");
 const [, location = ""] = /```nginx\n([^]*?)```/.exec(manual) ?? [];
 const program = "nginx";
-const skip = spawnSync(program, ["-v"]).status !== 0 && "NOT RUN: there is no nginx here";
+const skip = spawnSync(program, ["-v"]).status !== 0 && "NOT RUN: nginx is not installed";
 
-test("Proxies: nginx as the manual has it passes on a user's day", { skip }, async (t) => {
+test("Proxies: everyday requests work through nginx as the manual configures it", { skip }, async (t) => {
   const [s3Port = 0, ...proxies] = await freePorts(3);
   const [api = 0, s3 = 0] = proxies;
   const cluster = await startCluster(t, {
@@ -37,7 +37,7 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
   });
   const url = `http://127.0.0.1:${api}`;
   await cluster.eventually("nginx listens", () => {
-    assert.equal(nginx.exitCode, null, "nginx has ended");
+    assert.equal(nginx.exitCode, null, "nginx has exited");
     return request(`${url}/livez`).then(
       () => true,
       () => undefined,
@@ -48,7 +48,7 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
   const authorization = basic(credentials.clientId, credentials.secret);
   const bytes = randomBytes(20 << 20);
 
-  await t.test("a stream of unknown length goes in, and out again", async () => {
+  await t.test("a stream of unknown length is deposited and retrieved", async () => {
     const pieces = async function* () {
       for (let at = 0; at < bytes.length; at += 1 << 20) yield bytes.subarray(at, at + (1 << 20));
     };
@@ -61,7 +61,7 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
     assert.equal(sha256, createHash("sha256").update(bytes).digest("hex"));
   });
 
-  await t.test("a body reaches the node while it is sent, so a refusal comes before its end", async () => {
+  await t.test("a request body is not buffered, so a refusal arrives before the body ends", async () => {
     const rest = Promise.withResolvers<void>();
     const body = async function* () {
       yield bytes.subarray(0, 100_000);
@@ -84,7 +84,7 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
     }
   });
 
-  await t.test("S3's signatures hold", async () => {
+  await t.test("S3 signatures stay valid", async () => {
     const asked = {
       method: "PUT",
       url: "/day/a%20file%20%231",
@@ -105,13 +105,13 @@ test("Proxies: nginx as the manual has it passes on a user's day", { skip }, asy
   });
 });
 
-/** As Debian has it, with the manual's part for each port. */
+/** Debian's default configuration, with the manual's `location` block for each port. */
 function configuration(ports: readonly (readonly [from: number, to: number])[]): string {
   const places = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
   const servers = ports.map(
     ([from, to]) => `server { listen 127.0.0.1:${from}; ${location.replace("127.0.0.1:4001", `127.0.0.1:${to}`)} }`,
   );
-  // Started by root, it looks up the user that it was built for, which this machine need not have.
+  // When started as root, nginx looks up its compiled-in user, which may not exist on this machine.
   const user = process.getuid?.() === 0 ? `user root ${execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()};` : "";
   return `daemon off; master_process off; pid nginx.pid; ${user}
 events { }

@@ -12,7 +12,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
-/** Two nodes, of which the first votes, and what starts those of them that a configuration names, in the same folder. */
+/** Returns two nodes, of which the first votes, and a function that starts any of them in the same folder. */
 async function ownNodes(t: TestContext) {
   const dataDir = temporaryFolder(t);
   const ports = await freePorts(4);
@@ -35,7 +35,7 @@ async function ownNodes(t: TestContext) {
   return { n1, n2, start };
 }
 
-test("npm start: a node that is not in the group does not keep the others from being used", async (t) => {
+test("npm start: a node that is not a cluster member does not block the use of the others", async (t) => {
   const { n1, n2, start } = await ownNodes(t);
   const alone = await start(n1);
   assert.equal(await alone.waitUntilUp(), "n1");
@@ -47,7 +47,7 @@ test("npm start: a node that is not in the group does not keep the others from b
   assert.deepEqual(await both.client("test"), { credentials, isNew: false });
 });
 
-test("npm start: a node that was removed, and whose folder was not emptied, ends alone", async (t) => {
+test("npm start: a removed node that still has its data directory exits without stopping the others", async (t) => {
   const { n1, n2, start } = await ownNodes(t);
   const both = await start(n1, n2);
   await both.waitUntilUp();
@@ -61,7 +61,7 @@ test("npm start: a node that was removed, and whose folder was not emptied, ends
   assert.deepEqual(again.members, [n1]);
 });
 
-test("npm start: a node that takes minutes over the data of an older release is waited for while it comes on", async (t) => {
+test("npm start: waits for a node that takes minutes to convert an older release's data, as long as it makes progress", async (t) => {
   let asked = 0;
   const server = createServer(({ url }, response) => {
     if (url === "/readyz") asked += 1;

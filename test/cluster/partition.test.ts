@@ -5,11 +5,11 @@ import { type Cluster, startCluster } from "../support/cluster.ts";
 import type { ClusterMember } from "../support/cluster-member.ts";
 import { bothDirections, type Direction } from "../support/peer-network.ts";
 
-// That such cuts cause no election, and which one leads, test/raft/partition.test.ts shows in virtual time.
+// test/raft/partition.test.ts shows in virtual time that such partitions cause no election, and which node leads.
 
 const deposits = 20;
 
-/** What is cut between a leader and a follower, and the third node. */
+/** The directions to cut between the leader, a follower and the third node. */
 const cuts: Readonly<Record<string, (leader: string, follower: string, third: string) => readonly Direction[]>> = {
   "a node is cut off from all others": (leader, follower, third) => [
     ...bothDirections(follower, leader),
@@ -24,7 +24,7 @@ const cuts: Readonly<Record<string, (leader: string, follower: string, third: st
   ],
 };
 
-test("Partition: deposits go on, and the node that was cut off lists them all afterwards, where", async (t) => {
+test("Partition: deposits continue, and the node that was cut off lists them all afterwards, when", async (t) => {
   const cluster = await startCluster(t, { proxied: true });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
@@ -50,7 +50,10 @@ test("Partition: deposits go on, and the node that was cut off lists them all af
     });
 });
 
-/** Deposits through these nodes in turn. The one replica stays at the door: only the log must find its way. */
+/**
+ * Deposits through these nodes in rotation. The only replica stays on the coordinator, so only the log must cross the
+ * network.
+ */
 async function assertWrites(
   cluster: Cluster,
   client: ApiClient,
@@ -58,10 +61,10 @@ async function assertWrites(
   coordinators: readonly ClusterMember[],
 ) {
   for (let file = 0; file < deposits; file++)
-    await cluster.eventually("it is deposited", async () => {
+    await cluster.eventually("the deposit succeeds", async () => {
       const coordinator = coordinators[file % coordinators.length]?.id ?? "n1";
       const { status, slug } = await client.deposit(coordinator, `${prefix}/${file}`, "bytes", { replicas: 1 });
-      // Without a leader for a moment, as after a cut, a node says so.
+      // A node responds with no-quorum while there is briefly no leader, as after a partition.
       if (slug !== "no-quorum") assert.ok([200, 201].includes(status), `${status} ${slug}`);
       return slug === undefined ? true : undefined;
     });

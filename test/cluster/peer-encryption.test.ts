@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 
-test("Encryption: a group runs with it, is not understood by who listens, and goes over to none node by node", async (t) => {
+test("Peer encryption: traffic between nodes is unreadable on the wire, and a rolling restart turns encryption off", async (t) => {
   const cluster = await startCluster(t, { proxied: true, config: { peerEncryption: "on" } });
   const client = await cluster.registerClient();
   const name = "a-name-for-its-owner-alone.txt";

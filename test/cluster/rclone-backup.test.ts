@@ -1,4 +1,4 @@
-/** Follows "Back up the files" of `docs/operations.md`: its commands are run as they stand there. */
+/** Runs the commands in "Back up the files" of `docs/operations.md` verbatim. */
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -22,7 +22,7 @@ const page = readFileSync(fileURLToPath(new URL("../../docs/operations.md", impo
 const section = page.slice(page.indexOf("\n## Back up the files\n"));
 const storageClass = /^storage_class = (.+)$/m.exec(section)?.[1] ?? "";
 
-/** Odd names; the second and the third have files of one size. */
+/** Unusual names. The second and third files have the same size. */
 const names = [
   "in no folder.txt",
   "My photos/a b+c é.jpg",
@@ -38,16 +38,16 @@ const names = [
 ];
 const sizes = [5, 40_000, 40_000, 1, 2, 3, 4, 5, 6, 0, 9_000_000];
 
-/** A group, a client of it, and how rclone finds its files. */
+/** A cluster, one of its clients, and its S3 endpoint for rclone. */
 interface Group {
   readonly cluster: Cluster;
   readonly client: ApiClient;
   readonly endpoint: string;
 }
 
-test("Backup: rclone copies what changed to a second group, and from there a third one gets every file", async (t) => {
+test("Backup: rclone copies changes to a second cluster, from which a third cluster gets every file", async (t) => {
   for (const program of ["rclone", "jq"])
-    if (spawnSync(program, ["--version"]).status !== 0) return t.skip(`NOT RUN: there is no ${program} here`);
+    if (spawnSync(program, ["--version"]).status !== 0) return t.skip(`NOT RUN: ${program} is not installed`);
   const live = await startGroup(t, 3);
   const backup = await startGroup(t, 1);
   const folder = temporaryFolder(t);
@@ -67,9 +67,9 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   await shell(live, [script, ...quick]);
   assert.deepEqual(await filesOf(backup, "files/"), await filesOf(live));
 
-  await t.test("the next run reads only what changed, and keeps what it replaces", async () => {
+  await t.test("the next run reads only changed files, and keeps the files that it replaces", async () => {
     const [replaced = "", removed = "", moved = "", retyped = ""] = names;
-    const copiedBy = Math.ceil(Date.now() / 1000) * 1000; // S3 tells times in whole seconds
+    const copiedBy = Math.ceil(Date.now() / 1000) * 1000; // S3 reports times in whole seconds
     await live.cluster.eventually("the next second", async () => Date.now() > copiedBy || undefined);
     const former = (await live.client.retrieve("n1", replaced)).bytes;
     await live.client.deposit("n1", replaced, randomBytes(former.length));
@@ -89,7 +89,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     assert.deepEqual((await backup.client.retrieve("n1", `replaced/${kept}`)).bytes, former);
 
     await shell(live, [script]);
-    assert.equal((await readsOf(live)) - before, 3, "comparing all times shows nothing more to read");
+    assert.equal((await readsOf(live)) - before, 3, "comparing all modification times finds nothing more to read");
   });
 
   const safe = await filesOf(live);
@@ -111,7 +111,7 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
       timeout: 5 * hangTimeoutMs,
     });
   };
-  await t.test("the drill brings every byte, name and type into a fresh group", async () => {
+  await t.test("the restore drill copies every byte, name and content type into a fresh cluster", async () => {
     const env = environmentOf({ drill: fresh, backup });
     await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
       env,
@@ -120,18 +120,21 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
     assert.deepEqual(await filesOf(fresh), safe);
   });
 
-  await t.test("with its metadata restored, the lost group has its client, files and counts again", async () => {
-    for (const { id } of live.cluster.members) await operate(live, "restore", id, "--from", metadata);
-    for (const member of live.cluster.members) member.start();
-    await live.cluster.waitReady();
-    await restoreFiles();
-    assert.deepEqual(await filesOf(live), safe);
-    assert.deepEqual(await countsOf(live), counts);
-    await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
-      env: environmentOf({ live, backup }),
-      timeout: 5 * hangTimeoutMs,
-    });
-  });
+  await t.test(
+    "after its metadata is restored, the lost cluster has its client, files and replica counts again",
+    async () => {
+      for (const { id } of live.cluster.members) await operate(live, "restore", id, "--from", metadata);
+      for (const member of live.cluster.members) member.start();
+      await live.cluster.waitReady();
+      await restoreFiles();
+      assert.deepEqual(await filesOf(live), safe);
+      assert.deepEqual(await countsOf(live), counts);
+      await run("rclone", ["check", "--download", "backup:files", "live:all-files"], {
+        env: environmentOf({ live, backup }),
+        timeout: 5 * hangTimeoutMs,
+      });
+    },
+  );
 
   await t.test("the restore adds a missing file, and leaves one that is newer than the backup", async () => {
     const [newer = "", missing = ""] = names;
@@ -151,10 +154,10 @@ test("Backup: rclone copies what changed to a second group, and from there a thi
   });
 });
 
-/** The commands of the page in the block that begins so. */
+/** The manual's shell block that starts with `start`. */
 function commandsThatBegin(start: string): string {
   const block = section.split("```sh\n").find((each) => each.startsWith(start));
-  assert.ok(block !== undefined, `the page has no commands that begin with ${start}`);
+  assert.ok(block !== undefined, `the manual has no shell block that starts with ${start}`);
   return block.slice(0, block.indexOf("```"));
 }
 
@@ -166,7 +169,7 @@ async function startGroup(t: TestContext, nodes: number): Promise<Group> {
   return { cluster, client: await cluster.registerClient(), endpoint: `http://127.0.0.1:${port}` };
 }
 
-/** As rclone's configuration file would have it. */
+/** Environment variables equivalent to rclone's configuration file. */
 function environmentOf(groups: Readonly<Record<string, Group>>): NodeJS.ProcessEnv {
   const { AWS_CA_BUNDLE: _, AWS_PROFILE: __, ...inherited } = process.env;
   const settings = Object.entries(groups).flatMap(([name, { client, endpoint }]) => {
@@ -179,7 +182,7 @@ function environmentOf(groups: Readonly<Record<string, Group>>): NodeJS.ProcessE
   return { ...inherited, ...direct, ...Object.fromEntries(settings) };
 }
 
-/** Runs a command for the files of one node. */
+/** Runs `backup` or `restore` for one node. */
 async function operate({ cluster }: Group, name: "backup" | "restore", node: string, ...options: readonly string[]) {
   const args = [name, "--config", cluster.configFile, "--node", node, ...options];
   const { code, stderr } = await runDeposito(args, { ...cluster.secrets });
@@ -191,7 +194,10 @@ async function recordsOf({ client }: Group, prefix: string): Promise<readonly Re
   return page.records;
 }
 
-/** Digest and type of each file under a prefix, by the rest of its name; not the empty one that makes a bucket. */
+/**
+ * The digest and content type of each file under a prefix, keyed by the rest of its name. Skips the bucket's empty
+ * marker file.
+ */
 async function filesOf(group: Group, prefix = ""): Promise<Map<string, string>> {
   const files = (await recordsOf(group, prefix)).filter(({ name }) => name !== prefix);
   return new Map(files.map(({ name, sha256, contentType }) => [name.slice(prefix.length), `${sha256} ${contentType}`]));
@@ -201,7 +207,7 @@ async function countsOf(group: Group): Promise<Map<string, number>> {
   return new Map((await recordsOf(group, "")).map(({ name, replicas }) => [name, replicas]));
 }
 
-/** How many objects the S3 door of the group has sent. */
+/** How many objects the cluster has served over S3. */
 async function readsOf({ client }: Group): Promise<number> {
   const text = (await client.send("n1", "GET", "/metrics")).bytes.toString();
   const line = 'deposito_http_requests_total{route="s3 GET /{bucket}/{key}",method="GET",status="200"}';

@@ -11,16 +11,16 @@ import { startReadLoad } from "../support/read-load.ts";
 
 const founders = ["n1", "n2", "n3"];
 const replicas = 2;
-/** They fill each of three nodes of 16 MiB by about 31 %: three times the difference between nodes that is tolerated. */
+/** These fill each of three 16 MiB nodes to about 31 %, three times the tolerated difference between nodes. */
 const files = 60;
 const sizeBytes = 128 << 10;
 
-/** How many replicas a node has made in a lane since it started. */
+/** How many replicas a node has created in a lane since it started. */
 async function madeBy(cluster: Cluster, node: string, lane: "repair" | "rebalance"): Promise<number> {
   return metricValue(await cluster.metricsOf(node), `deposito_pull_made_total{lane="${lane}"}`) ?? 0;
 }
 
-test("Cluster: replicas move to a node that was added, while no file is short, no count falls and no read fails", async (t) => {
+test("Cluster: replicas move to an added node, while no file becomes under-replicated and no read fails", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("small-capacity") });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
@@ -43,7 +43,7 @@ test("Cluster: replicas move to a node that was added, while no file is short, n
   let seen: readonly RecordBody[] = [];
   const fewest = new Map<string, number>();
   await cluster.eventually(
-    "n4 has its share",
+    "n4 has its share of the replicas",
     async () => {
       const page = (await client.list("n1", { prefix: "even/", limit: files })).json() as { records: RecordBody[] };
       seen = page.records;
@@ -57,20 +57,24 @@ test("Cluster: replicas move to a node that was added, while no file is short, n
     () => JSON.stringify(seen.map(({ placement }) => placement)),
   );
   const before = load.acknowledged.size;
-  await cluster.eventually("deposits go on", async () => (load.acknowledged.size > before + 10 ? true : undefined));
+  await cluster.eventually("deposits continue", async () => (load.acknowledged.size > before + 10 ? true : undefined));
   assert.deepEqual(await reads.stop(), []);
   await load.stop();
   assert.deepEqual([load.failed, load.lastFailure], [0, undefined]);
-  assert.deepEqual([...fewest.values()], Array(files).fill(replicas), "the fewest present replicas of each file");
+  assert.deepEqual(
+    [...fewest.values()],
+    Array(files).fill(replicas),
+    "the minimum number of present replicas of each file",
+  );
   await cluster.waitFullyReplicated();
   const moved = await madeBy(cluster, "n4", "rebalance");
-  assert.ok(moved >= files / 10, `${moved} replicas were moved to it`);
-  assert.equal(await madeBy(cluster, "n4", "repair"), 0, "nothing was short");
+  assert.ok(moved >= files / 10, `only ${moved} replicas were moved to n4`);
+  assert.equal(await madeBy(cluster, "n4", "repair"), 0, "no file was under-replicated");
   const deposited = new Set(digests.values());
   const onDisk = async () =>
     [...(await cluster.allReplicasOnDisk()).values()].flat().filter(({ sha256 }) => deposited.has(sha256));
-  // Moves may go on, and a second look might meet a replica while it is written.
-  const left = await cluster.eventually("nothing is left of what was moved", async () => {
+  // Moves may continue, so a second scan could see a replica that is still being written.
+  const left = await cluster.eventually("the source replicas of all moves are deleted", async () => {
     const all = await onDisk();
     return all.length === files * replicas ? all : undefined;
   });

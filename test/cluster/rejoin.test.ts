@@ -4,11 +4,11 @@ import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { preloading } from "../support/preloads.ts";
 
-/** Beyond those that are kept after the log was trimmed. */
+/** More entries than the log keeps after it is trimmed. */
 const entries = 1000;
 const connections = 16;
 
-test("A node that was away while the log was trimmed comes back by a snapshot and serves everything", async (t) => {
+test("A node that was down while the log was trimmed catches up from a snapshot and serves every file", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("short-log") });
   const client = await cluster.registerClient();
   await client.deposit("n1", "before", "it left", { replicas: 3 });
@@ -40,9 +40,9 @@ test("A node that was away while the log was trimmed comes back by a snapshot an
   }
   const said = away.logLines(1000);
   const pulled = said.findIndex((line) => line.includes("snapshot received"));
-  assert.ok(pulled >= 0, "it was told to install a snapshot");
+  assert.ok(pulled >= 0, "the node received a snapshot");
   assert.ok(
     said.slice(pulled).some((line) => line.includes('"msg":"serving"')),
-    "and began anew on it, in the same process",
+    "the node resumed serving from the snapshot, in the same process",
   );
 });

@@ -1,4 +1,7 @@
-/** `released-data/format-N.tar.gz` is what three nodes of a release of level N left after a power cut, with an upload half done. */
+/**
+ * `released-data/format-N.tar.gz` holds the data directories of three nodes of a level N release after a power cut,
+ * with one unfinished upload.
+ */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -22,7 +25,7 @@ interface KeptFile {
 
 interface KeptRequest {
   readonly door: "api" | "s3";
-  /** Left out: an anonymous reader. */
+  /** Omitted for an anonymous request. */
   readonly as?: { readonly id: string; readonly secret: string };
   readonly method?: string;
   readonly path: string;
@@ -30,9 +33,9 @@ interface KeptRequest {
 }
 
 interface Expected {
-  /** What came by S3. */
+  /** The objects that were stored over S3. */
   readonly objects?: Readonly<Record<string, Pick<KeptFile, "sha256">>>;
-  /** About versions, rules, keys, locks and public folders, as the release gave them. */
+  /** The release's responses to requests about versions, rules, keys, locks and public folders. */
   readonly answers?: readonly {
     readonly request: KeptRequest;
     readonly status: number;
@@ -56,7 +59,7 @@ interface Expected {
 const archive = (level: number) => fileURLToPath(new URL(`released-data/format-${level}.tar.gz`, import.meta.url));
 const secrets = { DEPOSITO_SECRET: "fixture-secret-0123456789", DEPOSITO_ADMIN_TOKEN: "fixture-admin-0123456789" };
 
-test("Upgrade: data of the first release opens whole on every node, and an upload that was half done goes on", async (t) => {
+test("Upgrade: every node opens the first release's data intact, and an unfinished upload resumes", async (t) => {
   const cluster = await startCluster(
     t,
     {
@@ -67,13 +70,13 @@ test("Upgrade: data of the first release opens whole on every node, and an uploa
       void execFileSync("tar", ["-xzf", archive(1), "-C", folder, "./n1", "./n2", "./n3", "./expected.json"]),
   );
   const isRaised = async () => ((await cluster.status())?.level === currentLevel ? true : undefined);
-  await cluster.eventually("the group follows the rules of this build", isRaised);
+  await cluster.eventually("the cluster reaches the current level", isRaised);
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
   await mustHaveFiles(cluster, expected);
   await mustGoOn(cluster, expected);
 });
 
-test("Upgrade: data of level 3 gives the same answers before the level is raised, and after the migration", async (t) => {
+test("Upgrade: level 3 data gives the same responses before the level is raised and after the migration", async (t) => {
   const ports = await freePorts(3);
   const members = ["n1", "n2", "n3", "expected.json"].map((name) => `format-3/${name}`);
   const cluster = await startCluster(
@@ -144,7 +147,7 @@ async function mustHaveFiles(cluster: Cluster, expected: Expected): Promise<void
   }
 }
 
-/** The upload that was half done is finished, and a new file is stored. */
+/** Finishes the unfinished upload, and deposits a new file. */
 async function mustGoOn(cluster: Cluster, expected: Expected): Promise<void> {
   const [owner] = expected.clients;
   assert.ok(owner);

@@ -33,7 +33,7 @@ async function recordsAt(client: ApiClient, node: string): Promise<readonly Reco
   return Promise.all(Array.from({ length: files }, async (_, at) => (await client.record(node, `file/${at}`)).record));
 }
 
-/** Waits until every node that is awake says that `id` has nothing any more that is waited for. */
+/** Waits until every responsive node reports that `id` holds no replicas and that none is missing. */
 async function emptied(cluster: Cluster, id: string): Promise<void> {
   const last = new Map<string, unknown>();
   const isEmpty = async () => {
@@ -46,24 +46,24 @@ async function emptied(cluster: Cluster, id: string): Promise<void> {
     }
     return true;
   };
-  await cluster.eventually(`${id} is done without`, isEmpty, () => JSON.stringify([...last]));
+  await cluster.eventually(`${id} holds no replicas, and none is missing`, isEmpty, () => JSON.stringify([...last]));
 }
 
-/** Replicas that a node has made from others' since it started. */
+/** How many replicas a node has copied from other nodes since it started. */
 async function madeBy(cluster: Cluster, node: string): Promise<number> {
   const text = await (await request(`${cluster.node(node).api}/metrics`)).body.text();
   return [...text.matchAll(/^deposito_pull_made_total\{.*\} (\d+)$/gm)].reduce((sum, [, n]) => sum + Number(n), 0);
 }
 
-test("Repair: what a node had that is silent beyond the grace is made elsewhere, over the zones; surplus goes when it returns", async (t) => {
+test("Repair: replicas of a node that is down beyond the grace period are re-created across zones, and the surplus is deleted when it returns", async (t) => {
   const { cluster, client, digests } = await fiveNodes(t);
   const had = (await recordsAt(client, "n1")).filter(({ placement }) => placement.some(({ node }) => node === "n4"));
-  assert.ok(had.length > 0, "it had something");
+  assert.ok(had.length > 0, "n4 held replicas");
   await cluster.node("n4").kill();
   await emptied(cluster, "n4");
   let made = 0;
   for (const node of ["n1", "n2", "n3", "n5"]) made += await madeBy(cluster, node);
-  assert.ok(made >= had.length, `${made} replicas were made of ${had.length}`);
+  assert.ok(made >= had.length, `only ${made} of ${had.length} replicas were re-created`);
   for (const { name, placement } of await recordsAt(client, "n1")) {
     assert.deepEqual(
       placement.map(({ state }) => state),
@@ -74,12 +74,13 @@ test("Repair: what a node had that is silent beyond the grace is made elsewhere,
     assert.ok(!nodes.includes("n4"), name);
     assert.equal(new Set(nodes.map((node) => zones[node])).size, replicas, `${name} on ${nodes.join(" and ")}`);
     const onDisk = (await cluster.replicasOnDisk(digests.get(name) ?? "")).filter((node) => node !== "n4");
-    assert.deepEqual(onDisk, nodes, `${name}: as its record says`);
+    assert.deepEqual(onDisk, nodes, `${name}: the disks match the record`);
   }
 
   cluster.node("n4").start();
   await cluster.waitReady();
-  // Records and disks are compared in one look: a node that is starved for the grace has its replicas made elsewhere, too.
+  // Records and disks are compared in the same poll, because a node that is starved of CPU for the grace period also
+  // has its replicas re-created elsewhere.
   let surplus: readonly string[] = [];
   const isSettled = async () => {
     const records = await recordsAt(client, "n4");
@@ -91,5 +92,5 @@ test("Repair: what a node had that is silent beyond the grace is made elsewhere,
     const isWhole = records.every(({ placement }) => placement.length === replicas);
     return (isWhole && isDeepStrictEqual(onDisks.toSorted(), recorded.toSorted())) || undefined;
   };
-  await cluster.eventually("the disks have just what the records say", isSettled, () => surplus.join(", "));
+  await cluster.eventually("the disks hold exactly the replicas in the records", isSettled, () => surplus.join(", "));
 });

@@ -12,7 +12,7 @@ import { temporaryFolder } from "../support/serve.ts";
 const run = promisify(execFile);
 const skip = await run("restic", ["version"]).then(
   () => false,
-  () => "NOT RUN: there is no restic here",
+  () => "NOT RUN: restic is not installed",
 );
 
 test("restic: with an add-only key it backs up, checks and restores, and leaves no lock", { skip }, async (t) => {

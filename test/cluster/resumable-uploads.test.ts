@@ -10,7 +10,7 @@ import { tusUpload } from "../support/tus-upload.ts";
 const MiB = 1024 * 1024;
 const patient = Array.from({ length: 100 }, (_, attempt) => Math.min(500, attempt * 50));
 
-/** A port that passes everything on, and breaks each connection after as many bytes as the next of `cuts` says. */
+/** Starts a proxy that breaks each connection after the number of bytes given by the next element of `cuts`. */
 async function openBreakingPort(target: string, cuts: number[]): Promise<{ api: string; close: () => void }> {
   const { hostname, port } = new URL(target);
   const server = createServer((client) => {
@@ -33,7 +33,7 @@ async function openBreakingPort(target: string, cuts: number[]): Promise<{ api: 
   return { api: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, close: () => server.close() };
 }
 
-test("Cluster: a file sent in parts outlives broken connections, a killed node and the loss of one", async (t) => {
+test("Cluster: a resumable upload survives broken connections, a killed node and a lost node", async (t) => {
   const cluster = await startCluster(t, { config: { repair: { graceMs: 2000 } } });
   const client = await cluster.registerClient();
   const authorization = basicAuth(client.credentials);
@@ -45,7 +45,7 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
     return reply.status === 200 ? Number(reply.header("upload-offset")) : undefined;
   };
 
-  await t.test("each connection breaks somewhere, and the client goes on where it was", async () => {
+  await t.test("the client resumes after each broken connection", async () => {
     const cuts = [100, 3 * MiB, 5000, 700_000, 6 * MiB, 1, 2 * MiB];
     const port = await openBreakingPort(cluster.node("n1").api, cuts);
     t.after(port.close);
@@ -57,36 +57,39 @@ test("Cluster: a file sent in parts outlives broken connections, a killed node a
       retryDelaysMs: patient,
       onResponse: (method, answer) => methods.push(`${method} ${answer.getStatus()}`),
     });
-    assert.deepEqual(cuts, [], "every cut was met");
+    assert.deepEqual(cuts, [], "every cut happened");
     assert.equal(last.getHeader("Deposito-Outcome"), "created");
     assert.ok(methods.includes("HEAD 200"), methods.join(", "));
     assert.ok(await retrieved("broken"));
   });
 
-  await t.test("its node is killed in the middle: another one goes on with it when it is back", async () => {
-    let upload = "";
-    const killed = Promise.withResolvers<void>();
-    const first = tusUpload(bytes, {
-      api: cluster.node("n1").api,
-      authorization,
-      metadata: { name: "killed", sha256 },
-      partBytes: 5 * MiB,
-      onResponse: (method, answer) => {
-        upload = answer.getHeader("Location") ?? upload;
-        if (method === "PATCH") cluster.node("n1").kill().then(killed.resolve, killed.reject);
-      },
-    });
-    await assert.rejects(first);
-    await killed.promise;
-    cluster.node("n1").start();
-    const offset = await cluster.eventually("the upload is back", () => offsetAt("n2", upload));
-    assert.ok(offset >= 5 * MiB, `${offset} of what was acknowledged`);
-    const uploadUrl = `${cluster.node("n3").api}${upload}`;
-    await tusUpload(bytes, { api: cluster.node("n3").api, authorization, metadata: {}, uploadUrl });
-    assert.ok(await retrieved("killed"));
-  });
+  await t.test(
+    "the upload's node is killed midway: once it is back, the upload resumes through another node",
+    async () => {
+      let upload = "";
+      const killed = Promise.withResolvers<void>();
+      const first = tusUpload(bytes, {
+        api: cluster.node("n1").api,
+        authorization,
+        metadata: { name: "killed", sha256 },
+        partBytes: 5 * MiB,
+        onResponse: (method, answer) => {
+          upload = answer.getHeader("Location") ?? upload;
+          if (method === "PATCH") cluster.node("n1").kill().then(killed.resolve, killed.reject);
+        },
+      });
+      await assert.rejects(first);
+      await killed.promise;
+      cluster.node("n1").start();
+      const offset = await cluster.eventually("the upload is available again", () => offsetAt("n2", upload));
+      assert.ok(offset >= 5 * MiB, `only ${offset} of the acknowledged bytes were kept`);
+      const uploadUrl = `${cluster.node("n3").api}${upload}`;
+      await tusUpload(bytes, { api: cluster.node("n3").api, authorization, metadata: {}, uploadUrl });
+      assert.ok(await retrieved("killed"));
+    },
+  );
 
-  await t.test("its node never comes back: the client is told to begin anew, and tus-js-client does", async () => {
+  await t.test("the upload's node never returns: the client gets 404, and tus-js-client starts over", async () => {
     await cluster.waitReady();
     const begun = await client.send("n1", "POST", "/v1/uploads", {
       headers: {

@@ -6,14 +6,14 @@ import { startCluster } from "../support/cluster.ts";
 import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { preloading } from "../support/preloads.ts";
 
-/** 10,000 for the long form. */
+/** Use 10,000 for the long run. */
 const count = Number(process.env["DEPOSITO_TEST_RULED_FILES"] ?? 600);
-/** How many days old the files are, by their folders. */
+/** The age in days of the files in each folder. */
 const ages = { old: 60, middle: 30, young: 0 };
 const perAge = Math.floor(count / Object.keys(ages).length);
 
-test(`Rules: what the dry run said of ${count} files is done once for each, though a node is down and the leader is killed`, async (t) => {
-  // On a busy machine thousands of changes keep nodes silent for longer than other tests allow.
+test(`Rules: the dry run's plan for ${count} files is applied exactly once, although a node is down and the leader is killed`, async (t) => {
+  // On a busy machine, thousands of changes keep nodes silent for longer than the usual test timeouts allow.
   const config = { defaultReplicas: 3, raft: { heartbeatMs: 250, electionTimeoutMs: 2500 } };
   const cluster = await startCluster(t, { nodes: 3, environment: preloading("moved-clock"), config });
   const endpoints = cluster.members.map(({ api }) => api);
@@ -52,7 +52,7 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
   await down.kill();
   const startMs = performance.now();
   await client.rules.set(rule);
-  await cluster.eventually("the rule is being carried out", async () => {
+  await cluster.eventually("the rule is being applied", async () => {
     return (await records()).length < before.length ? true : undefined;
   });
   await leader.restart();
@@ -63,8 +63,8 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
     const now = await records();
     return now.every(isDone) ? now : undefined;
   };
-  const after = await cluster.eventually("the rule is carried out", findDone, undefined, hangTimeoutMs + 100 * count);
-  t.diagnostic(`carried out within ${Math.round((performance.now() - startMs) / 1000)} s`);
+  const after = await cluster.eventually("the rule is fully applied", findDone, undefined, hangTimeoutMs + 100 * count);
+  t.diagnostic(`applied within ${Math.round((performance.now() - startMs) / 1000)} s`);
   down.start();
   await cluster.waitReady();
   await cluster.waitFullyReplicated();
@@ -73,7 +73,7 @@ test(`Rules: what the dry run said of ${count} files is done once for each, thou
   const changeOf = ({ name, version, replicas }: FileRecordJson) => `${name} ${version} ${replicas}`;
   assert.deepEqual((await records()).map(changeOf), after.map(changeOf), "nothing is done twice");
   assert.deepEqual(after.map(contentOf), [...of("middle"), ...of("young")].map(contentOf));
-  assert.deepEqual(after.slice(perAge).map(changeOf), of("young").map(changeOf), "the young ones are as they were");
+  assert.deepEqual(after.slice(perAge).map(changeOf), of("young").map(changeOf), "the young files are unchanged");
   const ended = await Array.fromAsync(client.versions.list({ prefix: "kept/" }));
   assert.deepEqual(
     ended.map(({ name, ended: how }) => `${name} ${how}`),

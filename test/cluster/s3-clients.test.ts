@@ -15,21 +15,21 @@ import { hangTimeoutMs } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
 
 const run = promisify(execFile);
-/** 500 for the long form. */
+/** Use 500 for the long run. */
 const fileCount = Number(process.env["DEPOSITO_TEST_S3_FILES"] ?? 100);
-/** 1024 for the long form: one more file, which all programs send in parts. */
+/** The size of one extra file, which every program uploads in parts. Use 1024 for the long run. */
 const largeMiB = Number(process.env["DEPOSITO_TEST_FILE_MIB"] ?? 20);
 
-/** A program, and how it brings a folder into an empty bucket and back into an empty folder. */
+/** An S3 program, with its commands to upload a folder to an empty bucket and to download it to an empty folder. */
 interface Program {
   readonly name: string;
-  /** Ends well where the program is there. */
+  /** A command that succeeds if the program is installed. */
   readonly probe: readonly string[];
   readonly up: (at: Place) => readonly (readonly string[])[];
   readonly down: (at: Place) => readonly (readonly string[])[];
-  /** Where the files are then; left out: in that folder. */
+  /** Where the downloaded files end up. Defaults to the target folder. */
   readonly lands?: (at: Place) => string;
-  /** It writes marks for control characters in names: `^M`. */
+  /** The program escapes control characters in names, such as `^M`. */
   readonly marksControls?: true;
 }
 
@@ -38,7 +38,7 @@ interface Place {
   readonly bucket: string;
   readonly from: string;
   readonly to: string;
-  /** For what the program itself keeps. */
+  /** A folder for the program's own state. */
   readonly own: string;
 }
 
@@ -62,7 +62,7 @@ for page in s3.get_paginator("list_objects_v2").paginate(Bucket=bucket, Paginati
         os.makedirs(os.path.dirname(path), exist_ok=True)
         s3.download_file(bucket, item["Key"], path, Config=config)`);
 
-/** As boto3 signs links unless it is told otherwise, and what comes of them. */
+/** Uses presigned URLs with boto3's default signature version. */
 const botoLinks = `
 import boto3, sys, urllib.request
 endpoint, bucket = sys.argv[1:]
@@ -81,7 +81,10 @@ urllib.request.urlopen(urllib.request.Request(s3.generate_presigned_url("delete_
 assert "Contents" not in s3.list_objects_v2(Bucket=bucket)
 `;
 
-/** Workers as multiprocessing forks them: each begins with its parent's random numbers, and so sends the ids of the one before. */
+/**
+ * Forks workers as multiprocessing does. Each inherits its parent's random state, and so repeats the previous worker's
+ * ids.
+ */
 const forkedWorkers = `
 import os, sys, traceback, boto3, pyarrow.fs as fs
 endpoint, bucket = sys.argv[1:]
@@ -144,7 +147,7 @@ const programs: readonly Program[] = [
   },
   {
     name: "mc",
-    probe: ["mc", "--json", "--version"], // there is another mc, which does not take the first
+    probe: ["mc", "--json", "--version"], // an unrelated program named mc rejects --json
     up: (at) => [mc(at, "mb", `deposito/${at.bucket}`), mc(at, "mirror", at.from, `deposito/${at.bucket}`)],
     down: (at) => [mc(at, "mirror", `deposito/${at.bucket}`, at.to)],
   },
@@ -173,7 +176,7 @@ const programs: readonly Program[] = [
   },
 ];
 
-test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and out while nodes are killed`, async (t) => {
+test(`S3: programs upload and download ${fileCount} files and one of ${largeMiB} MiB while nodes are killed`, async (t) => {
   const ports = await freePorts(3);
   const cluster = await startCluster(t, {
     mapNodes: (nodes) => nodes.map((node, at) => ({ ...node, s3: { host: "127.0.0.1", port: ports[at] ?? 0 } })),
@@ -187,7 +190,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
 
   for (const program of programs)
     await t.test(program.name, async (sub) => {
-      if (!(await isThere(program.probe))) return sub.skip(`NOT RUN: there is no ${program.name} here`);
+      if (!(await isThere(program.probe))) return sub.skip(`NOT RUN: ${program.name} is not installed`);
       const [to, own] = [join(folder, program.name), join(folder, `${program.name}-own`)];
       for (const each of [to, own]) mkdirSync(each);
       const at = { endpoint, bucket: `from-${program.name}`, from, to, own };
@@ -202,7 +205,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
       await cluster.waitReady();
     });
 
-  await t.test("of fifty writers through three nodes, one makes an object that must not be there", async () => {
+  await t.test("of fifty create-only writes through three nodes, exactly one succeeds", async () => {
     const ask = async (at: number, method: "PUT" | "GET", body: string, headers: Readonly<Record<string, string>>) => {
       const [port = 0, url] = [ports[at % 3], "/all-files/locks/state"];
       const signed = signRequest({ method, url, body, headers, port, ...client.credentials, nowMs: Date.now() });
@@ -233,18 +236,17 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
   });
 
   for (const [title, program, needed] of [
-    ["boto3: links that are signed by version 2 write, read and delete", botoLinks, "boto3"],
-    ["pyarrow: each write and deletion of forked workers counts", forkedWorkers, "boto3, pyarrow"],
+    ["boto3: URLs presigned with signature version 2 can write, read and delete", botoLinks, "boto3"],
+    ["pyarrow: every write and deletion by forked workers takes effect", forkedWorkers, "boto3, pyarrow"],
   ] as const)
     await t.test(title, async (sub) => {
-      if (!(await isThere(["python3", "-c", `import ${needed}`])))
-        return sub.skip(`NOT RUN: there is no ${needed} here`);
+      if (!(await isThere(["python3", "-c", `import ${needed}`]))) return sub.skip(`NOT RUN: not installed: ${needed}`);
       const bucket = `of-${needed.replace(", ", "-")}`;
       await run("python3", ["-c", program, endpoint, bucket], { env: environment, timeout: 5 * hangTimeoutMs });
     });
 
-  await t.test("terraform: who applies has the lock at every node, and the state outlives one", async (sub) => {
-    if (!(await isThere(["terraform", "version"]))) return sub.skip("NOT RUN: there is no terraform here");
+  await t.test("terraform: the state lock holds on every node, and the state survives a killed node", async (sub) => {
+    if (!(await isThere(["terraform", "version"]))) return sub.skip("NOT RUN: terraform is not installed");
     const own = join(folder, "terraform");
     mkdirSync(own);
     writeFileSync(join(own, "main.tf"), waitingResource);
@@ -266,7 +268,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
     const leader = (await cluster.leader())?.id ?? "n3";
     const victim = leader === "n1" ? "n3" : leader;
     await cluster.node(victim).kill();
-    const opened = await open(gate, "r+"); // for reading too, since else it would wait for the reader
+    const opened = await open(gate, "r+"); // opening for reading too avoids blocking until there is a reader
     await opened.write("go on\n");
     await applied;
     await opened.close();
@@ -278,7 +280,7 @@ test(`S3: programs bring ${fileCount} files and one of ${largeMiB} MiB in and ou
   });
 });
 
-/** Is made when a line comes through the gate. */
+/** A resource whose creation finishes when a line is written to the `gate` FIFO. */
 const waitingResource = `
 terraform {
   backend "s3" {
@@ -306,7 +308,7 @@ async function isThere([command = "", ...args]: readonly string[]): Promise<bool
   );
 }
 
-/** Names that programs write in different ways, a Mac's `Icon\r`, an empty file, and one that goes in parts. */
+/** Creates names that programs encode differently, macOS's `Icon\r`, an empty file, and a multipart-sized file. */
 function makeFiles(folder: string): void {
   const names = Array.from(
     { length: fileCount },
@@ -348,7 +350,7 @@ async function runAll(commands: readonly (readonly string[])[], env: NodeJS.Proc
   for (const [command = "", ...args] of commands) await run(command, args, { env, timeout: 5 * hangTimeoutMs });
 }
 
-/** Kills a node other than the door, the leader if it can be, as soon as a file has arrived; answers which. */
+/** As soon as files have arrived, kills a node other than the coordinator, preferably the leader. Returns its id. */
 async function killDuring(cluster: Cluster, client: ApiClient, bucket: string, sent: Promise<void>): Promise<string> {
   const hasFiles = async () => {
     const { records } = (await client.list("n1", { prefix: `${bucket}/`, limit: 3 })).json() as { records: unknown[] };

@@ -17,7 +17,7 @@ import { lostReplicaCount, SmallFiles } from "../support/small-files.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 
-/** Kills n2, damages its disk, and starts it again: it must serve everything, and its disk become as it should be. */
+/** Kills n2, damages its disk and restarts it. It must then serve every file and repair its disk. */
 async function strike(cluster: Cluster, files: SmallFiles, act: (dataDir: string) => Promise<void> | void) {
   const member = cluster.node("n2");
   await member.kill();
@@ -28,7 +28,7 @@ async function strike(cluster: Cluster, files: SmallFiles, act: (dataDir: string
   await files.waitExact(["n2"]);
 }
 
-test("Small files: whatever is damaged of the files that they share, none is served wrongly, and all are made anew", async (t) => {
+test("Small files: whatever part of a segment is damaged, no wrong bytes are served and every replica is repaired", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("quick-collection") });
   const files = new SmallFiles(cluster, await cluster.registerClient());
   await files.deposit(100);
@@ -40,8 +40,9 @@ test("Small files: whatever is damaged of the files that they share, none is ser
   };
 
   /**
-   * A shared file of n2 that the node does not give back by itself meanwhile: more of it is needed than the zeros
-   * that are written ahead. Each start begins a new one; another lies beside it, as an empty folder would be one that is not mounted.
+   * Fills a segment on n2 and returns its path. Its live data exceeds the preallocated zeros, so the node does not
+   * compact it in the meantime. Each start opens a new segment. A second one is created because an empty folder would
+   * look unmounted.
    */
   const fillSegment = async (): Promise<string> => {
     const depositAfterStart = async (count: number) => {
@@ -55,35 +56,35 @@ test("Small files: whatever is damaged of the files that they share, none is ser
     const bytesIn = new Map<string, number>();
     for (const { location } of await locateReplicas(cluster.node("n2").dataDir))
       bytesIn.set(location.path, (bytesIn.get(location.path) ?? 0) + location.lengthBytes);
-    return [...bytesIn].toSorted(([, one], [, other]) => other - one)[0]?.[0] ?? assert.fail("there is none");
+    return [...bytesIn].toSorted(([, one], [, other]) => other - one)[0]?.[0] ?? assert.fail("n2 has no segment");
   };
 
-  await t.test("a file that they share was removed by hand while its node was down", async () => {
+  await t.test("a segment is deleted by hand while its node is down", async () => {
     const segment = await fillSegment();
     await strike(cluster, files, () => rmSync(segment));
-    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "it had lost some");
+    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "n2 reports lost replicas");
   });
 
-  await t.test("a file that they share is removed by hand while its node runs", async () => {
+  await t.test("a segment is deleted by hand while its node is running", async () => {
     rmSync(await fillSegment());
     await files.waitExact(["n2"]);
     await files.assertServedBy("n2");
-    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "it has lost some");
+    assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "n2 reports lost replicas");
   });
 
-  await t.test("the index was removed: nothing is lost, and nothing comes back for long", async () => {
+  await t.test("the index is deleted: nothing is lost, and removed blobs reappear only briefly", async () => {
     await again();
     await strike(cluster, files, (dataDir) => rmSync(segmentIndexOf(dataDir), { recursive: true }));
     assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
-  await t.test("CURRENT of the index was removed: nothing is lost", async () => {
+  await t.test("the index's CURRENT file is deleted: nothing is lost", async () => {
     await again();
     await strike(cluster, files, (dataDir) => rmSync(join(segmentIndexOf(dataDir), "CURRENT")));
     assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
-  await t.test("bits of the index flipped", async (sub) => {
+  await t.test("bits are flipped in the index", async (sub) => {
     await again();
     await strike(cluster, files, (dataDir) => {
       const flipped = flipBits(levelDbFiles(segmentIndexOf(dataDir)), 3, seededRandom(1));
@@ -91,20 +92,21 @@ test("Small files: whatever is damaged of the files that they share, none is ser
     });
   });
 
-  await t.test("one bit in every part of a replica: header, bytes, checksums", async () => {
+  await t.test("one bit is flipped in each part of a replica: header, data, checksums", async () => {
     await again();
     await strike(cluster, files, async (dataDir) => {
       const replicas = (await replicasIn(dataDir)).filter(({ sizeBytes }) => sizeBytes > 2);
       const parts = [3, 9, 14, 20, 40, 66, 71, 78, 81, 86, 98, 110, 126, 128, -1, -4, -5];
       for (const [at, part] of parts.entries()) {
-        const { location } = replicas[Math.floor((at * replicas.length) / parts.length)] ?? assert.fail("too few");
+        const { location } =
+          replicas[Math.floor((at * replicas.length) / parts.length)] ?? assert.fail("too few replicas");
         flipReplicaByte(location, part < 0 ? location.lengthBytes + part : part, 1 << (at % 8));
       }
     });
     assert.ok((await lostReplicaCount(cluster, "n2")) > 0);
   });
 
-  await t.test("a bit in the first kilobyte of each shared file, of each in another place", async () => {
+  await t.test("one bit is flipped in the first kilobyte of each segment, at a different offset in each", async () => {
     await again();
     const places = [0, 520, 9, 30, 42, 540, 20, 1000];
     await strike(cluster, files, async (dataDir) => {
@@ -112,11 +114,11 @@ test("Small files: whatever is damaged of the files that they share, none is ser
     });
   });
 
-  await t.test("everything that such a file begins with", async () => {
+  await t.test("the whole first kilobyte of a segment is damaged", async () => {
     await again();
     await strike(cluster, files, async (dataDir) => {
       const paths = await segmentsIn(dataDir);
-      const path = paths[Math.floor(paths.length / 2)] ?? assert.fail("there is none");
+      const path = paths[Math.floor(paths.length / 2)] ?? assert.fail("n2 has no segment");
       for (let at = 0; at < 1024; at += 7) damage(path, at);
       assert.ok(existsSync(path));
     });

@@ -5,7 +5,7 @@ import { DepositLoad } from "../support/deposit-load.ts";
 import { preloading } from "../support/preloads.ts";
 import { lostReplicaCount, missingOn } from "../support/small-files.ts";
 
-test("Small files: a node killed under a load of them has every replica that a record places there, and serves it", async (t) => {
+test("Small files: a node killed under load has every replica that the records place on it, and serves them", async (t) => {
   const cluster = await startCluster(t, { environment: preloading("quick-collection") });
   const member = cluster.node("n2");
   const loads: DepositLoad[] = [];
@@ -17,12 +17,12 @@ test("Small files: a node killed under a load of them has every replica that a r
       load.acknowledged.size >= 150 ? true : undefined,
     );
     await member.kill();
-    // Deposits go on meanwhile: a record that places one here is of one that this node had synced.
+    // Deposits continue in the meantime. A record may place a replica on this node only if the node had synced it.
     assert.deepEqual(await missingOn(member, await client.allRecords("n1")), [], `round ${round}`);
     member.start();
     await cluster.waitReady();
     await load.stop();
-    assert.equal(await lostReplicaCount(cluster, "n2"), 0, "it found everything that it is said to have");
+    assert.equal(await lostReplicaCount(cluster, "n2"), 0, "n2 found every replica that the records place on it");
   }
   t.diagnostic(`${loads.reduce((sum, { acknowledged }) => sum + acknowledged.size, 0)} acknowledged`);
   await cluster.waitFullyReplicated();

@@ -10,12 +10,12 @@ import { addNode, waitForJoinHint, waitForMembership } from "../support/membersh
 import { metricValue } from "../support/metric-value.ts";
 
 const files = 10_000;
-/** Each chunk of the catalog takes twice as long at least, so that there is a middle to be met. */
+/** Each catalog chunk takes at least twice this long, so that the receiver can be killed mid-transfer. */
 const delayMs = 150;
-/** A dead node refuses at once: to ask it without a pause would leave the others no turn. */
+/** A dead node refuses connections immediately, so polling it without a pause would starve the other tasks. */
 const askEveryMs = 10;
 
-test("A receiver that is killed in the middle of a snapshot begins anew, ends whole, and never shows half a catalog", async (t) => {
+test("A node that is killed while receiving a snapshot starts over, completes it, and never serves a partial catalog", async (t) => {
   const owner = newOwner();
   const cluster = await startCluster(t, { proxied: true, spareNodes: 1 }, ({ members }) =>
     fillMembers(members, { owner, files, replicas: 3 }),
@@ -37,24 +37,30 @@ test("A receiver that is killed in the middle of a snapshot begins anew, ends wh
     (await sumOver(founders, cluster, "deposito_snapshot_sent_bytes_total")) > 1.5 * 2 ** 20 ? true : undefined,
   );
   await newcomer.kill();
-  assert.equal(await sumOver(founders, cluster, "deposito_snapshots_sent_total"), 0, "it was not killed in the middle");
-  assert.equal(catalogsOf(newcomer).length, 1, "half a catalog lies there");
+  assert.equal(
+    await sumOver(founders, cluster, "deposito_snapshots_sent_total"),
+    0,
+    "the node was not killed mid-transfer",
+  );
+  assert.equal(catalogsOf(newcomer).length, 1, "a partial catalog is on disk");
   newcomer.start();
   for (const heal of slow) heal();
   await waitForMembership(cluster, newcomer.id, "voter");
   await cluster.waitReady();
   const before = load.acknowledged.size;
-  await cluster.eventually("deposits go on", async () => (load.acknowledged.size > before + 5 ? true : undefined));
+  await cluster.eventually("deposits continue", async () => (load.acknowledged.size > before + 5 ? true : undefined));
   await load.stop();
   const answers = await served.stop();
-  t.diagnostic(`${load.acknowledged.size} acknowledged meanwhile; while it came: ${JSON.stringify(answers)}`);
+  t.diagnostic(
+    `${load.acknowledged.size} deposits acknowledged; responses during the transfer: ${JSON.stringify(answers)}`,
+  );
   assert.deepEqual(answers.wrong, []);
   assert.ok(answers.right > 0 && answers.refused > 0, JSON.stringify(answers));
   assert.equal(catalogsOf(newcomer).length, 1);
   assert.deepEqual(await load.lostFrom(newcomer.id), []);
 });
 
-/** Asks a node again and again for what stood in the catalog before it came: all of it, or a refusal, is right. */
+/** Polls a node for data that was in the catalog before it joined. It must return complete data or refuse. */
 function watchOwner(cluster: Cluster, owner: ReturnType<typeof newOwner>, { id }: ClusterMember) {
   const client = cluster.clientOf(owner);
   const answers = { right: 0, refused: 0, wrong: [] as string[] };

@@ -18,7 +18,7 @@ import { type StartupFailure, serve, startupFailureOf, temporaryFolder, writeCon
 const secrets = newSecrets();
 const nodeIds = ["n1", "n2", "n3"] as const;
 
-/** Nodes on free ports with folders below `folder`. */
+/** Nodes on free ports, with data directories below `folder`. */
 async function nodesIn(folder: string, count: number): Promise<readonly ClusterNode[]> {
   const ports = await freePorts(2 * count);
   return localNodes({
@@ -31,9 +31,9 @@ async function nodesIn(folder: string, count: number): Promise<readonly ClusterN
 
 function assertClear({ code, stderr }: StartupFailure, ...parts: readonly (string | RegExp)[]): void {
   assert.equal(code, 1, stderr);
-  assert.equal(stderr.split("\n").length, 1, `one line, not: ${stderr}`);
+  assert.equal(stderr.split("\n").length, 1, `expected one line, got: ${stderr}`);
   assert.match(stderr, /^deposito: /);
-  assert.doesNotMatch(stderr, /\.[jt]s:\d|\bat [\w.]+ \(/, "no stack");
+  assert.doesNotMatch(stderr, /\.[jt]s:\d|\bat [\w.]+ \(/, "no stack trace");
   for (const part of parts) assert.ok(typeof part === "string" ? stderr.includes(part) : part.test(stderr), stderr);
 }
 
@@ -45,7 +45,7 @@ function listening(port: number): Promise<boolean> {
   });
 }
 
-/** Another program's port for the length of the test. */
+/** Occupies a port for the duration of the test, as another program would. */
 async function occupy(t: TestContext, port: number): Promise<void> {
   const server = createServer((socket) => socket.destroy());
   server.listen(port, "127.0.0.1");
@@ -56,7 +56,7 @@ async function occupy(t: TestContext, port: number): Promise<void> {
 async function until(what: string, ask: () => boolean | Promise<boolean>): Promise<void> {
   const giveUpAt = performance.now() + hangTimeoutMs;
   while (!(await ask())) {
-    if (performance.now() > giveUpAt) throw new Error(`it seems never to be so: ${what}`);
+    if (performance.now() > giveUpAt) throw new Error(`timed out waiting until ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
 }
@@ -66,9 +66,9 @@ function empty(dataDir: string): void {
   mkdirSync(dataDir);
 }
 
-// What else is refused, test/config/config.test.ts and test/storage/data-directory.test.ts show.
-describe("Start refusals: one line that says why, and exit code 1", () => {
-  test("a wrong configuration: every problem with its path, all at once", async (t) => {
+// test/config/config.test.ts and test/storage/data-directory.test.ts cover the other startup errors.
+describe("Startup errors: one line with the reason, and exit code 1", () => {
+  test("an invalid configuration: all problems are reported at once, each with its path", async (t) => {
     const folder = temporaryFolder(t);
     const configFile = join(folder, "wrong.json");
     const [node] = await nodesIn(folder, 1);
@@ -84,16 +84,16 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     const refusal = await startupFailureOf(t, { id: "n1", configFile, environment: {} });
     const paths = ["cluster", "secret", "adminToken", "defaultReplicas", "colour", "limits.uploadIdleMs"];
     assertClear(refusal, ...paths.map((path) => `${path}: `), "nodes[1].role: ", "nodes[1].api.port: ");
-    assert.ok(!refusal.stderr.includes("short"), "a secret is not repeated");
+    assert.ok(!refusal.stderr.includes("short"), "the secret is not echoed");
   });
 
-  test("a node that the configuration does not name: the line names those it has", async (t) => {
+  test("a node id that is not in the configuration: the error lists the configured ids", async (t) => {
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, await nodesIn(folder, 3), secrets);
     assertClear(await startupFailureOf(t, { id: "n4", configFile, environment: {} }), "n1, n2, n3");
   });
 
-  test("a folder of other things, given as the data directory by mistake: nothing in it is changed", async (t) => {
+  test("a data directory that holds unrelated files: nothing in it is changed", async (t) => {
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, await nodesIn(folder, 1), secrets);
     const script = join(folder, "n1", "bin", "script");
@@ -103,7 +103,7 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
     for (const path of paths) chmodSync(path, 0o755);
     assertClear(
       await startupFailureOf(t, { id: "n1", configFile, environment: {} }),
-      "holds bin but no hard-state file",
+      "contains bin but no hard-state file",
     );
     assert.deepEqual(
       paths.map((path) => statSync(path).mode & 0o777),
@@ -112,26 +112,26 @@ describe("Start refusals: one line that says why, and exit code 1", () => {
   });
 
   for (const kind of ["api", "peer"] as const) {
-    test(`the ${kind} port belongs to another program, and the group is not founded yet`, async (t) => {
+    test(`the ${kind} port is used by another program before the cluster is founded`, async (t) => {
       const folder = temporaryFolder(t);
       const nodes = await nodesIn(folder, 3);
       const port = nodes[0]?.[kind].port ?? 0;
       await occupy(t, port);
       const configFile = writeConfig(folder, nodes, secrets);
       assertClear(await startupFailureOf(t, { id: "n1", configFile, environment: {} }), String(port), "in use");
-      // Else a node that was started on the wrong machine would keep the directory from the right one.
-      if (kind === "api") assert.ok(!existsSync(join(folder, "n1", "hard-state")), "the directory is claimed");
+      // Otherwise a node started on the wrong machine would claim the directory and lock out the right one.
+      if (kind === "api") assert.ok(!existsSync(join(folder, "n1", "hard-state")), "the directory must not be claimed");
     });
   }
 
-  test("another cluster secret at the first start: not the code of a removed node, which is never started again", async (t) => {
+  test("a wrong cluster secret at the first start: the exit code is not that of a removed node, which is never restarted", async (t) => {
     const seed = (await startCluster(t, { nodes: 1, config: { defaultReplicas: 1 } })).node("n1").node;
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, [seed, ...(await nodesIn(folder, 2)).slice(1)], secrets);
     assertClear(await startupFailureOf(t, { id: "n2", configFile, environment: {} }), "is the cluster secret the same");
   });
 
-  test("SIGTERM while it waits for the other seeds: it ends with 0, and can be started again", async (t) => {
+  test("SIGTERM while waiting for the other seeds: the node exits with 0 and can be started again", async (t) => {
     const folder = temporaryFolder(t);
     const nodes = await nodesIn(folder, 3);
     const configFile = writeConfig(folder, nodes, secrets);
@@ -149,7 +149,7 @@ test("A single node", async (t) => {
   const client = await cluster.registerClient();
   const { node } = cluster.node("n1");
 
-  await t.test("founds its group, keeps its files over kill -9, and refuses two replicas", async () => {
+  await t.test("founds its cluster, keeps its files across kill -9, and refuses two replicas", async () => {
     assert.equal((await client.deposit("n1", "f", "alone")).status, 201);
     assert.equal((await client.deposit("n1", "g", "two", { replicas: 2 })).slug, "replicas-out-of-range");
     await cluster.node("n1").restart();
@@ -158,12 +158,12 @@ test("A single node", async (t) => {
   });
 
   await t.test(
-    "a second process on its data directory is refused, whatever its ports or id, and the first lives on",
+    "a second process on its data directory is refused, whatever its ports or id, and the first keeps running",
     async (sub) => {
       const { pid } = cluster.node("n1");
       const environment = { ...cluster.secrets };
       const refusal = await startupFailureOf(sub, { id: "n1", configFile: cluster.configFile, environment });
-      assertClear(refusal, "in use by another process: end that one first");
+      assertClear(refusal, "in use by another process: stop that process first");
       const folder = temporaryFolder(sub);
       const [elsewhere] = await nodesIn(folder, 1);
       assert.ok(elsewhere !== undefined);
@@ -176,7 +176,7 @@ test("A single node", async (t) => {
     },
   );
 
-  await t.test("its data directory is refused to another node, and stays as it is", async (sub) => {
+  await t.test("another node cannot use its data directory, which stays unchanged", async (sub) => {
     assert.deepEqual(await cluster.node("n1").stop(), { code: 0, signal: null, forced: false });
     const configFile = writeConfig(temporaryFolder(sub), [{ ...node, id: "n2" }], cluster.secrets);
     assertClear(await startupFailureOf(sub, { id: "n2", configFile, environment: {} }), node.dataDir, "n1");
@@ -185,7 +185,7 @@ test("A single node", async (t) => {
   });
 });
 
-/** The same folders, secrets and name on other ports: of all nodes, or of one. */
+/** The same cluster with new ports for the nodes that `moved` selects. */
 async function onOtherPorts(t: TestContext, cluster: Cluster, moved: (id: string) => boolean): Promise<Cluster> {
   const other = await Cluster.create({
     nodes: cluster.members.length,
@@ -200,20 +200,20 @@ function movedNode(fresh: ClusterNode, { node }: ClusterMember, moved: (id: stri
   return moved(node.id) ? { ...node, api: fresh.api, peer: fresh.peer } : node;
 }
 
-describe("A node of a group of three", () => {
-  test("that is not what the others know", async (t) => {
+describe("A node in a cluster of three", () => {
+  test("that does not match what its peers expect", async (t) => {
     const cluster = await startCluster(t);
     const client = await cluster.registerClient();
 
-    await t.test("with another cluster secret never joins, and joins once it has the right one", async (sub) => {
+    await t.test("with a wrong cluster secret does not join until it has the right one", async (sub) => {
       const n3 = cluster.node("n3");
       await n3.kill();
-      // It may have led, and the others may need more than one term to replace it.
+      // It may have been the leader, and the others may need more than one term to replace it.
       await cluster.waitForLeader(n3);
       const { DEPOSITO_ADMIN_TOKEN } = cluster.secrets;
       const environment = { DEPOSITO_ADMIN_TOKEN, DEPOSITO_SECRET: "another secret of 16 and more" };
       const wrong = serve(sub, { id: "n3", configFile: cluster.configFile, environment });
-      await until("it listens, or has ended", async () => !wrong.isRunning || (await listening(n3.node.peer.port)));
+      await until("n3 listens or has exited", async () => !wrong.isRunning || (await listening(n3.node.peer.port)));
       await cluster.waitForLeader(n3);
       const deposits = await Promise.all(
         Array.from({ length: 20 }, (_, index) =>
@@ -232,7 +232,7 @@ describe("A node of a group of three", () => {
       assert.equal((await client.retrieve("n3", "f1")).bytes.toString(), "bytes");
     });
 
-    await t.test("with an emptied data directory refuses once one of its peers is there, and never votes", async () => {
+    await t.test("with an emptied data directory exits once it reaches a peer, and never votes", async () => {
       await client.deposit("n1", "kept", "kept", { replicas: 3 });
       const emptied = [cluster.node("n2"), cluster.node("n3")];
       await Promise.all(cluster.members.map((member) => member.kill()));
@@ -241,7 +241,7 @@ describe("A node of a group of three", () => {
         member.start();
         member.expectExit();
       }
-      // The two of them would be a majority, if an emptied node could vote or found.
+      // These two would be a majority if an emptied node could vote or found a cluster.
       await until("both peer ports are open", async () =>
         (await Promise.all(emptied.map(({ node }) => listening(node.peer.port)))).every(Boolean),
       );
@@ -255,7 +255,7 @@ describe("A node of a group of three", () => {
     });
   });
 
-  test("serves on other ports once every node has read them from the configuration: all at once, or one by one", async (t) => {
+  test("serves on new ports once every node has read the new configuration, after a full or a rolling restart", async (t) => {
     const cluster = await startCluster(t);
     const { credentials } = await cluster.registerClient();
     await cluster.clientOf(credentials).deposit("n1", "f", "moved", { replicas: 3 });
@@ -274,7 +274,7 @@ describe("A node of a group of three", () => {
       assert.equal(record.outcome, "created");
       await second.node(other.id).stop();
       other.start();
-      await third.waitReady([other]); // the moved one hears of a leader only once that one knows where it went
+      await third.waitReady([other]); // the moved node hears from a leader only once the leader knows its new address
     }
     await third.waitReady(third.members);
     const { record } = await third.clientOf(credentials).deposit("n3", "g", "through the moved node", { replicas: 3 });
@@ -286,7 +286,7 @@ describe("A node of a group of three", () => {
 });
 
 describe("SIGTERM under load", () => {
-  test("a node finishes what runs, takes no more, and ends with 0; then all at once: nothing acknowledged is lost", async (t) => {
+  test("a node finishes in-flight requests, accepts no new ones and exits with 0; stopping all nodes loses nothing acknowledged", async (t) => {
     const cluster = await startCluster(t);
     const client = await cluster.registerClient();
     const load = new DepositLoad({ client, nodes: nodeIds, writers: 6, replicas: 2, sizeBytes: 2000 });
@@ -298,11 +298,11 @@ describe("SIGTERM under load", () => {
     const asked = Promise.withResolvers<void>();
     const slow = client.deposit(follower.id, "slow", slowBody(opened, asked.promise), { replicas: 3 });
     await opened.promise;
-    await until("the node has begun to take it", async () =>
+    await until("the node has started to stage the upload", async () =>
       cluster.members.some(({ dataDir }) => stagesIn(dataDir).some(({ sizeBytes }) => sizeBytes > 100_000)),
     );
     const ending = follower.stop();
-    await until("it takes no new connection", async () => !(await listening(follower.node.api.port)));
+    await until("the node accepts no new connections", async () => !(await listening(follower.node.api.port)));
     asked.resolve();
     const reply = await slow;
     assert.equal(reply.status, 201, reply.bytes.toString());
@@ -324,10 +324,13 @@ describe("SIGTERM under load", () => {
   });
 });
 
-/** More than a holder gathers in memory (256 KiB) and the door holds back (64 KiB), so that a stage shows it has come. */
+/**
+ * More than a holder (256 KiB) and the coordinator (64 KiB) buffer in memory, so that a stage file shows that the bytes
+ * arrived.
+ */
 const halfBytes = 600_000;
 
-/** Half of the bytes, then the rest once `go` says so. */
+/** Yields half of the bytes, and the rest once `go` resolves. */
 async function* slowBody(opened: PromiseWithResolvers<void>, go: Promise<void>): AsyncGenerator<Buffer> {
   yield Buffer.alloc(halfBytes, 1);
   opened.resolve();
@@ -335,8 +338,8 @@ async function* slowBody(opened: PromiseWithResolvers<void>, go: Promise<void>):
   yield Buffer.alloc(halfBytes, 2);
 }
 
-describe("Five nodes, two of which only store", () => {
-  test("five replicas; storing nodes are no majority, voters without them are", async (t) => {
+describe("Five nodes, two of them storage nodes", () => {
+  test("a file can have five replicas, and only voters count towards a majority", async (t) => {
     const cluster = await startCluster(t, {
       nodes: 5,
       mapNodes: (nodes) => nodes.map((node, index) => ({ ...node, role: index < 3 ? "voter" : "storage" })),
@@ -362,19 +365,21 @@ describe("Five nodes, two of which only store", () => {
     await cluster.waitReady();
     await cluster.waitFullyReplicated();
     assert.equal((await client.retrieve("n4", "g")).bytes.toString(), "voters only");
-    // The voter may have taken it for its log before it knew that it is alone.
+    // The voter may have appended the deposit to its log before it noticed that it had no majority.
     const { slug, bytes } = await client.retrieve("n3", "i");
-    assert.ok(slug === "file-not-found" || bytes.toString() === late, slug ?? "other bytes");
+    assert.ok(slug === "file-not-found" || bytes.toString() === late, slug ?? "different bytes");
   });
 });
 
-test("Start: the door opens while a request of the waiting room is still arriving", async (t) => {
+test("Startup: the API starts serving while a request to the startup listener is still arriving", async (t) => {
   const folder = temporaryFolder(t);
   const nodes = await nodesIn(folder, 2);
   const [first] = nodes as [ClusterNode, ClusterNode];
   const configFile = writeConfig(folder, nodes, secrets);
   serve(t, { id: "n1", configFile, environment: {} });
-  await until("n1 tells that it waits", async () => (await readiness(apiUrl(first))).reasons.includes("n2"));
+  await until("n1 reports that it is waiting for n2", async () =>
+    (await readiness(apiUrl(first))).reasons.includes("n2"),
+  );
   const slow = connect(first.api.port, "127.0.0.1");
   slow.write("GET /livez HTTP/1.1\r\nHost: ");
   await once(slow, "connect");

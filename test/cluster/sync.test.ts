@@ -12,7 +12,7 @@ import { temporaryFolder } from "../support/serve.ts";
 
 const count = 400;
 
-test("Sync: with a node killed in the middle, both ways, everything is there in the end", async (t) => {
+test("Sync: every file arrives in both directions although a node is killed midway", async (t) => {
   const cluster = await startCluster(t, { nodes: 3 });
   const { credentials } = await cluster.registerClient();
   const folder = temporaryFolder(t);
@@ -37,7 +37,7 @@ test("Sync: with a node killed in the middle, both ways, everything is there in 
     let lines = 0;
     for await (const _ of createInterface(child.stdout)) if (++lines === count / 4) await cluster.node(victim).kill();
     const [code] = (await ended) as [number];
-    // What is not there is named, and the same command brings it.
+    // The command reports the files that failed, and running it again copies them.
     const again = code === 0 ? undefined : await runDeposito(["sync", ...way], environment, { folder });
     assert.equal(again?.code ?? code, 0, `${Buffer.concat(await said).toString()}\n${again?.stderr}`);
     await cluster.node(victim).restart();

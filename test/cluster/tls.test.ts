@@ -17,7 +17,7 @@ import { freePorts } from "../support/free-ports.ts";
 import { type Ran, runDeposito } from "../support/run-deposito.ts";
 import { serve, temporaryFolder } from "../support/serve.ts";
 
-/** Three nodes that listen at other addresses than those that others are told, and speak TLS with one certificate. */
+/** Starts three nodes that share one TLS certificate, and whose listen addresses differ from their advertised ones. */
 async function startSecured(t: TestContext) {
   const folder = temporaryFolder(t);
   const authority = new TestAuthority(folder);
@@ -57,14 +57,14 @@ async function startSecured(t: TestContext) {
   return { folder, configFile, secrets, authority, use, endpoints, run, s3Port: port(6)(0) };
 }
 
-/** Has this process, as a program that uses the library, trust the authority. */
+/** Makes this process trust the CA, as a program that uses the library would. */
 function trusting(t: TestContext, { caFile }: TestAuthority): void {
   const usual = getCACertificates("default");
   setDefaultCACertificates([readFileSync(caFile, "latin1")]);
   t.after(() => setDefaultCACertificates(usual));
 }
 
-/** The serial number of the certificate that a new connection meets. */
+/** The serial number of the certificate that a new connection is served. */
 async function serialAt(endpoint: string): Promise<string> {
   const { hostname, port } = new URL(endpoint);
   return await new Promise((resolve, reject) => {
@@ -79,7 +79,7 @@ async function renewed(endpoints: readonly string[], former: string): Promise<vo
   for (const endpoint of endpoints) while ((await serialAt(endpoint)) === former) await delay(50);
 }
 
-test("TLS: curl, the library and the commands use a cluster with an authority of its own, through a renewal", {
+test("TLS: curl, the library and the command line work with a private CA, also across a certificate renewal", {
   skip: lacksOpenssl,
 }, async (t) => {
   const { folder, configFile, secrets, authority, use, endpoints, run, s3Port } = await startSecured(t);
@@ -97,7 +97,7 @@ test("TLS: curl, the library and the commands use a cluster with an authority of
   assert.equal((await curl("curl", [...options, ...signed])).stdout, "by the library");
 
   const refused = await run("login", first);
-  assert.match(refused.stderr, /its certificate is not trusted here: --ca names a file/);
+  assert.match(refused.stderr, /its certificate is not trusted; pass the CA certificate with --ca/);
   const login = await run("login", first, "--ca", authority.caFile);
   assert.equal(login.code, 0, login.stderr);
   writeFileSync(join(folder, "a.txt"), "by the command");
@@ -120,12 +120,12 @@ test("TLS: curl, the library and the commands use a cluster with an authority of
   const ends = nodes[0]?.certificateEnds?.slice(0, 10);
   assert.ok(ends !== undefined);
   const status = await run("status");
-  assert.ok(status.stdout.includes(`certificate of the nodes ends on ${ends}`), status.stdout);
+  assert.match(status.stdout, new RegExp(`next node certificate to expire is that of n\\d, on ${ends}`));
   const profile = JSON.parse((await run("profile", "show", "--json")).stdout) as { readonly endpoints: string[] };
   assert.deepEqual(profile.endpoints.sort(), [...endpoints].sort());
 
   const backup = ["backup", "--config", configFile, "--node", "n2", "--out", join(folder, "a.backup")];
-  assert.match((await runDeposito(backup, { ...secrets })).stdout, /read back and whole/);
+  assert.match((await runDeposito(backup, { ...secrets })).stdout, /read back and verified/);
 
   const former = await serialAt(first);
   let isRenewed = false;

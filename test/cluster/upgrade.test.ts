@@ -17,7 +17,7 @@ import { upgradeMarkerFile } from "../support/upgrade-marker.ts";
 
 const limitMs = 30_000;
 
-test("Upgrade: five nodes get a newer release one by one; clients notice nothing, and the group follows its rules", async (t) => {
+test("Upgrade: five nodes are upgraded one by one; clients notice nothing, and the cluster then raises its level", async (t) => {
   const cluster = await startCluster(t, {
     nodes: 5,
     environment: preloading("older-release"),
@@ -27,9 +27,9 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
   const client = await cluster.registerClient();
   assert.equal(await level(), firstLevel);
   const early = await client.deposit("n1", "folder/", "");
-  assert.deepEqual([early.status, early.slug], [503, "no-quorum"], "a name that the older release does not know");
+  assert.deepEqual([early.status, early.slug], [503, "no-quorum"], "the older release does not support this name");
 
-  /** As a load balancer has them: a node is taken out before it is stopped. */
+  /** As with a load balancer, a node is taken out of this list before it is stopped. */
   const coordinators = cluster.members.map(({ id }) => id);
   const load = new DepositLoad({ client, nodes: coordinators, writers: 2, replicas: 3, sizeBytes: 500 });
   const recorder = new Recorder(client, limitMs);
@@ -45,11 +45,11 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
     end: end.signal,
   });
   for (const [at, member] of cluster.members.entries()) {
-    assert.equal(await level(), firstLevel, "one of the older release is left");
+    assert.equal(await level(), firstLevel, "a node still runs the older release");
     coordinators.splice(coordinators.indexOf(member.id), 1);
-    // What was sent to it before has reached it when a later deposit is answered.
+    // Once a later deposit is acknowledged, the earlier requests to this node have reached it.
     const removedMs = performance.now();
-    await cluster.eventually("deposits go on through the others", async () => load.firstAfter(removedMs));
+    await cluster.eventually("deposits continue through the other nodes", async () => load.firstAfter(removedMs));
     await member.stop();
     writeFileSync(upgradeMarkerFile(cluster.configFile, member.id), "");
     member.start();
@@ -57,18 +57,18 @@ test("Upgrade: five nodes get a newer release one by one; clients notice nothing
     await cluster.waitFullyReplicated();
     coordinators.push(member.id);
     const older = cluster.members.slice(at + 1).map(({ id }) => id);
-    await cluster.eventually("the status names those that hold the group up", async () => {
+    await cluster.eventually("the status lists the nodes that are not upgraded yet", async () => {
       const status = await cluster.status();
       return status !== undefined && isDeepStrictEqual(outdatedNodes(status), older) ? true : undefined;
     });
   }
-  await cluster.eventually("the group follows the newer rules", async () =>
+  await cluster.eventually("the cluster reaches the current level", async () =>
     (await level()) === currentLevel ? true : undefined,
   );
   end.abort();
   await Promise.all([clients, load.stop()]);
 
-  t.diagnostic(`${load.acknowledged.size} deposits acknowledged, ${recorder.history.length} operations judged`);
+  t.diagnostic(`${load.acknowledged.size} deposits acknowledged, ${recorder.history.length} operations checked`);
   assert.equal(load.failed, 0, load.lastFailure ?? "");
   assert.deepEqual(recorder.unexpectedResponses, []);
   assert.deepEqual(auditHistory(recorder.history).violations, []);

@@ -13,13 +13,13 @@ import { sha256Of } from "../support/sha256.ts";
 
 const nodeIds = ["n1", "n2", "n3"] as const;
 const MiB = 1 << 20;
-const noProc = process.platform === "linux" ? false : "only Linux says what a process uses";
+const noProc = process.platform === "linux" ? false : "only Linux reports a process's resource usage";
 
 function presentOf({ placement }: RecordBody): string[] {
   return placement.filter(({ state }) => state === "present").map(({ node }) => node);
 }
 
-/** The bytes in ten parts; `act` is awaited after so many of them. */
+/** Yields the bytes in ten parts, and awaits `act` after `at` of them. */
 async function* tenths(bytes: Buffer, at: number, act: () => Promise<void>): AsyncGenerator<Buffer> {
   const partBytes = Math.ceil(bytes.length / 10);
   for (let tenth = 0; tenth <= 10; tenth++) {
@@ -28,7 +28,7 @@ async function* tenths(bytes: Buffer, at: number, act: () => Promise<void>): Asy
   }
 }
 
-/** Waits until a node has so many bytes of the one upload under way on its disk. */
+/** Waits until a node has staged `sizeBytes` of the one upload in flight. */
 async function waitStaged(cluster: Cluster, node: string, sizeBytes: number): Promise<void> {
   const { dataDir } = cluster.node(node);
   await cluster.eventually(`${node} staged ${sizeBytes} B`, async () =>
@@ -36,7 +36,7 @@ async function waitStaged(cluster: Cluster, node: string, sizeBytes: number): Pr
   );
 }
 
-/** No upload, no blob with these bytes on any disk. */
+/** Waits until no disk has a stage, or a blob with this digest. */
 async function assertNoLitter(cluster: Cluster, sha256: string): Promise<void> {
   await cluster.eventually(
     "nothing of the upload is left",
@@ -48,13 +48,13 @@ async function assertNoLitter(cluster: Cluster, sha256: string): Promise<void> {
   );
 }
 
-test("A deposit under way when a node ends", async (t) => {
+test("A node is killed while a deposit is in flight", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const bytes = randomBytes(20 * MiB);
   const deposited = new Map<string, Buffer>();
 
-  // A death at each of them costs one replica: test/service/deposit/deposit-failures.test.ts.
+  // test/service/deposit/deposit-failures.test.ts shows that a kill at any tenth costs one replica.
   for (const tenth of [5, 10]) {
     await t.test(`a holder killed after ${tenth} tenths of 20 MiB: the deposit succeeds`, async () => {
       const [coordinator, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];
@@ -74,7 +74,7 @@ test("A deposit under way when a node ends", async (t) => {
     });
   }
 
-  await t.test("all of them are whole afterwards", async () => {
+  await t.test("all those files are fully replicated afterwards", async () => {
     await cluster.waitFullyReplicated();
     const onDisk = await cluster.allReplicasOnDisk();
     for (const [name, own] of deposited) {
@@ -87,7 +87,7 @@ test("A deposit under way when a node ends", async (t) => {
   });
 
   await t.test(
-    "the door killed in the middle: nothing is visible, nothing is left, and another door takes it",
+    "the coordinator is killed midway: nothing is visible or left on disk, and a retry through another node succeeds",
     async () => {
       const coordinator = await cluster.waitForLeader();
       const body = tenths(bytes, 5, async () => {
@@ -107,7 +107,7 @@ test("A deposit under way when a node ends", async (t) => {
   );
 
   await t.test(
-    "the answer was lost because the door died: the same deposit elsewhere is created or unchanged",
+    "the response is lost because the coordinator died: a retry through another node returns created or unchanged",
     async (sub) => {
       const outcomes: string[] = [];
       await client.deposit("n1", "retry", randomBytes(20_000), { replicas: 3 });
@@ -119,7 +119,7 @@ test("A deposit under way when a node ends", async (t) => {
         const other = nodeIds[(round + 1) % 3] ?? "n1";
         const [name, own] = [`retry/${round}`, randomBytes(20_000)];
         const lost = client.deposit(coordinator, name, own, { replicas: 3 }).catch(() => undefined);
-        // Anywhere from the first byte to a little after the usual answer.
+        // Kill at points from the first byte to a little after the usual response time.
         await new Promise((resolve) => setTimeout(resolve, (round / 2) * usualMs));
         await cluster.node(coordinator).kill();
         const answer = await lost;
@@ -138,13 +138,13 @@ test("A deposit under way when a node ends", async (t) => {
   );
 });
 
-test("Uploads and downloads on a whole cluster", async (t) => {
+test("Uploads and downloads on a healthy cluster", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const pidOf = (node: string) => cluster.node(node).pid ?? assert.fail(node);
 
   await t.test(
-    "clients that disconnect in the middle leave nothing, and no descriptor open",
+    "clients that disconnect midway leave no data and no open file descriptor",
     { skip: noProc },
     async () => {
       const bytes = randomBytes(8 * MiB);
@@ -171,12 +171,12 @@ test("Uploads and downloads on a whole cluster", async (t) => {
       );
       assert.deepEqual(((await client.list("n1", { prefix: "gone/" })).json() as { records: unknown[] }).records, []);
       const blobs = [...(await cluster.allReplicasOnDisk()).values()].map((replicas) => replicas.length);
-      assert.deepEqual(blobs, [1, 1, 1], "only the whole one");
+      assert.deepEqual(blobs, [1, 1, 1], "only the complete upload is stored");
       await client.remove("n1", "warm");
     },
   );
 
-  await t.test("50 writers on one name: one order, and the last acknowledged bytes stay", async () => {
+  await t.test("50 concurrent writers to one name are totally ordered, and the last write wins", async () => {
     const values = Array.from({ length: 50 }, (_, index) => `value ${index}`);
     const replies = await Promise.all(
       values.map((value, index) => client.deposit(nodeIds[index % 3] ?? "n1", "one", value)),
@@ -185,7 +185,7 @@ test("Uploads and downloads on a whole cluster", async (t) => {
     assert.equal(replies.filter(({ status }) => status === 201).length, 1);
     assert.equal(new Set(records.map(({ version }) => version)).size, 50);
     const order = records.map(({ version }, index) => ({ version, index })).toSorted((a, b) => a.version - b.version);
-    assert.equal(records[order[0]?.index ?? -1]?.outcome, "created", "the first in order created it");
+    assert.equal(records[order[0]?.index ?? -1]?.outcome, "created", "the lowest version created the file");
     const last = order.at(-1);
     for (const node of nodeIds) {
       assert.equal((await client.retrieve(node, "one")).bytes.toString(), values[last?.index ?? -1]);
@@ -193,44 +193,50 @@ test("Uploads and downloads on a whole cluster", async (t) => {
     }
   });
 
-  await t.test("50 with If-None-Match: * on one name: exactly one 201, the others 412", async () => {
-    const replies = await Promise.all(
-      Array.from({ length: 50 }, (_, index) =>
-        client.deposit(nodeIds[index % 3] ?? "n1", "first", `mine ${index}`, { ifNoneMatch: "*" }),
-      ),
-    );
-    const winners = replies.flatMap(({ status }, index) => (status === 201 ? [index] : []));
-    assert.equal(winners.length, 1);
-    assert.equal(replies.filter(({ slug }) => slug === "precondition-failed").length, 49);
-    for (const node of nodeIds) {
-      assert.equal((await client.retrieve(node, "first")).bytes.toString(), `mine ${winners[0]}`);
-    }
-  });
+  await t.test(
+    "50 concurrent writers with If-None-Match: * to one name: exactly one gets 201, the others 412",
+    async () => {
+      const replies = await Promise.all(
+        Array.from({ length: 50 }, (_, index) =>
+          client.deposit(nodeIds[index % 3] ?? "n1", "first", `mine ${index}`, { ifNoneMatch: "*" }),
+        ),
+      );
+      const winners = replies.flatMap(({ status }, index) => (status === 201 ? [index] : []));
+      assert.equal(winners.length, 1);
+      assert.equal(replies.filter(({ slug }) => slug === "precondition-failed").length, 49);
+      for (const node of nodeIds) {
+        assert.equal((await client.retrieve(node, "first")).bytes.toString(), `mine ${winners[0]}`);
+      }
+    },
+  );
 
-  await t.test("Expect: 100-continue with the digest of identical bytes is answered without the body", async () => {
-    const bytes = randomBytes(MiB);
-    const { record } = await client.deposit("n1", "expected", bytes, { replicas: 2 });
-    for (const node of nodeIds) {
-      const same = await expectContinue(cluster, client, node, "expected", bytes);
-      assert.deepEqual({ continued: same.continued, status: same.status }, { continued: false, status: 200 });
-      assert.equal(same.record.outcome, "unchanged");
-      assert.equal(same.record.version, record.version);
-    }
-    const other = await expectContinue(cluster, client, "n2", "expected", randomBytes(MiB));
-    assert.deepEqual({ continued: other.continued, status: other.status }, { continued: true, status: 200 });
-    assert.equal(other.record.outcome, "replaced");
-  });
+  await t.test(
+    "Expect: 100-continue with the digest of the stored bytes succeeds without sending the body",
+    async () => {
+      const bytes = randomBytes(MiB);
+      const { record } = await client.deposit("n1", "expected", bytes, { replicas: 2 });
+      for (const node of nodeIds) {
+        const same = await expectContinue(cluster, client, node, "expected", bytes);
+        assert.deepEqual({ continued: same.continued, status: same.status }, { continued: false, status: 200 });
+        assert.equal(same.record.outcome, "unchanged");
+        assert.equal(same.record.version, record.version);
+      }
+      const other = await expectContinue(cluster, client, "n2", "expected", randomBytes(MiB));
+      assert.deepEqual({ continued: other.continued, status: other.status }, { continued: true, status: 200 });
+      assert.equal(other.record.outcome, "replaced");
+    },
+  );
 
   for (const how of ["kill", "pause"] as const) {
     await t.test(
-      `the node that a download comes from is ${how === "kill" ? "killed" : "paused"}: the bytes are complete and right`,
+      `the holder that serves a download is ${how === "kill" ? "killed" : "paused"}: the bytes are complete and correct`,
       async () => {
         const bytes = randomBytes(40 * MiB);
         const { record } = await client.deposit("n1", `download/${how}`, bytes, { replicas: 2 });
         const [source, other] = presentOf(record).map((id) => cluster.node(id));
         const coordinator = cluster.members.find((member) => member !== source && member !== other);
         assert.ok(source !== undefined && other !== undefined && coordinator !== undefined);
-        // With the other one away it can come from nowhere else.
+        // With the other holder down, the download must come from `source`.
         await other.kill();
         await cluster.waitForLeader(other);
         const { body, statusCode } = await request(`${coordinator.api}/v1/files/download/${how}`, {
@@ -257,7 +263,7 @@ test("Uploads and downloads on a whole cluster", async (t) => {
     );
   }
 
-  await t.test("deposits that chose a node that is paused go on without it", async () => {
+  await t.test("deposits that chose a paused node succeed without it", async () => {
     const leader = await cluster.waitForLeader();
     const paused = cluster.members.find((member) => member !== leader);
     assert.ok(paused !== undefined);
@@ -279,32 +285,36 @@ test("Uploads and downloads on a whole cluster", async (t) => {
     await cluster.waitReady();
   });
 
-  await t.test("192 MiB go in and come out through a node that never uses 300 MiB", { skip: noProc }, async (sub) => {
-    const [sizeBytes, block] = [192 * MiB, randomBytes(MiB)];
-    const hash = createHash("sha256");
-    for (let at = 0; at < sizeBytes; at += block.length) hash.update(block);
-    const sha256 = hash.digest("hex");
-    const { record } = await client.deposit("n2", "large", repeat(block, sizeBytes), { replicas: 2 });
-    assert.deepEqual({ sha256: record.sha256, size: record.size }, { sha256, size: sizeBytes });
-    const { body } = await request(`${cluster.node("n2").api}/v1/files/large`, {
-      headers: { authorization: basicAuth(client.credentials) },
-    });
-    const received = createHash("sha256");
-    for await (const part of body as AsyncIterable<Buffer>) received.update(part);
-    assert.equal(received.digest("hex"), sha256);
-    for (const node of nodeIds) {
-      const peak = Math.round(peakMemoryBytes(pidOf(node)) / MiB);
-      sub.diagnostic(`${node}: at most ${peak} MiB`);
-      assert.ok(peak < 300, `${node}: ${peak} MiB`);
-    }
-  });
+  await t.test(
+    "192 MiB are deposited and retrieved while every node stays below 300 MiB of memory",
+    { skip: noProc },
+    async (sub) => {
+      const [sizeBytes, block] = [192 * MiB, randomBytes(MiB)];
+      const hash = createHash("sha256");
+      for (let at = 0; at < sizeBytes; at += block.length) hash.update(block);
+      const sha256 = hash.digest("hex");
+      const { record } = await client.deposit("n2", "large", repeat(block, sizeBytes), { replicas: 2 });
+      assert.deepEqual({ sha256: record.sha256, size: record.size }, { sha256, size: sizeBytes });
+      const { body } = await request(`${cluster.node("n2").api}/v1/files/large`, {
+        headers: { authorization: basicAuth(client.credentials) },
+      });
+      const received = createHash("sha256");
+      for await (const part of body as AsyncIterable<Buffer>) received.update(part);
+      assert.equal(received.digest("hex"), sha256);
+      for (const node of nodeIds) {
+        const peak = Math.round(peakMemoryBytes(pidOf(node)) / MiB);
+        sub.diagnostic(`${node}: at most ${peak} MiB`);
+        assert.ok(peak < 300, `${node}: ${peak} MiB`);
+      }
+    },
+  );
 });
 
 async function* repeat(block: Buffer, sizeBytes: number): AsyncGenerator<Buffer> {
   for (let at = 0; at < sizeBytes; at += block.length) yield block;
 }
 
-/** A deposit as curl does it for large bodies: it asks before it sends. */
+/** Deposits as curl does for large bodies: waits for 100 Continue before sending the body. */
 async function expectContinue(cluster: Cluster, client: ApiClient, node: string, name: string, bytes: Buffer) {
   const asked = httpRequest(`${cluster.node(node).api}/v1/files/${name}`, {
     method: "PUT",

@@ -6,7 +6,7 @@ import { startCluster } from "../support/cluster.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
-test("Command line: a file and a folder are had back as they were, for as long as a rule says", async (t) => {
+test("Command line: a file and a folder can be reverted while a rule keeps their versions", async (t) => {
   const folder = temporaryFolder(t);
   const cluster = await startCluster(t, { nodes: 3 });
   const environment = { XDG_CONFIG_HOME: join(folder, "config"), XDG_CACHE_HOME: join(folder, "cache"), LC_ALL: "C" };
@@ -24,7 +24,10 @@ test("Command line: a file and a folder are had back as they were, for as long a
     await done("rule", "set", "/", "--versions", "7d", "--after", "30d", "replicas=1"),
     /\/ +- +1 after 30 d +- +7 d/,
   );
-  assert.match(await done("rule", "set", "docs", "--after", "10d", "delete", "--dry-run"), /none would change now/);
+  assert.match(
+    await done("rule", "set", "docs", "--after", "10d", "delete", "--dry-run"),
+    /none of the \d+ files would change now/,
+  );
 
   await put("docs/a", "one");
   await put("docs/a", "two");
@@ -46,7 +49,7 @@ test("Command line: a file and a folder are had back as they were, for as long a
   await done("rm", "docs/a");
   assert.match(await done("history", "docs/", "--deleted"), /removed .* docs\/a\n/);
   const reverted = await done("revert", "docs/", "--as-of", before);
-  assert.match(reverted, /\n1 file is what it was\n {2}docs\/a\n1 later name is gone .*\n {2}docs\/b\n/);
+  assert.match(reverted, /\n1 file was reverted\n {2}docs\/a\n1 later name was removed .*\n {2}docs\/b\n/);
   assert.equal(await done("cat", "docs/a"), "one");
   assert.equal(await done("ls", "--names", "docs/"), "docs/a\n");
 

@@ -1,8 +1,10 @@
+/** A slow reference implementation that the linearizability checker is tested against. */
+
 import { isDeepStrictEqual } from "node:util";
 import type { Invocation } from "./checker.ts";
 import type { Model, State } from "./model.ts";
 
-/** Tries every order of a small history, without any of the checker's shortcuts, so that it can judge the checker. */
+/** Tries every order of a small history, without any of the checker's optimizations. */
 export function fitsSomeOrder<Operation, Result>(
   model: Model<Operation, Result>,
   history: readonly Invocation<Operation, Result>[],

@@ -6,7 +6,7 @@ import { checkHistory, type Invocation } from "./checker.ts";
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
 import type { State } from "./model.ts";
 
-// ── histories by hand: at(process, call, return, operation, result) ──
+// ── hand-written histories ──
 
 let clients = 0;
 
@@ -59,7 +59,7 @@ test("Checker: a stale read after an acknowledged deposit is rejected", () => {
   );
 });
 
-test("Checker: two reads that see two overlapping deposits in turn and back are rejected", () => {
+test("Checker: a read of the old value after a read of the new one is rejected", () => {
   rejects(
     completed(0, 1, deposit("a"), created),
     completed(2, 20, deposit("b"), replaced),
@@ -86,7 +86,7 @@ test("Checker: two winners of create-only are rejected", () => {
   );
 });
 
-test("Checker: a create-only refused while nothing stood there is rejected", () => {
+test("Checker: a create-only that was refused although the file did not exist is rejected", () => {
   rejects(completed(0, 1, create("a"), refused));
 });
 
@@ -130,7 +130,7 @@ test("Checker: deposits that were acknowledged one after the other are not reord
   );
 });
 
-test("Checker: created where something stood, or replaced where nothing did, is rejected", () => {
+test("Checker: the outcome created for an existing file, or replaced for a missing one, is rejected", () => {
   rejects(completed(0, 1, deposit("a"), created), completed(2, 3, deposit("b"), created));
   rejects(completed(0, 1, deposit("a"), replaced));
 });
@@ -151,7 +151,7 @@ test("Checker: an unknown deposit does not take effect before it was called, nor
   );
 });
 
-test("Checker: unknown operations may need each other", () => {
+test("Checker: unknown operations may depend on each other", () => {
   accepts(unknown(0, deposit("a")), unknown(0, swap("a", "b")), completed(1, 2, retrieve, found("b")));
   accepts(
     completed(0, 1, deposit("a"), created),
@@ -162,7 +162,7 @@ test("Checker: unknown operations may need each other", () => {
   rejects(completed(0, 1, deposit("a"), created), unknown(2, create("b")), completed(5, 6, retrieve, found("b")));
 });
 
-test("Checker: many writes with unknown outcomes cost no steps where none of them can help", () => {
+test("Checker: writes with unknown outcomes add no steps if none of them is needed", () => {
   const lost = Array.from({ length: 20 }, (_, index) => unknown(index, deposit(`lost ${index}`)));
   const { type, steps } = checkHistory([
     ...lost,
@@ -170,14 +170,14 @@ test("Checker: many writes with unknown outcomes cost no steps where none of the
     unknown(21, create("lost, too")),
     completed(30, 31, deposit("a"), created),
     completed(40, 60, swap("a", "b"), replaced),
-    completed(41, 50, deposit("c"), replaced), // returns first, and yet comes last
+    completed(41, 50, deposit("c"), replaced), // returns first, but is ordered last
     completed(70, 71, retrieve, found("c")),
   ]);
   assert.equal(type, "linearizable");
   assert.ok(steps < 100, `${steps} steps`);
 });
 
-test("Checker: names do not mix, and the violation says which one", () => {
+test("Checker: names are checked independently, and a violation reports its name", () => {
   const other = { ...completed(0, 1, deposit("a"), created), name: "other" };
   accepts(other, completed(2, 3, retrieve, missing));
   const verdict = checkHistory([
@@ -188,7 +188,7 @@ test("Checker: names do not mix, and the violation says which one", () => {
   assert.equal(verdict.type === "violation" && verdict.name, "other");
 });
 
-test("Checker: a limit that is reached is neither yes nor no", () => {
+test("Checker: reaching the step limit gives the verdict undecided", () => {
   // Twelve writers and a value that was not written: every order of the writers would have to be tried.
   const writers = Array.from({ length: 12 }, (_, index) => completed(0, 100, deposit(`v${index}`), replaced));
   const history = [
@@ -200,7 +200,7 @@ test("Checker: a limit that is reached is neither yes nor no", () => {
   assert.equal(checkHistory(history).type, "violation");
 });
 
-// ── histories made by a sequential run whose operations are then stretched until they overlap ──
+// ── generated histories: a sequential run whose operations are stretched until they overlap ──
 
 interface Step {
   readonly operation: FileOperation;
@@ -258,7 +258,7 @@ test("Checker: every history of a correct file is accepted, also with lost respo
   );
 });
 
-test("Checker: on small histories with false results it says what trying every order says", () => {
+test("Checker: agrees with the brute-force checker on small histories with corrupted results", () => {
   const results: fc.Arbitrary<FileResult> = fc.constantFrom<FileResult>(
     created,
     replaced,

@@ -1,34 +1,34 @@
 /**
- * Whether a history of overlapping operations could have happened one at a time, each somewhere between its call and its
- * return (Herlihy & Wing 1990).
+ * The linearizability checker. It decides whether a history of overlapping operations could have happened one at a
+ * time, each somewhere between its call and its return (Herlihy & Wing 1990).
  *
  *   n1  ├── deposit a ──┤
  *   n2       ├─ retrieve → a ─┤          order found:  deposit a · retrieve → a · delete
  *   n3                     ├─ delete ─┤
  *
- * The search is Wing & Gong's (1993) with Lowe's memory of what was tried (2017): take any operation that no other one
- * wholly precedes, let the model perform it, and go on if the result is the one that was seen; never visit the same set of
- * operations in the same state twice. Names are checked one by one: linearizability is a local property.
+ * The search is Wing & Gong's (1993) with Lowe's memoization (2017): take any operation that no other one wholly
+ * precedes, apply it to the model, and continue if the result matches the observed one. The same set of operations is
+ * never visited twice in the same state. Names are checked separately, because linearizability is a local property.
  *
- * An operation whose outcome is unknown may take effect at any time after its call, or never. Its result never matters,
+ * An operation with an unknown outcome may take effect at any time after its call, or never. Its result never matters,
  * so "never" is the same as "after everything else", and the search ends as soon as all known operations are placed.
  */
 import { type FileOperation, type FileResult, fileModel } from "./file-model.ts";
 import type { Model, State } from "./model.ts";
 
-/** One operation as its client saw it; times are of one clock. */
+/** One operation as its client saw it. All times come from the same clock. */
 export interface Invocation<Operation = FileOperation, Result = FileResult> {
   readonly process: string;
   readonly name: string;
   readonly operation: Operation;
   readonly calledAt: number;
-  /** Undefined: no answer, or one that leaves the outcome open. */
+  /** Undefined if there was no response, or one that leaves the outcome open. */
   readonly outcome: { readonly returnedAt: number; readonly result: Result } | undefined;
 }
 
 export type Verdict<Item = Invocation> =
   | { readonly type: "linearizable"; readonly steps: number }
-  /** `placed`: the longest order that was possible; `stuck`: what could come next, and did not fit. */
+  /** `placed` is the longest valid order found. `stuck` holds the operations that could come next but did not fit. */
   | {
       readonly type: "violation";
       readonly name: string;
@@ -36,20 +36,20 @@ export type Verdict<Item = Invocation> =
       readonly placed: readonly Item[];
       readonly stuck: readonly Item[];
     }
-  /** The limit was reached first: neither proved nor refuted. */
+  /** The step limit was reached: neither proved nor refuted. */
   | { readonly type: "undecided"; readonly name: string; readonly steps: number };
 
 const defaultMaxSteps = 2_000_000;
 
 /**
- * Checks each name of the history of files; the first violation decides, else an undecided name, else it is linearizable.
- * `maxSteps`: how many operations may be tried, over all names.
+ * Checks each name in a history of file operations. Returns the first violation, otherwise the first undecided name,
+ * otherwise linearizable. `maxSteps` limits the operations tried across all names.
  */
 export function checkHistory(history: readonly Invocation[], maxSteps = defaultMaxSteps): Verdict {
   return checkHistoryOf(fileModel, history, maxSteps);
 }
 
-/** The same of anything that has a model. */
+/** Like `checkHistory`, for any model. */
 export function checkHistoryOf<Operation, Result>(
   model: Model<Operation, Result>,
   history: readonly Invocation<Operation, Result>[],
@@ -70,7 +70,7 @@ interface Budget {
   readonly maxSteps: number;
 }
 
-/** What was done under one name. */
+/** The operations on one name. */
 interface SearchInput<Operation, Result> {
   readonly model: Model<Operation, Result>;
   readonly name: string;
@@ -78,20 +78,22 @@ interface SearchInput<Operation, Result> {
   readonly budget: Budget;
 }
 
-/** One way to go on: what is placed next, and what stands under the name then. */
+/** One way to continue: the operation to place next, and the resulting state. */
 interface Candidate {
   readonly index: number;
   readonly state: State;
 }
 
-/** A place in the search to come back to: the candidates not tried there yet. */
+/** A backtracking point, with the candidates not yet tried there. */
 interface Branch {
   readonly candidates: Candidate[];
-  /** What was placed to get here from the branch before. */
+  /** The operations placed since the previous branch. */
   readonly placed: number[];
 }
 
-/** The search over one name. Operations are known by their place: those with an outcome first, each kind in call order. */
+/**
+ * The search for one name. Operations are identified by index: known outcomes first, then unknown, each in call order.
+ */
 class Search<Operation, Result> {
   readonly #model: Model<Operation, Result>;
   readonly #name: string;
@@ -99,20 +101,20 @@ class Search<Operation, Result> {
   readonly #knownCount: number;
   readonly #budget: Budget;
   readonly #isPlaced: Uint8Array;
-  /** For known operations placed and a state at their end: the sets of unknown ones that led there, a bit for each. */
+  /** For each set of placed known operations and resulting state: the bitsets of unknown operations that led there. */
   readonly #visited = new Map<string, bigint[]>();
   readonly #order: number[] = [];
   #knownPlaced = 0;
-  /** A bit for each. */
+  /** One bit for each unknown operation. */
   #unknownPlaced = 0n;
-  /** Every operation with an outcome before it is placed. */
+  /** All known operations before this index are placed. */
   #firstUnplaced = 0;
   #longest: { readonly order: readonly number[]; readonly stuck: readonly number[] } = { order: [], stuck: [] };
 
   constructor({ model, name, invocations, budget }: SearchInput<Operation, Result>) {
     const byCall = invocations.toSorted((one, other) => one.calledAt - other.calledAt);
     const known = byCall.filter(({ outcome }) => outcome !== undefined);
-    // An unknown look tells nothing and changes nothing.
+    // A read with an unknown outcome reveals nothing and changes nothing.
     const unknown = byCall.filter(({ outcome, operation }) => outcome === undefined && !model.isReadOnly(operation));
     this.#model = model;
     this.#name = name;
@@ -140,7 +142,7 @@ class Search<Operation, Result> {
     }
   }
 
-  /** Leaves every branch whose candidates are all tried; the next candidate of the one that has more. */
+  /** Pops every exhausted branch, and returns the next candidate of the first branch that has one. */
   #backtrack(branches: Branch[]): Candidate | undefined {
     for (let branch = branches.at(-1); branch !== undefined; branch = branches.at(-1)) {
       const next = branch.candidates.pop();
@@ -152,8 +154,9 @@ class Search<Operation, Result> {
   }
 
   /**
-   * Places every known operation that may come next, fits, and changes nothing wherever it fits: whatever order is found with it
-   * later is also one with it here, so there is nothing to come back for. One that changes nothing only here may be needed later.
+   * Greedily places every eligible known operation that fits and whose result proves that it changed nothing. Any valid
+   * order that has it later is also valid with it here, so no backtracking is needed. This does not hold for an
+   * operation that changes nothing only in the current state.
    */
   #placeReadOnly(state: State): number[] {
     const placed: number[] = [];
@@ -169,7 +172,9 @@ class Search<Operation, Result> {
     }
   }
 
-  /** What may come next and fits, to be tried from the end: the one that returned first, unknown ones after all others. */
+  /**
+   * The eligible operations that fit, to be tried from the end of the list: earliest return first, unknown ones last.
+   */
   #candidates(state: State): Candidate[] {
     const { known, unknown } = this.#eligible();
     if (this.#order.length >= this.#longest.order.length) this.#longest = { order: [...this.#order], stuck: known };
@@ -186,29 +191,29 @@ class Search<Operation, Result> {
   }
 
   /**
-   * Whether something may directly follow the unknown operation that would not come to the same without it. In an order with
-   * as few unknown operations as can be, each is followed by such a one, or it could be left out.
+   * Whether some operation can directly follow this unknown one and would behave differently without it. In an order
+   * with the fewest unknown operations, each has such a successor; otherwise it could be omitted.
    */
   #isNeeded(candidate: Candidate, state: State, eligible: readonly number[]): boolean {
     return eligible.some((index) => {
       if (index === candidate.index) return false;
       const after = this.#tryApply(index, candidate.state);
       if (after === undefined) return false;
-      // An unknown one that changes nothing could be left out itself.
+      // An unknown successor that changes nothing could itself be omitted.
       if (index >= this.#knownCount && after.state === candidate.state) return false;
       const without = this.#tryApply(index, state);
       return without === undefined || without.state !== after.state;
     });
   }
 
-  /** What stands after the operation; undefined when its outcome does not fit. */
+  /** The state after the operation, or undefined if its observed result does not fit. */
   #tryApply(index: number, state: State): { readonly state: State } | undefined {
     const { operation, outcome } = this.#operation(index);
     const performed = this.#model.perform(state, operation);
     return outcome === undefined || this.#model.sameResult(performed.result, outcome.result) ? performed : undefined;
   }
 
-  /** Operations not placed yet that were called before every known one not placed yet had returned. */
+  /** The unplaced operations that were called before any unplaced known operation returned. */
   #eligible(): { readonly known: readonly number[]; readonly unknown: readonly number[] } {
     const known: number[] = [];
     let earliestReturn = Number.POSITIVE_INFINITY;
@@ -247,8 +252,8 @@ class Search<Operation, Result> {
   }
 
   /**
-   * Whether the same known operations were not placed before with the same state at their end. Where that took no unknown one that
-   * was not needed now, too, all that could follow now could have followed then.
+   * Whether this search position is new. It is not if the same known operations already led to the same state using a
+   * subset of the current unknown ones, because everything that can follow now could have followed then.
    */
   #isNew(state: State): boolean {
     const key = `${this.#firstUnplaced}|${this.#knownBeyond().join(",")}|${state === undefined ? "" : `=${state}`}`;
@@ -258,7 +263,7 @@ class Search<Operation, Result> {
     return true;
   }
 
-  /** Which known ones are placed besides everything before `#firstUnplaced`. */
+  /** The placed known operations after `#firstUnplaced`. */
   #knownBeyond(): number[] {
     const beyond: number[] = [];
     const firstUnplacedReturn = this.#returnTimeOf(this.#firstUnplaced);

@@ -1,3 +1,5 @@
+/** Concurrent clients that perform random operations on shared names, producing a history for the checker. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { pick, type Random, seededRandom } from "../support/seeded-random.ts";
 import type { FileOperation } from "./file-model.ts";
@@ -7,19 +9,19 @@ import type { Recorder } from "./recorder.ts";
 export interface ClientsOptions {
   readonly recorder: Recorder;
   readonly names: NamePool;
-  /** Goes into every value, so that no other run deposits the same bytes. */
+  /** Becomes part of every value, so that no other run deposits the same bytes. */
   readonly tag: string;
   readonly count: number;
-  /** The nodes to ask, looked up anew for each operation; any of them may be down. */
+  /** Returns the nodes to use, and is called for each operation. Any of them may be down. */
   readonly nodes: () => readonly string[];
   readonly seed: number;
   readonly end: AbortSignal;
 }
 
-/** After a node did not answer: else a client would do nothing but find it gone. */
+/** The pause after an operation without a result, so that a client does not spin on a dead node. */
 const backoffMs = 50;
 
-/** Clients, each with one operation after the other on any name through any node, until `end`. */
+/** Runs the clients until `end`. Each performs one operation at a time, on a random name through a random node. */
 export async function runClients(options: ClientsOptions): Promise<void> {
   await Promise.all(
     Array.from({ length: options.count }, (_, index) =>
@@ -29,7 +31,7 @@ export async function runClients(options: ClientsOptions): Promise<void> {
 }
 
 async function runClient(process: string, random: Random, { recorder, names, nodes, end }: ClientsOptions) {
-  /** What this client last saw or wrote under each name: what it compares with. */
+  /** The last value that this client read or wrote for each name, used for compare-and-set. */
   const seen = new Map<string, string>();
   for (let count = 0; !end.aborted; count++) {
     const name = names.pick(random);
@@ -42,7 +44,7 @@ async function runClient(process: string, random: Random, { recorder, names, nod
   }
 }
 
-/** Every value is new, so that each read tells which deposit it saw. */
+/** Every value is unique, so that each read identifies the deposit that it saw. */
 function chooseOperation(value: string, expected: string | undefined, random: Random): FileOperation {
   const roll = random();
   if (roll < 0.4) return { type: "retrieve" };

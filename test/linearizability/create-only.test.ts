@@ -11,13 +11,13 @@ const won: FileResult = { type: "deposited", how: "created" };
 const refused: FileResult = { type: "precondition-failed" };
 const deleted: FileResult = { type: "deleted" };
 
-/** Without a result: it was never answered. */
+/** Omit `result` for an operation that got no response. */
 function op(process: string, calledAt: number, returnedAt: number, operation: FileOperation, result?: FileResult) {
   const outcome = result === undefined ? undefined : { returnedAt, result };
   return { process, name: "file", operation, calledAt, outcome } satisfies Invocation;
 }
 
-test("Sole winner: two who create one name are told apart", () => {
+test("Create-only: two successful creates of one name are a violation", () => {
   assert.match(
     findCreateOnlyViolation([op("a", 0, 5, create, won), op("b", 1, 6, create, won)]) ?? "",
     /a and b both created/,
@@ -25,7 +25,7 @@ test("Sole winner: two who create one name are told apart", () => {
   assert.equal(findCreateOnlyViolation([op("a", 0, 5, create, won), op("b", 1, 6, create, refused)]), undefined);
 });
 
-test("Sole winner: a deletion in between lets another win, also one that was never answered", () => {
+test("Create-only: a deletion in between allows a second winner, even if the deletion got no response", () => {
   const [first, second] = [op("a", 0, 1, create, won), op("b", 4, 5, create, won)];
   assert.equal(findCreateOnlyViolation([first, op("c", 2, 3, remove, deleted), second]), undefined);
   assert.equal(findCreateOnlyViolation([first, op("c", 2, 3, remove), second]), undefined);
@@ -33,7 +33,7 @@ test("Sole winner: a deletion in between lets another win, also one that was nev
   assert.notEqual(findCreateOnlyViolation([first, op("c", 2, 3, remove, { type: "missing" }), second]), undefined);
 });
 
-test("Sole winner: who asks later may win earlier, as long as the other was not answered", () => {
+test("Create-only: a later request may win first if it overlaps with the earlier one", () => {
   const [quick, removal] = [op("b", 1, 2, create, won), op("b", 3, 4, remove, deleted)];
   assert.equal(findCreateOnlyViolation([op("a", 0, 9, create, won), quick, removal]), undefined);
   assert.notEqual(
@@ -42,14 +42,14 @@ test("Sole winner: who asks later may win earlier, as long as the other was not 
   );
 });
 
-test("Sole winner: a client is refused a name only if another can have made it", () => {
-  assert.match(findCreateOnlyViolation([op("a", 0, 1, create, refused)]) ?? "", /it cannot have been made before/);
+test("Create-only: a create may be refused only if another client could have created the file", () => {
+  assert.match(findCreateOnlyViolation([op("a", 0, 1, create, refused)]) ?? "", /the file cannot have existed/);
   assert.equal(findCreateOnlyViolation([op("a", 0, 1, create), op("b", 2, 3, create, refused)]), undefined);
   assert.equal(findCreateOnlyViolation([op("a", 0, 9, deposit, won), op("b", 2, 3, create, refused)]), undefined);
   assert.notEqual(findCreateOnlyViolation([op("a", 4, 5, create, won), op("b", 2, 3, create, refused)]), undefined);
 });
 
-test("Sole winner: what was deleted for certain is no reason to refuse", () => {
+test("Create-only: a file that was certainly deleted does not justify a refusal", () => {
   const history = [op("a", 0, 1, deposit, won), op("b", 2, 3, remove, deleted), op("c", 4, 5, create, refused)];
   assert.notEqual(findCreateOnlyViolation(history), undefined);
   assert.equal(findCreateOnlyViolation([op("a", 0, 1, deposit), ...history.slice(1)]), undefined);

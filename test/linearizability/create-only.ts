@@ -1,11 +1,14 @@
+/**
+ * Checks the guarantee of `If-None-Match: *`: of the clients that create a name, exactly one wins until it is deleted.
+ */
+
 import type { Invocation } from "./checker.ts";
 
 /**
- * What broke the promise of `If-None-Match: *`, in words: of the clients that create a name, exactly one wins until one may
- * have deleted it. Undefined: nothing did.
+ * Describes the first violation, or returns undefined if there is none.
  *
- *   two winners     both created it, and no deletion can have come between
- *   no winner       one was refused for a file that cannot have been made
+ *   two winners     two clients created the file, and no deletion can have come between
+ *   no winner       a client was refused although the file cannot have existed
  */
 export function findCreateOnlyViolation(history: readonly Invocation[]): string | undefined {
   for (const [name, operations] of Map.groupBy(history, (invocation) => invocation.name)) {
@@ -25,7 +28,7 @@ function findTwoWinners(operations: readonly Invocation[]): string | undefined {
     if (second === undefined) return undefined;
     const isBetween = (one: Invocation, other: Invocation) =>
       deletions.some((deletion) => returnTimeOf(deletion) >= one.calledAt && deletion.calledAt <= returnTimeOf(other));
-    // Of two at the same time, the one that asked later may have won earlier.
+    // If the two overlap, the later request may have won first.
     const wasDeletedBetween =
       isBetween(first, second) || (second.calledAt <= returnTimeOf(first) && isBetween(second, first));
     if (!wasDeletedBetween)
@@ -44,12 +47,12 @@ function findNoWinner(operations: readonly Invocation[]): string | undefined {
         (deletion) => returnTimeOf(write) < deletion.calledAt && returnTimeOf(deletion) < refused.calledAt,
       );
     if (!writes.some((write) => write.calledAt <= returnTimeOf(refused) && !isGone(write)))
-      return `${refused.process} was refused at ${returnTimeOf(refused).toFixed(1)}, and it cannot have been made before`;
+      return `${refused.process} was refused at ${returnTimeOf(refused).toFixed(1)}, but the file cannot have existed`;
   }
   return undefined;
 }
 
-/** What was never answered may happen at any later time. */
+/** An operation without a response may take effect at any later time. */
 function returnTimeOf({ outcome }: Invocation): number {
   return outcome?.returnedAt ?? Number.POSITIVE_INFINITY;
 }

@@ -1,8 +1,10 @@
+/** Formats a linearizability violation for a test failure. */
+
 import type { Invocation, Verdict } from "./checker.ts";
 
 const maxShownOperations = 10;
 
-/** A violation in words: the last operations that could be ordered, and what fits behind none of those orders. */
+/** Lists the last operations that could be ordered, and the operations that fit after none of those orders. */
 export function describeViolation({ name, placed, stuck }: Extract<Verdict, { readonly type: "violation" }>): string {
   const last = placed.slice(-maxShownOperations).map(describeInvocation).join("\n  ");
   return `${name}: after\n  ${last}\nnone of these fits\n  ${stuck.map(describeInvocation).join("\n  ")}`;

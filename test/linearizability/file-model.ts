@@ -1,6 +1,8 @@
+/** The sequential model of a file, as a register that may be empty. */
+
 import type { Model, State } from "./model.ts";
 
-/** What a client does with one file, as a register that may be empty. Values stand for the bytes, one for one. */
+/** An operation on one file. Each value stands for one distinct content. */
 export type FileOperation =
   | { readonly type: "deposit"; readonly value: string }
   | { readonly type: "create"; readonly value: string } // If-None-Match: *
@@ -8,7 +10,7 @@ export type FileOperation =
   | { readonly type: "delete" }
   | { readonly type: "retrieve" };
 
-/** What the client was told. */
+/** The result that the client received. */
 export type FileResult =
   | { readonly type: "deposited"; readonly how: "created" | "replaced" | "unchanged" }
   | { readonly type: "precondition-failed" }
@@ -16,7 +18,6 @@ export type FileResult =
   | { readonly type: "missing" }
   | { readonly type: "found"; readonly value: string };
 
-/** What a file does with an operation. */
 export const fileModel: Model<FileOperation, FileResult> = {
   perform,
   sameResult,

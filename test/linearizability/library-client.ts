@@ -1,3 +1,5 @@
+/** Adapts the client library to `ApiClient`, so that its retries are checked for linearizability too. */
+
 import { getGlobalDispatcher } from "undici";
 import { DepositoClient, DepositoProblem } from "../../client/index.ts";
 import { ApiClient, type Body, type DepositOptions, Reply } from "../support/api-client.ts";
@@ -7,19 +9,18 @@ export interface LibraryClientOptions {
   /** The URLs of all nodes by id. */
   readonly nodes: ReadonlyMap<string, string>;
   readonly credentials: ApiClient["credentials"];
-  /** As it is now: it may be replaced at any time. */
+  /** Returns the current secret, which may be rotated at any time. */
   readonly secret: () => string;
   readonly random: Random;
-  /** The share of answers to changes that get lost on their way. */
+  /** The fraction of responses to writes that are dropped. */
   readonly responseLossRate: number;
 }
 
 /**
- * The same depositor through the library, with its usual settings: the node that is named is asked first, then the others, and what got no
- * answer is sent again. The answers are told as a node would give them, so that the same recorder takes both.
+ * Uses the library with its default settings: it tries the given node first, then the others, and retries requests that
+ * got no response. Results are converted to HTTP replies, so that the same recorder handles both kinds of client.
  */
 export class LibraryClient extends ApiClient {
-  /** How many answers were lost. */
   lostResponses = 0;
   readonly #options: LibraryClientOptions;
 
@@ -46,7 +47,7 @@ export class LibraryClient extends ApiClient {
   override remove(node: string, name: string, options: { readonly timeoutMs?: number } = {}): Promise<Reply> {
     return this.#request(node, options, async (client, signal, wasRetried) => {
       await client.remove(name, { signal });
-      // Whether there was a file to be removed, a repeated request is not told.
+      // A retried removal does not report whether the file existed.
       return wasRetried() ? unknownOutcome : new Reply(204, {}, Buffer.alloc(0));
     });
   }
@@ -69,9 +70,9 @@ export class LibraryClient extends ApiClient {
     try {
       return await operation(client, AbortSignal.timeout(timeoutMs), () => isRetried);
     } catch (error) {
-      // Of a repeated request, a refusal says nothing of the first attempt.
+      // A refusal of a retry says nothing about the first attempt.
       if (!(error instanceof DepositoProblem) || (isRetried && error.status !== 404)) return unknownOutcome;
-      // The secret was replaced since it began.
+      // The secret was rotated after the request started.
       if (error.status === 401) return tooManyRequests;
       return new Reply(error.status, {}, Buffer.from(error.detail));
     }
@@ -83,11 +84,11 @@ export class LibraryClient extends ApiClient {
     if (!isChange || this.#options.random() >= this.#options.responseLossRate) return response;
     await response.body?.cancel();
     this.lostResponses += 1;
-    throw new TypeError("the answer was lost");
+    throw new TypeError("the response was lost");
   }
 }
 
-/** As of a node that has no majority. */
+/** Mimics the response of a node without a majority. */
 const unknownOutcome = new Reply(503, {}, Buffer.alloc(0));
-/** As of a node that has too much to do. */
+/** Mimics the response of an overloaded node. */
 const tooManyRequests = new Reply(429, {}, Buffer.alloc(0));

@@ -1,4 +1,6 @@
-/** What one client was shown of one file: its version, which grows with every change. Times are of one clock. */
+/** Checks that reads of a file never go back to an older version. */
+
+/** One read of a file's version, which grows with every change. All times come from the same clock. */
 export interface VersionRead {
   readonly process: string;
   readonly name: string;
@@ -8,9 +10,9 @@ export interface VersionRead {
 }
 
 /**
- * What went back in time, in words: a client that asks after one was shown a version, itself or another, is shown that one or
- * a later one. Undefined: nothing did. It sees more than the linearizability of bytes does: a count that changes and comes
- * back leaves the same bytes under another version.
+ * Describes the first stale read, or returns undefined if there is none. A read that starts after any client has seen a
+ * version must return that version or a later one. This catches more than checking the bytes does: changing the replica
+ * count and changing it back leaves the same bytes with a new version.
  */
 export function findStaleRead(reads: readonly VersionRead[]): string | undefined {
   for (const readsOfName of Map.groupBy(reads, ({ name }) => name).values()) {
@@ -30,7 +32,7 @@ export function findStaleRead(reads: readonly VersionRead[]): string | undefined
 
 function describeStaleRead(stale: VersionRead, newest: VersionRead): string {
   return (
-    `${stale.name}: ${newest.process} was shown version ${newest.version} by ${newest.returnedAt.toFixed(1)}, and ` +
-    `${stale.process}, who asked at ${stale.calledAt.toFixed(1)}, version ${stale.version}`
+    `${stale.name}: ${newest.process} had read version ${newest.version} by ${newest.returnedAt.toFixed(1)}, and ` +
+    `${stale.process}, which started at ${stale.calledAt.toFixed(1)}, read version ${stale.version}`
   );
 }

@@ -1,18 +1,23 @@
+/** Supplies the file names that concurrent test clients share. */
+
 import { pick, type Random } from "../support/seeded-random.ts";
 
 export interface NamePoolOptions {
   readonly prefix: string;
-  /** How many names are in use at a time: few, so that clients meet on them. */
+  /** How many names are in use at a time. Keep it small, so that clients contend for them. */
   readonly activeNames: number;
-  /** A name retires after so many operations … */
+  /** A name is retired after this many operations. */
   readonly maxOperations: number;
-  /** … or so many with unknown outcome: each could take effect anywhere later, which is what makes a history hard to judge. */
+  /**
+   * A name is also retired after this many unknown outcomes. Each could take effect at any later time, which makes a
+   * history expensive to check.
+   */
   readonly maxUnknown: number;
 }
 
-/** The names that clients work on. Each retires in time, so that its history is never too long to be decided. */
+/** Retires each name before its history gets too long for the checker to decide. */
 export class NamePool {
-  /** Every name there ever was. */
+  /** Every name ever used, including retired ones. */
   readonly all: string[] = [];
   readonly #options: NamePoolOptions;
   readonly #inUse: { readonly name: string; operations: number; unknown: number }[] = [];
@@ -26,11 +31,11 @@ export class NamePool {
     return pick(this.#inUse, random).name;
   }
 
-  /** An operation on the name has ended. */
+  /** Counts a finished operation on the name. */
   recordOperation(name: string, isUnknown: boolean): void {
     const index = this.#inUse.findIndex((entry) => entry.name === name);
     const entry = this.#inUse[index];
-    if (entry === undefined) return; // retired while the operation was under way
+    if (entry === undefined) return; // retired while the operation was in flight
     entry.operations++;
     if (isUnknown) entry.unknown++;
     const { maxOperations, maxUnknown } = this.#options;

@@ -1,10 +1,11 @@
+/** Performs operations through the API and records the history for the linearizability checker. */
+
 import { createHash } from "node:crypto";
 import type { ApiClient, Reply } from "../support/api-client.ts";
 import { sha256Of } from "../support/sha256.ts";
 import type { Invocation } from "./checker.ts";
 import type { FileOperation, FileResult } from "./file-model.ts";
 
-/** Performs operations through the API and keeps the history that the checker judges. */
 export class Recorder {
   readonly #client: ApiClient;
   readonly #timeoutMs: number;
@@ -12,7 +13,7 @@ export class Recorder {
   readonly #unexpectedResponses: string[] = [];
   #withoutEffect = 0;
 
-  /** Each operation ends within `limitMs`, by having an unknown outcome if need be. */
+  /** An operation that takes longer than `limitMs` is recorded with an unknown outcome. */
   constructor(client: ApiClient, limitMs: number) {
     this.#client = client;
     this.#timeoutMs = limitMs;
@@ -21,16 +22,16 @@ export class Recorder {
   get history(): readonly Invocation[] {
     return this.#history;
   }
-  /** Answers that the contract does not allow, in words. */
+  /** Descriptions of responses that the API contract does not allow. */
   get unexpectedResponses(): readonly string[] {
     return this.#unexpectedResponses;
   }
-  /** How many were refused or not even sent: certainly without effect, so not in the history. */
+  /** How many operations were refused or never sent. They certainly had no effect, so they are not in the history. */
   get withoutEffect(): number {
     return this.#withoutEffect;
   }
 
-  /** Performs one operation; what was learned of it is in the history then. */
+  /** Performs one operation and adds it to the history, unless it certainly had no effect. */
   async perform(
     process: string,
     node: string,
@@ -86,14 +87,14 @@ export class Recorder {
   }
 }
 
-/** What a client learned of one operation. */
+/** What a client learned about one operation. */
 export type Observation =
   | { readonly type: "result"; readonly result: FileResult }
   | { readonly type: "unknown" }
-  /** It certainly did not happen. */
+  /** The operation certainly did not take effect. */
   | { readonly type: "without-effect" };
 
-/** What an answer says of the file; a surprise is one that the contract does not allow here. */
+/** Interprets a response. A surprise is a response that the API contract does not allow here. */
 function interpret(reply: Reply, operation: FileOperation): Observation | { readonly type: "surprise" } {
   const { status } = reply;
   if (status === 503 || status === 408 || (status === 410 && operation.type === "retrieve")) return { type: "unknown" };
@@ -123,20 +124,20 @@ function result(value: FileResult): Observation {
   return { type: "result", result: value };
 }
 
-/** Whether the connection was refused or never made, so that the node never heard of the request. */
+/** Whether the connection was refused or never established, so that the node never received the request. */
 export function wasNotSent(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException).code;
   return code === "ECONNREFUSED" || code === "UND_ERR_CONNECT_TIMEOUT";
 }
 
-/** The bytes that stand for a value: small for most, beyond one block for some, so that both ways of storing are met. */
+/** The bytes for a value. Most are small and some exceed one block, so that both storage paths are exercised. */
 export function bytesOf(value: string): Buffer {
   const digest = createHash("sha256").update(value).digest();
   const isLarge = (digest[0] ?? 0) < 26;
   return Buffer.from(`${value}\n`.repeat(isLarge ? 20_000 : 1 + (digest[1] ?? 0)));
 }
 
-/** The value these bytes stand for; undefined when they are of none. */
+/** The value that these bytes encode, or undefined if they encode none. */
 function valueOf(bytes: Buffer): string | undefined {
   const value = bytes.toString("utf8", 0, bytes.indexOf("\n"));
   return bytes.equals(bytesOf(value)) ? value : undefined;

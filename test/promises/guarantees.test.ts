@@ -11,13 +11,13 @@ import { headerBytes } from "../support/encoded-replica.ts";
 import { fileLimitBytes, limitFileSize, whyNoFileSizeLimit } from "../support/file-size-limit.ts";
 import { flipReplicaByte, locateByDigest } from "../support/replicas-on-disk.ts";
 
-// What docs/architecture.md promises, each shown once on the same three real nodes; test/cluster/ has more of each.
+// Checks each guarantee in README.md once, on the same three real nodes. test/cluster/ covers each in more depth.
 
 const nodes = ["n1", "n2", "n3"];
-/** Then its outcome counts as unknown, which the checker allows for. */
+/** After this timeout an operation's outcome counts as unknown, which the checker allows for. */
 const operationLimitMs = 5000;
 
-test("Promises", async (t) => {
+test("Guarantees", async (t) => {
   const cluster = await startCluster(t);
   const client = await cluster.registerClient();
   const load = new DepositLoad({ client, nodes, writers: 1, replicas: 2, sizeBytes: 2000 });
@@ -33,10 +33,10 @@ test("Promises", async (t) => {
   });
   const depositsGoOn = async () => {
     const nowMs = performance.now();
-    await cluster.eventually("deposits go on", async () => load.firstAfter(nowMs));
+    await cluster.eventually("deposits continue", async () => load.firstAfter(nowMs));
   };
 
-  await t.test("where the leader is killed under load, deposits go on", async () => {
+  await t.test("deposits continue when the leader is killed under load", async () => {
     const leader = await cluster.waitForLeader();
     await leader.kill();
     await depositsGoOn();
@@ -44,13 +44,13 @@ test("Promises", async (t) => {
     await cluster.waitReady();
   });
 
-  await t.test("where all nodes are killed at once under load, deposits go on once they are back", async () => {
+  await t.test("when all nodes are killed at once under load, deposits continue after they restart", async () => {
     await Promise.all(cluster.members.map((member) => member.kill()));
     await cluster.start();
     await depositsGoOn();
   });
 
-  await t.test("nothing that was acknowledged meanwhile is lost, whichever node is asked", async (sub) => {
+  await t.test("every node serves every deposit that was acknowledged during those failures", async (sub) => {
     end.abort();
     await Promise.all([clients, load.stop()]);
     sub.diagnostic(`${load.acknowledged.size} acknowledged, ${load.failed} not`);
@@ -58,7 +58,7 @@ test("Promises", async (t) => {
     for (const node of nodes) assert.deepEqual(await load.lostFrom(node), [], `lost from ${node}`);
   });
 
-  await t.test("what clients did on the same names meanwhile is linearizable", (sub) => {
+  await t.test("concurrent operations on shared names during those failures are linearizable", (sub) => {
     const { violations, decided } = auditHistory(recorder.history);
     sub.diagnostic(`${recorder.history.length} operations on ${decided} names, seed ${seed}`);
     assert.deepEqual([...violations, ...recorder.unexpectedResponses], []);
@@ -70,13 +70,13 @@ test("Promises", async (t) => {
     flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), headerBytes + 100_000);
     assert.deepEqual(await cluster.replicasOnDisk(sha256), ["n2", "n3"]);
     for (const node of nodes) assert.ok((await client.retrieve(node, "damaged")).bytes.equals(bytes), node);
-    await cluster.eventually("it is replaced", async () =>
+    await cluster.eventually("the damaged replica is replaced", async () =>
       (await cluster.replicasOnDisk(sha256)).length === 3 ? true : undefined,
     );
   });
 
   await t.test(
-    "a node whose disk is full ends alone, and is whole once there is room",
+    "a full disk stops only its own node, whose replicas are repaired once there is free space",
     { skip: whyNoFileSizeLimit },
     async () => {
       const leader = await cluster.waitForLeader();

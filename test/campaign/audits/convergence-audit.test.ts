@@ -12,17 +12,17 @@ const records = [
   },
 ];
 
-test("Tidiness: a node that counts other blobs than records place there has orphaned blobs, and so has one with stages", () => {
+test("Convergence audit: a node has orphaned blobs if its blob count differs from the records, or if it has stages", () => {
   assert.deepEqual(orphanProblems("n1", 2, records, []), []);
   assert.deepEqual(orphanProblems("n2", 1, records, []), []);
   assert.deepEqual(orphanProblems("n1", 3, records, ["1", "2"]), [
     { kind: "orphaned blobs", text: "n1 counts 3 blobs, and records place 2 there" },
     { kind: "orphaned blobs", text: "n1 has stages of no deposit: 2, such as 1" },
   ]);
-  assert.equal(orphanProblems("n3", undefined, records, []).length, 1, "no count at all");
+  assert.equal(orphanProblems("n3", undefined, records, []).length, 1, "the node reports no count");
 });
 
-test("Tidiness: each node must count as many present replicas as are wanted, and none that is to go", () => {
+test("Convergence audit: each node must count exactly the wanted replicas as present, and no pending deletions", () => {
   const status = (present: number, doomed: number) => ({
     replicas: { wanted: 3, present, missing: 0, damaged: 0, away: 0, unplaced: 0 },
     nodes: [

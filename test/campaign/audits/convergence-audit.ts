@@ -1,3 +1,5 @@
+/** Checks that a healed cluster converges: no missing replicas, pending deletions or orphaned blobs remain. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterStatusJson } from "../../../client/index.ts";
 import type { ApiClient, RecordBody } from "../../support/api-client.ts";
@@ -10,9 +12,8 @@ const convergenceTimeoutMs = 180_000;
 const pollIntervalMs = 1000;
 
 /**
- * Holds records, disks and counts of a healed cluster that is not in use against each other, until they agree: each node has what
- * the records say and nothing else, and as many replicas are present as are wanted. What does not agree after three minutes
- * is a violation.
+ * Compares the records, disks and counts of a healed, idle cluster until they agree: each node has exactly what the
+ * records place on it, and all wanted replicas are present. Any mismatch after three minutes is a violation.
  */
 export async function auditConvergence(client: ApiClient, { cluster, ledger }: Testbed): Promise<RecordAudit> {
   const deadline = performance.now() + convergenceTimeoutMs;
@@ -38,15 +39,15 @@ export async function auditConvergence(client: ApiClient, { cluster, ledger }: T
   }
 }
 
-/** What is looked at of a status. */
+/** The part of a status that the audit reads. */
 interface ReplicaCounts {
   readonly replicas: ClusterStatusJson["replicas"];
   readonly nodes: readonly Pick<ClusterStatusJson["nodes"][number], "replicas">[];
 }
 
-/** What a node says of all replicas, as far as it is not what a cluster without faults says. */
+/** Reports a violation if a node's replica counts differ from those of a fault-free cluster. */
 export function replicaCountProblems(id: string, status: ReplicaCounts | undefined): readonly Violation[] {
-  if (status === undefined) return [{ kind: "not healed", text: `${id} says nothing of the cluster` }];
+  if (status === undefined) return [{ kind: "not healed", text: `${id} returns no cluster status` }];
   const { wanted, present, missing, damaged, away, unplaced } = status.replicas;
   const doomed = status.nodes.reduce((sum, { replicas }) => sum + replicas.doomed, 0);
   if (present === wanted && missing + damaged + away + unplaced + doomed === 0) return [];
@@ -55,8 +56,9 @@ export function replicaCountProblems(id: string, status: ReplicaCounts | undefin
 }
 
 /**
- * What a node has besides the replicas that records place there: blobs, of which it counts `files`, and stages. The disk itself
- * does not tell: a small blob that was removed lies in its segment until that is rewritten.
+ * Reports what a node has beyond the replicas that records place on it: extra blobs and stages. `files` is the node's
+ * own blob count. A disk scan cannot give that count, because a removed small blob stays in its segment until
+ * compaction.
  */
 export function orphanProblems(
   id: string,

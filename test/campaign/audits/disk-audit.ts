@@ -1,3 +1,5 @@
+/** Compares the data directories of stopped nodes with the records. */
+
 import type { RecordBody } from "../../support/api-client.ts";
 import type { ClusterMember } from "../../support/cluster-member.ts";
 import { isShared, type ReplicaOnDisk, replicasIn, stagesIn } from "../../support/replicas-on-disk.ts";
@@ -5,11 +7,13 @@ import type { Violation } from "../violation.ts";
 
 export interface DiskAudit {
   readonly violations: readonly Violation[];
-  /** Intact replicas that records name. */
+  /** The number of intact replicas that belong to records. */
   readonly replicas: number;
 }
 
-/** Looks at the disks of nodes that were stopped in order: what records call present must lie there, intact, and nothing else. */
+/**
+ * Scans the disks of cleanly stopped nodes. Each must hold every replica recorded as present, intact, and nothing else.
+ */
 export async function auditDisks(
   members: readonly ClusterMember[],
   records: readonly RecordBody[],
@@ -23,12 +27,13 @@ export async function auditDisks(
       if (takeIntact(onDisk.get(sha256))) replicas++;
       else violations.push({ kind: "replicas", text: `${id} has no intact replica of ${name}, ${sha256}` });
     }
-    // Removed small ones lie in their segments until those are rewritten; `auditConvergence` holds the nodes' counts against the records.
+    // Removed small blobs stay in their segments until compaction, so `auditConvergence` checks those by the nodes'
+    // counts.
     const orphans = [...onDisk.values()].flat().filter(({ location }) => !isShared(location));
     if (orphans.length > 0)
       violations.push({
         kind: "orphaned blobs",
-        text: `${id} has ${orphans.length} files of no record, such as ${orphans[0]?.location.path}`,
+        text: `${id} has ${orphans.length} blob files without a record, such as ${orphans[0]?.location.path}`,
       });
     const staged = stagedFileNames(dataDir);
     if (staged.length > 0) violations.push({ kind: "leftover", text: `${id} left stages: ${staged.join(", ")}` });
@@ -36,14 +41,14 @@ export async function auditDisks(
   return { violations, replicas };
 }
 
-/** Takes one intact replica out of those with the same bytes. */
+/** Removes one intact replica from a list of replicas with the same digest. Returns whether there was one. */
 function takeIntact(replicas: ReplicaOnDisk[] | undefined): boolean {
   const index = replicas?.findIndex(({ intact }) => intact) ?? -1;
   if (index >= 0) replicas?.splice(index, 1);
   return index >= 0;
 }
 
-/** What lies in a node's stage. */
+/** The names of a node's stage files. */
 export function stagedFileNames(dataDir: string): readonly string[] {
   return stagesIn(dataDir).map(({ name }) => name);
 }

@@ -1,16 +1,18 @@
+/** Runs the linearizability checker on a recorded history and reports its findings as violations. */
+
 import { checkHistory, type Invocation } from "../../linearizability/checker.ts";
 import { describeViolation } from "../../linearizability/describe-violation.ts";
 import type { Violation } from "../violation.ts";
 
 export interface HistoryAudit {
   readonly violations: readonly Violation[];
-  /** Names whose history was proved or refuted. */
+  /** The number of names whose history was proved or refuted. */
   readonly decided: number;
-  /** Names for which the checker reached its limits first. */
+  /** The number of names for which the checker reached its step limit first. */
   readonly undecided: number;
 }
 
-/** Judges the history of each name by itself. */
+/** Checks the history of each name separately. */
 export function auditHistory(history: readonly Invocation[]): HistoryAudit {
   const violations: Violation[] = [];
   let undecided = 0;

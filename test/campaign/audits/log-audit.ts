@@ -1,12 +1,14 @@
+/** Scans the nodes' logs for lines that must never appear. */
+
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
 import type { ClusterMember } from "../../support/cluster-member.ts";
 import type { Violation } from "../violation.ts";
 
-/** Said only where nodes disagree or a bug came to light. */
+/** These are logged only if nodes diverge or hit a bug. */
 const forbiddenPattern = /"msg":"the catalogs differ"|InvariantError|"msg":"call failed"/;
 const maxTextLength = 500;
 
-/** Reads what the nodes logged, from where it stopped the time before. */
+/** Reads the nodes' logs incrementally: each call continues where the last one stopped. */
 export class LogReader {
   readonly #offsets = new Map<string, number>();
 

@@ -1,3 +1,5 @@
+/** Compares what every node serves and lists with the ledger of acknowledged changes. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient, RecordBody } from "../../support/api-client.ts";
 import { sha256Of } from "../../support/sha256.ts";
@@ -10,15 +12,14 @@ const retryMs = 1000;
 const readTimeoutMs = 10_000;
 const repairTimeoutMs = 30_000;
 
-/** What the audit of one cluster saw. */
 export interface ReadAudit {
   readonly violations: readonly Violation[];
   readonly reads: number;
 }
 
 /**
- * Reads every name of the ledger through every node of a cluster that is whole again, and holds the bytes against what was
- * acknowledged. Where an answer had been lost, the first node decides what happened, and the others must agree.
+ * Reads every name in the ledger through every node of a healed cluster, and compares the bytes with what was
+ * acknowledged. If a response was lost, the first node decides the outcome, and the others must agree.
  */
 export async function auditReads(client: ApiClient, nodes: readonly string[], ledger: Ledger): Promise<ReadAudit> {
   const violations: Violation[] = [];
@@ -36,21 +37,20 @@ export async function auditReads(client: ApiClient, nodes: readonly string[], le
   return { violations, reads: nodes.length * ledger.entries.size };
 }
 
-/** What all nodes list, and what is wrong with it. */
+/** The records that the nodes list, and the violations found in them. */
 export interface RecordAudit {
   readonly violations: readonly Violation[];
   readonly records: readonly RecordBody[];
 }
 
 /**
- * Holds the records that each node lists against the ledger and against each other; replicas that are being mended get their
- * time.
+ * Compares each node's records with the ledger and with the other nodes' records. Allows time for repairs in progress.
  */
 export async function auditRecords(client: ApiClient, nodes: readonly string[], ledger: Ledger): Promise<RecordAudit> {
   const deadline = performance.now() + repairTimeoutMs;
   for (;;) {
     const audit = await auditRecordsOnce(client, nodes, ledger);
-    // Where replicas are made or moved meanwhile, two nodes may be asked before and after.
+    // While replicas are being created or moved, one node may be listed before a change and another after it.
     const isRepairing = audit.violations.some(({ kind }) => kind === "replicas") || !audit.nodesAgree;
     if (!isRepairing || performance.now() > deadline) return audit;
     await delay(retryMs);
@@ -76,7 +76,10 @@ type ReadResult =
   | { readonly possible: readonly LedgerState[]; readonly violation?: undefined }
   | { readonly violation: Violation };
 
-/** What of the possible a node shows; it is asked again only while it does not answer, never after a wrong answer. */
+/**
+ * Finds which of the possible states a node serves. Retries only if the node is unavailable, never after a wrong
+ * response.
+ */
 async function readFileState(client: ApiClient, node: string, entry: LedgerEntry): Promise<ReadResult> {
   let lastResponse = "";
   for (let attempt = 0; attempt < attempts; attempt++) {
@@ -108,7 +111,7 @@ function matchesResponse(fileState: LedgerState, status: number, sha256: string 
 function describeExpected({ possible }: LedgerEntry): string {
   return possible
     .map((fileState) =>
-      fileState.type === "absent" ? "nothing stands there" : `it has the digest${shortDigest(fileState.sha256)}`,
+      fileState.type === "absent" ? "it should not exist" : `it should have the digest${shortDigest(fileState.sha256)}`,
     )
     .join(" or ");
 }
@@ -117,7 +120,10 @@ function shortDigest(sha256: string | undefined): string {
   return sha256 === undefined ? "" : ` ${sha256.slice(0, 12)}…`;
 }
 
-/** Which nodes are there, and since when a replica is verified, is not of the record: each node hears it at its own time. */
+/**
+ * Drops node liveness and verification times. They are not part of the record, and each node learns them at a different
+ * time.
+ */
 function withoutLocalState({
   placement,
   state: _,
@@ -128,7 +134,7 @@ function withoutLocalState({
   return { ...record, placement: placement.map(({ node, state }) => ({ node, state: normalize(state) })) };
 }
 
-/** Holds the records against the ledger: the names, the counts, and a present replica for each that is wanted. */
+/** Compares the records with the ledger: names, replica counts, and that every wanted replica is present. */
 function compareWithLedger(ledger: Ledger, records: readonly RecordBody[]): readonly Violation[] {
   const violations: Violation[] = [];
   const byName = new Map(records.map((record) => [record.name, record]));
@@ -143,7 +149,8 @@ function compareWithLedger(ledger: Ledger, records: readonly RecordBody[]): read
       violations.push({ kind: "lost", text: `the record of ${entry.name} is ${JSON.stringify(record)}` });
     byName.delete(entry.name);
   }
-  for (const name of byName.keys()) violations.push({ kind: "lost", text: `${name} is listed, and was not deposited` });
+  for (const name of byName.keys())
+    violations.push({ kind: "lost", text: `${name} is listed, but was never deposited` });
   for (const { name, replicas, placement } of records) {
     const present = placement.filter(({ state }) => state === "present").length;
     if (present !== replicas || placement.length !== replicas)

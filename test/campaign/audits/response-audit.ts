@@ -1,3 +1,5 @@
+/** Checks that every node of a healed cluster serves every kind of request. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient, Reply } from "../../support/api-client.ts";
 import type { Violation } from "../violation.ts";
@@ -6,7 +8,7 @@ const timeoutMs = 60_000;
 const attempts = 5;
 const retryMs = 1000;
 
-/** Makes each kind of request of every node of a healed cluster, and removes what it deposited. */
+/** Sends each kind of request to every node, and removes the files that it deposited. */
 export async function auditResponses(
   client: ApiClient,
   nodes: readonly string[],
@@ -34,7 +36,7 @@ async function probeNode(client: ApiClient, node: string, name: string): Promise
   return violations;
 }
 
-/** Asks until the reply is an expected one; what the last attempt gave when none was. */
+/** Retries until the status is an expected one. Returns the last failure if it never is. */
 async function lastFailure(send: () => Promise<Reply>, expected: readonly number[]): Promise<string | undefined> {
   let failure: string | undefined;
   for (let attempt = 0; attempt < attempts; attempt++) {

@@ -1,9 +1,11 @@
+/** Detects requests that hang on a healed cluster. */
+
 import type { TimedOutRequest } from "../../support/api-client.ts";
 import type { NodeControl } from "../node-control.ts";
 
 /**
- * Looks whether every request is answered or reset within its limit, by a node that is awake all the while. A reset, such as
- * by a node that ends, is an answer; a node that is stopped or was just started again owes none.
+ * Checks that a node that is running throughout responds to every request within its timeout. A connection reset, such
+ * as from an exiting node, counts as a response. Requests to a stopped or just restarted node are ignored.
  */
 export class ResponseMonitor {
   readonly #controls: readonly Pick<NodeControl, "id" | "isUndisturbedSince">[];
@@ -14,12 +16,12 @@ export class ResponseMonitor {
     this.#controls = controls;
   }
 
-  /** From now on faults strike. */
+  /** Marks the start of fault injection. */
   markFaulty(): void {
     this.#healedMs = Number.POSITIVE_INFINITY;
   }
 
-  /** From `nowMs` on every request must be answered. */
+  /** From `nowMs` on, every request must get a response. */
   markHealed(nowMs: number): void {
     this.#healedMs = nowMs;
   }
@@ -27,10 +29,11 @@ export class ResponseMonitor {
   record({ node, method, path, startMs, timeoutMs }: TimedOutRequest): void {
     const control = this.#controls.find(({ id }) => id === node);
     if (control?.isUndisturbedSince(startMs) !== true) return;
-    if (startMs >= this.#healedMs) this.#unanswered.push(`${method} ${path} at ${node}: none within ${timeoutMs} ms`);
+    if (startMs >= this.#healedMs)
+      this.#unanswered.push(`${method} ${path} at ${node}: no response within ${timeoutMs} ms`);
   }
 
-  /** Those since it was asked last, in words. */
+  /** Descriptions of the requests that timed out since the last call. */
   takeUnanswered(): readonly string[] {
     return this.#unanswered.splice(0);
   }

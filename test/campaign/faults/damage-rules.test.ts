@@ -10,7 +10,7 @@ test("Damage rules: metadata may be damaged on a minority only", () => {
   assert.deepEqual(new DamageRules(["n1", "n2", "n3", "n4", "n5"]).victims, ["n4", "n5"]);
 });
 
-test("Damage rules: bytes that were struck are spared until an audit saw them whole", () => {
+test("Damage rules: a damaged file is not damaged again until an audit has seen it repaired", () => {
   const rules = new DamageRules(["n1", "n2", "n3"]);
   rules.markDamaged("abc");
   assert.ok(rules.isDamaged("abc"));
@@ -18,7 +18,7 @@ test("Damage rules: bytes that were struck are spared until an audit saw them wh
   assert.ok(!rules.isDamaged("abc"));
 });
 
-test("Damage rules: a node may end by itself on a full or damaged disk, and never by a bug", () => {
+test("Damage rules: a node may exit because of a full or damaged disk, but never because of a bug", () => {
   const rules = new DamageRules(["n1", "n2", "n3"]);
   const full = "n2 ended by itself: exit code 1 ENOSPC";
   assert.ok(!rules.allowsExit(exitOf("n2", full)));

@@ -1,32 +1,34 @@
+/** Limits the storage faults of a campaign to those that the cluster guarantees to survive. */
+
 import type { UnexpectedExit } from "../node-control.ts";
 
 const afterFullDiskMs = 5000;
 const bugPattern = /InvariantError|TypeError|ReferenceError|RangeError|SyntaxError|AssertionError/;
 
 /**
- * What keeps the promises promisable: damage never takes a majority of the copies of anything.
+ * Damage never destroys a majority of the copies of anything.
  *
- *   log, catalog   bits are flipped only on the same minority of the voters, for the whole life of a cluster: damage
- *                  may sleep in a table until it is read, so no other node may be struck in the meantime either. An entry
- *                  that a majority synced keeps at least one intact copy, and the struck node may not vote before it has it.
- *   replicas       one replica of a file is struck only while another one lies intact on another disk, only of files with
- *                  two or more that are not changed, and never two of a file before an audit saw the first replaced.
- *   full disk      one node of each cluster has a disk that can be filled; another one than those above.
+ *   log, catalog   Bits are flipped only on one fixed minority of the voters. Damage can stay latent in a table until
+ *                  it is read, so no other node may ever be damaged. An entry that a majority synced keeps at least
+ *                  one intact copy, and a damaged node may not vote until it has the entry again.
+ *   replicas       A replica is damaged only while another disk has an intact one, and only for unchanged files with
+ *                  two or more replicas. A file is not damaged again until an audit has seen it repaired.
+ *   full disk      One node of each cluster has a disk that can be filled. It is not in the minority above.
  *
- * All other faults take nothing away, and may strike whatever is there, all nodes at once included.
+ * All other faults destroy no data, and may hit any nodes, including all at once.
  */
 export class DamageRules {
-  /** The nodes whose log and catalog may be struck. */
+  /** The nodes whose log and catalog may be damaged. */
   readonly victims: readonly string[];
   readonly #damaged = new Set<string>();
-  /** Nodes that may end by themselves, and until when. */
+  /** The nodes that may exit on their own, and until when. */
   readonly #mayExitUntilMs = new Map<string, number>();
 
   constructor(voters: readonly string[]) {
     this.victims = voters.slice(Math.floor(voters.length / 2) + 1);
   }
 
-  /** Whether a replica of these bytes was struck since the last audit. */
+  /** Whether a replica with this digest was damaged since the last audit. */
   isDamaged(sha256: string): boolean {
     return this.#damaged.has(sha256);
   }
@@ -35,7 +37,7 @@ export class DamageRules {
     this.#damaged.add(sha256);
   }
 
-  /** An audit saw every replica intact. */
+  /** Call this after an audit has found every replica intact. */
   clearDamage(): void {
     this.#damaged.clear();
   }
@@ -48,7 +50,7 @@ export class DamageRules {
     this.#mayExitUntilMs.set(id, performance.now() + afterFullDiskMs);
   }
 
-  /** Whether a node may end like this by itself: for want of space, or because its damage came to light, never by a bug. */
+  /** Whether this exit is allowed: a full disk or detected damage may cause one, a bug may not. */
   allowsExit({ member, text }: UnexpectedExit): boolean {
     if (bugPattern.test(text)) return false;
     if (this.victims.includes(member.id)) return true;

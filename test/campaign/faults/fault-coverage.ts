@@ -1,8 +1,8 @@
-/** How often each kind of fault struck. */
+/** Counts how often each kind of fault was injected. */
 export class FaultCoverage {
   readonly #counts: Map<string, number>;
 
-  /** `faults`: all there are, so that one that never struck is seen. */
+  /** `faults` lists every kind, so that one that was never injected shows up with a count of 0. */
   constructor(faults: readonly string[]) {
     this.#counts = new Map(faults.map((fault) => [fault, 0]));
   }

@@ -1,3 +1,5 @@
+/** Injects random, overlapping faults into a testbed for the duration of a round. */
+
 import { setTimeout as delay } from "node:timers/promises";
 import { between, pick, seededRandom } from "../../support/seeded-random.ts";
 import type { Testbed } from "../testbed.ts";
@@ -6,19 +8,19 @@ import type { FaultCoverage } from "./fault-coverage.ts";
 
 export interface InjectFaultsOptions {
   readonly faults: readonly Fault[];
-  /** Draws kinds, pauses, durations and victims. */
+  /** Seeds the choice of faults, pauses, durations and targets. */
   readonly seed: number;
   readonly coverage: FaultCoverage;
   readonly end: AbortSignal;
-  /** A node did not do what the fault asks of any node, such as to end when it is told to. */
+  /** Called if a node did not react as the fault requires, for example by ignoring SIGTERM. */
   readonly onFailure: (fault: string, error: unknown) => void;
 }
 
-/** For a whole round: a storm with few pauses shows other things than one with many. */
+/** Drawn once per round, because frequent faults expose different bugs than rare ones. */
 const meanWaitMs = { from: 700, to: 1800 };
 const maxConcurrentFaults = 5;
 
-/** Lets faults strike, one over the other, until `end`; resolves once all of them are undone. */
+/** Injects faults until `end`. Resolves once all of them are undone. */
 export async function injectFaults(
   testbed: Testbed,
   { faults, seed, coverage, end, onFailure }: InjectFaultsOptions,
@@ -48,7 +50,7 @@ export async function injectFaults(
   await Promise.all(inFlight);
 }
 
-/** Resolves early at the end. */
+/** Resolves early if `end` is aborted. */
 async function sleep(ms: number, end: AbortSignal): Promise<void> {
   await delay(ms, undefined, { signal: end }).catch((error: unknown) => {
     if (!end.aborted) throw error;

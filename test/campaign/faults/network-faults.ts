@@ -1,9 +1,10 @@
+/** Faults on real connections between nodes. The simulator covers the full range of partition shapes. */
+
 import { bothDirections, type NetworkFault } from "../../support/peer-network.ts";
 import { between, pick, type Random, shuffled } from "../../support/seeded-random.ts";
 import type { Testbed } from "../testbed.ts";
 import type { Fault } from "./fault.ts";
 
-/** What happens to real connections between nodes. Who reaches whom, in every shape, is the simulator's to try. */
 export const networkFaults: readonly Fault[] = [
   {
     name: "cut a node off",
@@ -42,7 +43,7 @@ function othersThan({ controls }: Testbed, self: string): readonly string[] {
   return controls.flatMap(({ id }) => (id === self ? [] : [id]));
 }
 
-/** From hardly felt to beyond an election timeout. */
+/** From barely noticeable to longer than an election timeout. */
 function randomLatency(random: Random): NetworkFault {
   return {
     delayMs: between({ from: 2, to: random() < 0.3 ? 600 : 60 }, random),

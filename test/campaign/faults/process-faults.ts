@@ -1,9 +1,10 @@
+/** Faults that kill, pause or stop node processes. */
+
 import { pick, type Random, shuffled } from "../../support/seeded-random.ts";
 import type { NodeControl } from "../node-control.ts";
 import { graceMs } from "../timings.ts";
 import { type Fault, leaderOrAny, type Undo } from "./fault.ts";
 
-/** What happens to processes: killed, paused, told to stop. */
 export const processFaults: readonly Fault[] = [
   {
     name: "kill a node",
@@ -36,7 +37,7 @@ export const processFaults: readonly Fault[] = [
     inject: async (testbed, random) => pause(await leaderOrAny(testbed, random)),
   },
   {
-    // Others make its replicas meanwhile; when it returns, there is one too many of each.
+    // Other nodes re-create its replicas in the meantime, so each has a surplus copy when it returns.
     name: "kill a node beyond the grace",
     durationMs: { from: graceMs + 5000, to: graceMs + 15_000 },
     inject: ({ controls }, random) => (canSpareNode(controls) ? takeDown([pick(controls, random)]) : undefined),
@@ -48,7 +49,7 @@ export const processFaults: readonly Fault[] = [
   },
 ];
 
-/** Whether a majority goes on if one more is held for long: without it no replica is made elsewhere. */
+/** Whether a majority remains if one more node is down for long. Repair needs a majority. */
 function canSpareNode(controls: readonly NodeControl[]): boolean {
   const held = controls.filter(({ isHeld }) => isHeld).length;
   return held + 1 <= Math.floor((controls.length - 1) / 2);

@@ -1,3 +1,5 @@
+/** Disk faults: a full disk, flipped bits and deleted replicas. `DamageRules` decides where they may be injected. */
+
 import { flipBits, levelDbFiles, levelDbFolder } from "../../support/disk-faults.ts";
 import { deleteReplica, flipReplicaByte, type LocatedReplica, readReplica } from "../../support/replicas-on-disk.ts";
 import { between, pick, type Random, shuffled } from "../../support/seeded-random.ts";
@@ -6,10 +8,9 @@ import type { Testbed } from "../testbed.ts";
 import type { Fault, Undo } from "./fault.ts";
 
 const downtimeMs = { from: 0, to: 1500 };
-/** More than this is room for small things; less than `minFreeBytes`, so that it takes no more replicas. */
+/** Enough for small writes, but less than `minFreeBytes`, so that the node accepts no more replicas. */
 const nearlyFullBytes = 512 << 10;
 
-/** What happens to disks: full, bits flipped, a file removed. The rules say where. */
 export const storageFaults: readonly Fault[] = [
   {
     name: "full disk",
@@ -24,7 +25,7 @@ export const storageFaults: readonly Fault[] = [
       const targets = await chooseReplicasToDamage(testbed, control, random);
       if (targets.length === 0) return undefined;
       await control.takeDown("kill");
-      // The node may have moved one out of its segment before it was killed.
+      // The node may have moved a replica out of its segment before it was killed.
       for (const replica of targets) if (await isIntact(replica)) flipOneBit(replica, random);
       return () => control.bringUp();
     },
@@ -57,22 +58,21 @@ function fillDisk({ smallDisks, rules }: Testbed, random: Random): Undo | undefi
   };
 }
 
-/** One bit anywhere in a replica. */
 function flipOneBit({ location }: LocatedReplica, random: Random): void {
   flipReplicaByte(location, Math.floor(random() * location.lengthBytes), 1 << Math.floor(random() * 8));
 }
 
-/** In one of them, or in both. */
+/** Flips bits in the log, the catalog or both. */
 async function flipMetadata(testbed: Testbed, random: Random): Promise<Undo> {
   const victim = pick(testbed.rules.victims, random);
   const control = testbed.controls.find(({ id }) => id === victim);
-  if (control === undefined) throw new RangeError(`${victim} is no node of this cluster`);
+  if (control === undefined) throw new RangeError(`${victim} is not a node of this cluster`);
   await control.takeDown("kill");
   const kinds = shuffled(["log", "catalog"] as const, random);
   for (const kind of kinds.slice(random() < 0.3 ? 0 : 1)) {
     const files = levelDbFiles(levelDbFolder(control.member.dataDir, kind));
     const count = Math.ceil(between({ from: 0, to: 3 }, random));
-    // A store that was just begun anew has nothing in it yet.
+    // A store that was just re-created is still empty.
     if (files.some(({ sizeBytes }) => sizeBytes > 0)) flipBits(files, count, random);
   }
   return () => control.bringUp();
@@ -81,7 +81,7 @@ async function flipMetadata(testbed: Testbed, random: Random): Promise<Undo> {
 const maxDamaged = 4;
 const maxCandidates = 40;
 
-/** Up to four replicas on a node's disk that may be struck; they count as struck now. */
+/** Chooses up to four replicas on a node's disk that may be damaged, and marks them as damaged. */
 async function chooseReplicasToDamage(
   testbed: Testbed,
   control: NodeControl,
@@ -95,7 +95,7 @@ async function chooseReplicasToDamage(
     const replica = testbed.replicas.get(control.id)?.replicaOf(sha256);
     if (replica === undefined || !(await isIntact(replica)) || !(await isIntactElsewhere(testbed, control, sha256)))
       continue;
-    // Both may have changed while the disks were read.
+    // Both conditions may have changed while the disks were being read.
     if (testbed.rules.isDamaged(sha256) || !testbed.ledger.spare(name)) continue;
     testbed.rules.markDamaged(sha256);
     chosen.push(replica);
