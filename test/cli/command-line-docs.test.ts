@@ -8,20 +8,20 @@ import { createProgram } from "../../cli/program.ts";
 
 const page = new URL("../../docs/command-line.md", import.meta.url);
 
-/** The options that stand everywhere, as one command has them. */
+/** The table of common options, read from `ls`. */
 function commonOptions(program: Command): string {
   const { options = [] } = program.commands.find((command) => command.name() === "ls") ?? {};
   const common = options.filter(({ helpGroupHeading }) => helpGroupHeading === commonHeading);
   const rows = common.map(({ flags, description }) => `| \`${flags}\` | ${description} |`);
-  return `### Common options\n\nOf every command for files and for the cluster:\n\n| option | means |\n| --- | --- |\n${rows.join("\n")}`;
+  return `### Common options\n\nEvery file command and cluster command accepts these options:\n\n| Option | Meaning |\n| --- | --- |\n${rows.join("\n")}`;
 }
 
-/** A line for each command that does something, the common options and the exit codes. */
+/** The page's generated section: tables of the commands, the common options and the exit codes. */
 function reference(program: Command): string {
   const codes = Object.values(exitCodes).map(({ code, meaning }) => `| ${code} | ${meaning} |`);
-  const endings = `### Exit codes\n\n| code | means |\n| --- | --- |\n${codes.join("\n")}`;
+  const endings = `### Exit codes\n\n| Code | Meaning |\n| --- | --- |\n${codes.join("\n")}`;
   const rows = rowsOf(program, "").join("\n");
-  const commands = `### Commands\n\n| command | to |\n| --- | --- |\n${rows}`;
+  const commands = `### Commands\n\n| Command | Purpose |\n| --- | --- |\n${rows}`;
   return [commands, commonOptions(program), endings].join("\n\n");
 }
 
@@ -40,10 +40,10 @@ function rowsOf(parent: Command, path: string): string[] {
     });
 }
 
-test("docs/command-line.md has every command, common option and exit code, as the program says them", async () => {
+test("docs/command-line.md lists every command, common option and exit code as the program describes them", async () => {
   const text = readFileSync(page, "utf8");
   const [introduction = "", written = ""] = text.split(/(?<=^## Reference\n\n.*\n\n)/m);
   const expected = `${reference(await createProgram())}\n`;
   if (process.env["UPDATE_DOCS"] === "1") writeFileSync(page, introduction + expected);
-  else assert.equal(written, expected, "UPDATE_DOCS=1 writes it anew");
+  else assert.equal(written, expected, "run with UPDATE_DOCS=1 to regenerate the reference");
 });

@@ -19,8 +19,8 @@ import { english } from "../../cli/texts/english.ts";
 import { textsFor } from "../../cli/texts/texts.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
-describe("Command line, its parts", () => {
-  test("sizes and times are told in the unit that a person reads", () => {
+describe("Command line: unit tests", () => {
+  test("sizes and durations use human-readable units", () => {
     const sizes = [0, 1023, 1024, 48_213, 150 * 1024 ** 2, 1024 ** 4].map((bytes) => sizeText(bytes, "en"));
     assert.deepEqual(sizes, ["0 B", "1,023 B", "1.0 KiB", "47.1 KiB", "150 MiB", "1.0 TiB"]);
     assert.equal(sizeText(48_213, "pt"), "47,1 KiB");
@@ -39,7 +39,7 @@ describe("Command line, its parts", () => {
     );
   });
 
-  test("the rate is that of the last seconds, and the rest is estimated from it", () => {
+  test("the transfer rate covers the last few seconds and determines the remaining time", () => {
     let nowMs = 0;
     const meter = new TransferMeter(() => nowMs);
     const pass = (ms: number, bytes: number) => {
@@ -50,13 +50,13 @@ describe("Command line, its parts", () => {
     for (let second = 0; second < 20; second++) pass(1000, 10);
     assert.deepEqual(meter.read(1000), { bytes: 200, bytesPerSecond: 10, remainingSeconds: 80 });
     for (let second = 0; second < 10; second++) pass(1000, 100);
-    assert.equal(meter.read(2200).bytesPerSecond, 100, "what was slow long ago does not count");
+    assert.equal(meter.read(2200).bytesPerSecond, 100, "old samples are ignored");
     assert.equal(meter.read(2200).remainingSeconds, 10);
     for (let second = 0; second < 10; second++) pass(1000, 0);
     assert.deepEqual(meter.read(2200), { bytes: 1200, bytesPerSecond: 0, remainingSeconds: undefined });
   });
 
-  test("progress names the only file, or counts them, and says what happens once the bytes are through", () => {
+  test("progress names a single file, counts several files, and shows the phase that follows the transfer", () => {
     const one = new ProgressTracker({ files: 1, totalBytes: 100, texts: english });
     const transfer = one.start("cat.jpg");
     transfer.update(50);
@@ -64,7 +64,7 @@ describe("Command line, its parts", () => {
     transfer.phase(english.progress.replicating(2, 3));
     assert.equal(one.details, "replicating 2/3");
     transfer.update(0);
-    assert.deepEqual([one.fraction, one.details], [0, "0 B / 100 B"], "a deposit that is repeated begins anew");
+    assert.deepEqual([one.fraction, one.details], [0, "0 B / 100 B"], "a retried deposit restarts from 0");
 
     const many = new ProgressTracker({ files: 2, totalBytes: undefined, texts: english });
     many.start("a").end();
@@ -72,7 +72,7 @@ describe("Command line, its parts", () => {
     assert.deepEqual([many.title, many.fraction, many.details], ["1/2 files", 0.5, "10 B"]);
   });
 
-  test("the first variable of the locale that is set decides the language", () => {
+  test("the first locale variable that is set selects the language", () => {
     const languageOf = (environment: NodeJS.ProcessEnv) => textsFor(environment).locale;
     assert.equal(languageOf({ LANG: "pt_BR.UTF-8" }), "pt");
     assert.equal(languageOf({ LC_ALL: "", LC_MESSAGES: "pt_PT", LANG: "en_US" }), "pt");
@@ -80,7 +80,7 @@ describe("Command line, its parts", () => {
     assert.equal(languageOf({ LANG: "de_DE.UTF-8" }), "en");
   });
 
-  test("addresses are taken as people write them, and others are refused with an example", () => {
+  test("addresses are accepted in their usual forms, and invalid ones are refused with an example", () => {
     assert.deepEqual(parseEndpoints("localhost:4001, https://depot.example/,http://[::1]:4001"), [
       "http://localhost:4001",
       "https://depot.example",
@@ -102,11 +102,11 @@ describe("Command line, its parts", () => {
     assert.throws(
       () => resolveProfile({ endpoint: "" }, {}, nothing, english),
       { exitReason: "usage" },
-      "as from an empty variable",
+      "as when the value comes from an empty variable",
     );
   });
 
-  test("a profile that gives way to another client's keeps its secret, and takes the place of none", (t) => {
+  test("a profile that is displaced by another client keeps its secret and overwrites no other profile", (t) => {
     const profiles = new Profiles({ DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json") });
     const of = (clientId: string, secret: string) => ({ endpoints: ["http://a"], clientId, secret });
     profiles.save("default", of("1", "old"), true);
@@ -115,10 +115,14 @@ describe("Command line, its parts", () => {
     assert.deepEqual(profiles.save("client-1", of("3", "s3"), true), { clientId: "1", name: "client-1-3" });
     assert.deepEqual(profiles.secretsOf("1").toSorted(), ["old", "renewed there"]);
     profiles.save("default", of("1", "old"), true);
-    assert.equal(profiles.save("default", of("2", "s2"), true)?.name, "client-1-2", "the same one is there once");
+    assert.equal(
+      profiles.save("default", of("2", "s2"), true)?.name,
+      "client-1-2",
+      "an identical profile is not saved twice",
+    );
   });
 
-  test("a profile is replaced as a whole, in a file for its owner only; the first one is used until another is", (t) => {
+  test("profiles are saved in an owner-only file, and the first stays current until another is selected", (t) => {
     const file = join(temporaryFolder(t), "deep", "profiles.json");
     const profiles = new Profiles({ DEPOSITO_PROFILES: file });
     assert.deepEqual([profiles.names, profiles.current], [[], undefined]);
@@ -155,7 +159,7 @@ describe("Command line, its parts", () => {
       );
   });
 
-  test("a node that did not answer is asked last for ten minutes", (t) => {
+  test("a node that did not respond is tried last for ten minutes", (t) => {
     const folder = join(temporaryFolder(t), "new");
     let nowMs = 0;
     const after = (ms: number) => {
@@ -170,7 +174,7 @@ describe("Command line, its parts", () => {
     assert.deepEqual(after(560_000), ["a", "c", "b"]);
   });
 
-  test("files go by their own names, those of a folder by their place in it, and patterns are expanded", async (t) => {
+  test("a file is named by its base name, a file in a folder by its relative path, and patterns are expanded", async (t) => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "photos", "2026"), { recursive: true });
     for (const name of ["photos/b.jpg", "photos/a.jpg", "photos/2026/c.png"]) writeFileSync(join(folder, name), name);
@@ -191,11 +195,15 @@ describe("Command line, its parts", () => {
     const onSkipped = (error: unknown) => leftOut.push(error);
     const paths = ["nothing", "photos/a.jpg", "*.gif", "photos/b.jpg"].map((path) => join(folder, path));
     const others = await findLocalFiles(paths, {}, { onSkipped });
-    assert.deepEqual([others.map(({ name }) => name), leftOut.length], [["a.jpg", "b.jpg"], 2], "the others follow");
+    assert.deepEqual(
+      [others.map(({ name }) => name), leftOut.length],
+      [["a.jpg", "b.jpg"], 2],
+      "the other files are still found",
+    );
     await assert.rejects(findLocalFiles(paths.slice(0, 2), { name: "cat" }, { onSkipped }), { code: "ENOENT" });
   });
 
-  test("the menu finds a file whose path a terminal has written", (t) => {
+  test("the menu accepts a path that a terminal has quoted or escaped", (t) => {
     const folder = temporaryFolder(t);
     const names = ["My cat (1).jpg", "back\\slash"];
     for (const name of names) writeFileSync(join(folder, name), name);
@@ -204,7 +212,7 @@ describe("Command line, its parts", () => {
     assert.deepEqual(typed.map(parseTypedPath), [cat, cat, cat, cat, slash]);
   });
 
-  test("what is typed or copied means the same to the shell and to the cluster", () => {
+  test("names are quoted for the shell, and entity tags are accepted with or without quotes", () => {
     const words = ["photos/2026/", "Fotos de família/", "it's & more", "$HOME", "Icon\r"].map(shellQuote);
     assert.deepEqual(words, ["photos/2026/", "'Fotos de família/'", "'it'\\''s & more'", "'$HOME'", "$'Icon\\u000d'"]);
     const tags = ["abc", '"abc"', 'W/"abc"', '"a", "b"', "*"].map(parseEntityTag);

@@ -12,7 +12,7 @@ const printPackages = `data:text/javascript,${encodeURIComponent(`
     return found;
   } });`)}`;
 
-test("Command line: commands for a cluster start without what checks configurations and keeps files", () => {
+test("Command line: client commands do not load the packages for configuration and storage", () => {
   const main = join(import.meta.dirname, "..", "..", "node", "main.ts");
   const { stderr, status } = spawnSync(process.execPath, ["--import", printPackages, main, "--version"], {
     encoding: "utf8",

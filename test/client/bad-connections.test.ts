@@ -12,13 +12,13 @@ import { temporaryFolder } from "../support/serve.ts";
 import type { Job, JobResult } from "./support/commands-child.ts";
 import type { Fault } from "./support/faulty-connection.ts";
 
-/** Servers that are no nodes, and what they say to everything. */
+/** Servers that are not nodes, and their response to every request. */
 const others: Readonly<Record<string, RequestListener>> = {
   "a login page": (_, answer) => answer.writeHead(200, { "content-type": "text/html" }).end("<h1>Log in</h1>"),
   "a website without the page": (_, answer) =>
     answer.writeHead(404, { "content-type": "text/html" }).end("<h1>Oh</h1>"),
   "a redirection": (_, answer) => answer.writeHead(302, { location: "http://login.example/" }).end(),
-  "a server that says yes to everything": (_, answer) => answer.writeHead(204, { "x-request-id": "1" }).end(),
+  "a server that accepts every request": (_, answer) => answer.writeHead(204, { "x-request-id": "1" }).end(),
   "another program's JSON": (_, answer) => answer.writeHead(200, { "content-type": "application/json" }).end("{}"),
   "another program's refusal": (_, answer) =>
     answer.writeHead(404, { "content-type": "application/problem+json" }).end('{ "type": "about:blank" }'),
@@ -26,26 +26,26 @@ const others: Readonly<Record<string, RequestListener>> = {
 
 const half = 500_000;
 const lines: Readonly<Record<string, Fault>> = {
-  "falls silent at a request": { kind: "stall", direction: "up", afterBytes: 0 },
-  "falls silent at an answer": { kind: "stall", direction: "down", afterBytes: 0 },
-  "falls silent in the middle of a file that is sent": { kind: "stall", direction: "up", afterBytes: half },
-  "falls silent in the middle of a file that comes": { kind: "stall", direction: "down", afterBytes: half },
-  "is cut at a request": { kind: "cut", direction: "up", afterBytes: 0 },
-  "is cut at an answer": { kind: "cut", direction: "down", afterBytes: 0 },
-  "is cut in the middle of a file that is sent": { kind: "cut", direction: "up", afterBytes: half },
-  "is cut in the middle of a file that comes": { kind: "cut", direction: "down", afterBytes: half },
-  "delays each answer by 20 s": { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true },
+  "stalls on the request": { kind: "stall", direction: "up", afterBytes: 0 },
+  "stalls on the response": { kind: "stall", direction: "down", afterBytes: 0 },
+  "stalls in the middle of an upload": { kind: "stall", direction: "up", afterBytes: half },
+  "stalls in the middle of a download": { kind: "stall", direction: "down", afterBytes: half },
+  "is cut on the request": { kind: "cut", direction: "up", afterBytes: 0 },
+  "is cut on the response": { kind: "cut", direction: "down", afterBytes: 0 },
+  "is cut in the middle of an upload": { kind: "cut", direction: "up", afterBytes: half },
+  "is cut in the middle of a download": { kind: "cut", direction: "down", afterBytes: half },
+  "delays each response by 20 s": { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true },
 };
 
 const commands: Readonly<Record<string, readonly string[]>> = {
   put: ["put", "film"],
-  "put in parts": ["parts", "film"],
+  "put (resumable)": ["parts", "film"],
   get: ["get", "film", "-o", "back"],
   rm: ["rm", "film"],
   check: ["check", "film"],
 };
 
-describe("What commands make of a bad line, and of what is no node", async () => {
+describe("Commands with a faulty connection, or with a server that is not a node", async () => {
   const api = await startApi();
   const direct = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client });
   const folder = temporaryFolder({ after });
@@ -64,21 +64,21 @@ describe("What commands make of a bad line, and of what is no node", async () =>
     return (await ended)[0] as JobResult;
   };
 
-  /** The node has the file, unless it is to be deposited. */
+  /** Stores the file on the node, or removes it if the command deposits it. */
   const prepare = async (command: string): Promise<void> => {
     rmSync(join(folder, "back"), { force: true });
     if (command.startsWith("put")) await direct.remove("film").catch(() => undefined);
     else await direct.put("film", bytes);
   };
 
-  /** Whether a command has done what it says. */
+  /** Whether the command had its intended effect. */
   const isDone = async (command: string): Promise<boolean> => {
     if (command === "get") return readFileSync(join(folder, "back")).equals(bytes);
     const { records } = await direct.page();
     return records.length === (command === "rm" ? 0 : 1);
   };
 
-  /** What this server says to a command. */
+  /** Runs a command against a server that handles every request with `answer`. */
   const ask = async (answer: RequestListener, job: Pick<Job, "args" | "fault">): Promise<JobResult> => {
     const server = createServer((request, response) => request.resume().on("end", () => answer(request, response)));
     return await run({ ...job, port: await listenOnFreePort(server), ...api.client });
@@ -87,9 +87,9 @@ describe("What commands make of a bad line, and of what is no node", async () =>
   let begunUploads = 0;
   api.server.on("request", ({ url }) => (begunUploads += url === "/v1/uploads" ? 1 : 0));
 
-  test("after a silence a large file goes on from where it stood", async () => {
+  test("a resumable upload continues from its offset after a stall", async () => {
     await prepare("put");
-    const fault = lines["falls silent in the middle of a file that is sent"];
+    const fault = lines["stalls in the middle of an upload"];
     assert.ok(fault !== undefined);
     begunUploads = 0;
     const { code } = await run({ args: ["parts", "film"], port: api.port, ...api.client, fault });
@@ -98,27 +98,27 @@ describe("What commands make of a bad line, and of what is no node", async () =>
 
   for (const [command, args] of Object.entries(commands)) {
     for (const [line, fault] of Object.entries(lines))
-      test(`${command} succeeds where the line ${line}`, async () => {
+      test(`${command} succeeds if the connection ${line}`, async () => {
         await prepare(command);
         const { code, stderr } = await run({ args, port: api.port, ...api.client, fault });
         assert.deepEqual([code, await isDone(command)], [0, true], stderr);
       });
 
     for (const [other, answer] of Object.entries(others))
-      test(`${command} fails where the address is that of ${other}`, async () => {
+      test(`${command} fails if the address belongs to ${other}`, async () => {
         const { code, stdout, stderr } = await ask(answer, { args });
         assert.deepEqual([code, stdout], [1, ""], stderr);
-        assert.match(stderr, /answers \d+, and|redirects to/);
+        assert.match(stderr, /returned \d+ (without|with|instead of) |redirects to/);
       });
 
-    test(`${command} ends with 6 where a proxy has no node behind it`, async () => {
+    test(`${command} exits with 6 if a proxy has no node behind it`, async () => {
       const fault = { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true } as const;
       const answer: RequestListener = (_, response) => response.writeHead(502, { "content-type": "text/html" }).end();
       const { code, stdout, stderr } = await ask(answer, { args, fault });
       assert.deepEqual([code, stdout], [6, ""], stderr);
     });
 
-    test(`${command} ends with 6 where the line carries nothing`, async () => {
+    test(`${command} exits with 6 if every connection stalls`, async () => {
       const fault = { kind: "stall", direction: "up", afterBytes: 0, isPersistent: true } as const;
       const { code, stdout } = await run({ args, port: api.port, ...api.client, fault });
       assert.deepEqual([code, stdout], [6, ""]);

@@ -15,13 +15,14 @@ const page = readFileSync(join(root, "docs/library.md"), "utf8");
 describe("docs/library.md", async () => {
   const { port } = await startApi();
 
-  test("it has every call that a program can make", () => {
+  test("the page documents every public method that is not deprecated", () => {
+    const exempt = ["constructor", "together", "heldFiles"];
     const calls = [DepositoClient, OperatorClient].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
-    const lacking = calls.filter((call) => call !== "constructor" && !page.includes(`${call}(`));
+    const lacking = calls.filter((call) => !exempt.includes(call) && !page.includes(`${call}(`));
     assert.deepEqual(lacking, []);
   });
 
-  test("its example does what it says", async (t) => {
+  test("the example runs and prints the expected output", async (t) => {
     const folder = temporaryFolder(t);
     const [, example = ""] = /```ts\n([^]*?)```/.exec(page) ?? [];
     const here = example

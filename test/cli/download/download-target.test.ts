@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { contentOf, longAgo, startInFolder, write } from "../support/folders.ts";
 
-test("Downloads: get follows no link out of its target, unless --copy-links or --output says so", async (t) => {
+test("Downloads: get follows no link out of its target, except with --copy-links or an explicit --output", async (t) => {
   const { folder, deposito, client } = await startInFolder(t);
   write(folder, { "outside/profile": "mine", "target/beside/profile": "mine", "target/x/inner/old": "" });
   symlinkSync("../../outside", join(folder, "target/x/link"));
@@ -18,7 +18,7 @@ test("Downloads: get follows no link out of its target, unless --copy-links or -
   for (const name of ["x/", "x/link/profile"]) {
     const { code, stderr } = await deposito("get", name, "-o", "target");
     assert.deepEqual([code, contentOf(join(folder, "outside"))], [5, { profile: "mine" }], stderr);
-    assert.match(stderr, /target\/(x\/link|profile) is a link here, and is not followed/);
+    assert.match(stderr, /target\/(x\/link|profile) is a symbolic link and is not followed/);
   }
   assert.equal(existsSync(join(folder, "outside/folder")), false);
   assert.deepEqual(contentOf(join(folder, "target/beside")), { profile: "mine" });
@@ -30,7 +30,7 @@ test("Downloads: get follows no link out of its target, unless --copy-links or -
   assert.deepEqual(contentOf(join(folder, "outside")), { new: "theirs", profile: "theirs" });
 });
 
-test("Downloads: the folder that a command names may be a link itself", async (t) => {
+test("Downloads: the target folder itself may be a link", async (t) => {
   const { folder, deposito, client } = await startInFolder(t);
   mkdirSync(join(folder, "disk"));
   mkdirSync(join(folder, "home"));
@@ -40,7 +40,7 @@ test("Downloads: the folder that a command names may be a link itself", async (t
   assert.deepEqual([code, contentOf(join(folder, "disk"))], [0, { cat: "miaow" }], stderr);
 });
 
-test("Downloads: sync does not leave its folder by a second link behind one that stays inside", async (t) => {
+test("Downloads: sync does not escape its folder through an inner link that leads to an outward link", async (t) => {
   const { folder, sync, client } = await startInFolder(t);
   write(folder, { "outside/profile": "mine", "here/inner/file": "" });
   symlinkSync("inner", join(folder, "here/alias"));
@@ -67,7 +67,7 @@ test("Downloads: sync changes no excluded file through a link", async (t) => {
   for (const options of [[], ["--copy-links"], ["--dry-run"]]) {
     const { code, stderr } = await sync("x/", "./here", "--exclude", "*.local", "--exclude", "private/", ...options);
     assert.deepEqual([code, contentOf(here)], [5, before], stderr);
-    assert.match(stderr, /here\/current leads to mine\.local, which is excluded/);
+    assert.match(stderr, /here\/current resolves to mine\.local, which is excluded/);
   }
   assert.equal(statSync(join(here, "same.local")).mode & 0o777, 0o600);
 });
@@ -85,7 +85,7 @@ test("Downloads: setuid, setgid and sticky bits are never restored", async (t) =
     assert.equal((statSync(join(folder, path)).mode & 0o7777).toString(8), "755", path);
 });
 
-test("Downloads: a stored name does not select a pipe or a device", async (t) => {
+test("Downloads: a stored name cannot make a download write to a pipe or a device", async (t) => {
   const { folder, deposito, sync, client } = await startInFolder(t);
   mkdirSync(join(folder, "x"));
   execFileSync("mkfifo", [join(folder, "x/pipe")]);

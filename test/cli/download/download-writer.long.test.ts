@@ -29,7 +29,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 
 const mainFile = bundled("main");
 
-describe("Command line: no file of this machine is lost or cut, and none is deposited as a mixture", async () => {
+describe("Command line: no local file is lost or truncated, and no deposit mixes two versions", async () => {
   const api = await startApi();
   const endpoint = `http://127.0.0.1:${api.port}`;
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
@@ -40,7 +40,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     LC_ALL: "C",
   };
 
-  /** A folder with these files, and commands of a person who works there. */
+  /** Creates a folder with these files, and returns helpers that run commands and read files in it. */
   function at(t: TestContext, files: Readonly<Record<string, string>> = {}) {
     const folder = temporaryFolder(t);
     for (const [name, text] of Object.entries(files)) {
@@ -52,24 +52,24 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     return { folder, run, read: (name: string) => readFileSync(join(folder, name), "utf8") };
   }
 
-  test("of two files that would come to lie in one place, the second is refused", async (t) => {
+  test("if two files would be saved to the same path, the second is refused", async (t) => {
     for (const name of ["a/x", "b/x", "two/a/x", "two/b/x"]) await client.put(name, `bytes of ${name}`);
     const { folder, run, read } = at(t, { "two/a/x": "bytes of two/a/x" });
     const { code, stderr } = await run("get", "a/x", "b/x");
     assert.deepEqual(
       [code, readdirSync(folder).includes("x")],
       [5, false],
-      "nothing is touched where it can be foreseen",
+      "nothing is written if the conflict is known in advance",
     );
-    assert.match(stderr, /a\/x and b\/x would both be x\nhint: .*--output/);
-    // As a file system does that holds A and a to be one; and the first is here already.
+    assert.match(stderr, /a\/x and b\/x would both be saved as x\nhint: .*--output/);
+    // The link mimics a case-insensitive file system. The first file already exists locally.
     symlinkSync("a", join(folder, "two/b"));
     assert.equal((await run("get", "two/", "--parallel", "1")).code, 5);
     assert.equal(read("two/a/x"), "bytes of two/a/x");
     assert.deepEqual(readdirSync(join(folder, "two/a")), ["x"]);
   });
 
-  test("what was retrieved outlives a loss of power once that is told: the bytes, their name, and new folders", async (t) => {
+  test("a download syncs the bytes, the name and any new folders before it reports success", async (t) => {
     const folder = temporaryFolder(t);
     const path = join(folder, "new", "year", "cat.jpg");
     const synced: string[] = [];
@@ -87,7 +87,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.deepEqual(synced, ["4 bytes", "name", "name", "name"]);
   });
 
-  test("what S3 programs deposited comes into this folder: empty files as folders, and double slashes as one", async (t) => {
+  test("get saves S3 folder markers as folders, and collapses double slashes", async (t) => {
     for (const name of ["s3/", "s3/sub/", "s3/sub/file", "s3//double"])
       await client.put(name, name.endsWith("/") ? "" : name);
     const { folder, run, read } = at(t);
@@ -101,20 +101,23 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     await client.put("s3/sub/", "bytes of a folder");
     const { code, stderr } = await run("get", "s3/");
     assert.equal(code, 1);
-    assert.match(stderr, /s3\/sub\/ has bytes, and can only be a folder here\nhint: deposito cat s3\/sub\/ /);
+    assert.match(
+      stderr,
+      /cannot save s3\/sub\/: its name ends with \/, but it is not empty\nhint: deposito cat s3\/sub\/ /,
+    );
     assert.equal((await run("cat", "s3/sub/")).stdout, "bytes of a folder");
     assert.equal((await run("rm", "-rf", "s3/")).code, 0);
     assert.deepEqual((await client.page({ prefix: "s3" })).records, []);
     assert.deepEqual(readdirSync(join(folder, "s3")).sort(), ["double", "sub"]);
   });
 
-  test("a file where a folder is needed, and a folder where a file is, are told in one sentence", async (t) => {
+  test("a conflict between a file and a folder is reported in one sentence", async (t) => {
     for (const name of ["both", "both/1"]) await client.put(name, name);
     const { run, read } = at(t, { "folder/both/kept": "", "file/both": "mine" });
     for (const [args, said] of [
-      [["both", "both/", "-o", "new"], /both would be a file where both\/1 needs a folder/],
-      [["both/", "-o", "file"], /file\/both\/1 needs a folder where a file is here/],
-      [["both", "--range", "0-1", "-o", "folder"], /folder\/both is a folder here/],
+      [["both", "both/", "-o", "new"], /cannot save both as a file: both\/1 needs a folder at that path/],
+      [["both/", "-o", "file"], /file\/both\/1: one of its parent folders is a file/],
+      [["both", "--range", "0-1", "-o", "folder"], /folder\/both: it is a folder/],
     ] as const) {
       const { code, stderr } = await run("get", ...args);
       assert.notEqual(code, 0);
@@ -123,33 +126,33 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.equal(read("file/both"), "mine");
   });
 
-  test("where the system lets nothing be made, that is told, and not tried for ever", async () => {
+  test("a folder that cannot be created is an error, not an endless retry", async () => {
     await assert.rejects(new DownloadWriter().write("/proc/new/year/cat.jpg", Readable.from(["meow"])), {
       syscall: "mkdir",
     });
   });
 
-  test("a part takes the place of a file only where that is named", async (t) => {
+  test("a range overwrites a local file only if --output names that file", async (t) => {
     await client.put("parted", "0123456789");
     const { run, read } = at(t, { parted: "mine, and whole" });
     const { code, stderr } = await run("get", "parted", "--range", "0-2");
     assert.deepEqual([code, read("parted")], [5, "mine, and whole"]);
-    assert.match(stderr, /a part would take its place\nhint: .*--output/);
+    assert.match(stderr, /would be overwritten by a partial download\nhint: .*--output/);
     assert.equal((await run("get", "parted", "--range", "0-2", "-o", ".")).code, 5);
-    assert.equal(read("parted"), "mine, and whole", "a folder does not name the file in it");
+    assert.equal(read("parted"), "mine, and whole", "naming the folder is not enough");
     assert.equal((await run("get", "parted", "--range", "0-2", "-o", "parted")).code, 0);
     assert.equal(read("parted"), "012");
   });
 
-  test("of two files that would have one name, none is deposited", async (t) => {
+  test("if two files would get the same name, neither is deposited", async (t) => {
     const { run } = at(t, { "2025/report": "old", "2026/report": "new" });
     const { code, stderr } = await run("put", "2025/report", "2026/report");
     assert.equal(code, 2);
-    assert.match(stderr, /2025\/report and 2026\/report would both be report\nhint: /);
+    assert.match(stderr, /2025\/report and 2026\/report would both be named report\nhint: /);
     await assert.rejects(client.stat("report"), { slug: "file-not-found" });
   });
 
-  test("what takes the place of a file is for its owner only if that was; a link stays one, and a device too", async (t) => {
+  test("an overwritten file keeps its permissions, and a link or a pipe is written through instead of replaced", async (t) => {
     await client.put("secret", "new");
     const { folder, run, read } = at(t, { kept: "old" });
     writeFileSync(join(folder, "private"), "old", { mode: 0o600 });
@@ -167,7 +170,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.ok(statSync(join(folder, "pipe")).isFIFO());
   });
 
-  test("a name may be as long as the file system has them; a folder in its place is told before anything is sent", async (t) => {
+  test("a name of the maximum length works, and a folder at the target path is reported before the transfer", async (t) => {
     const name = "n".repeat(255);
     await client.put(name, "long");
     const { run, read } = at(t, { "secret/file": "" });
@@ -175,10 +178,10 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.equal(read(name), "long");
     const { code, stderr } = await run("get", "secret");
     assert.equal(code, 1);
-    assert.match(stderr, /secret is a folder here\nhint: .*--output/);
+    assert.match(stderr, /secret: it is a folder\nhint: .*--output/);
   });
 
-  test("a disk that is full in the middle of what goes to standard output is an error", async (t) => {
+  test("a disk that fills up while standard output is written is an error", async (t) => {
     await client.put("large", new Uint8Array(100_000));
     const { folder } = at(t);
     const line = `ulimit -f 64; exec "$0" "$1" cat large > out`;
@@ -191,7 +194,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     await assert.rejects(cutList, { code: 1, stderr: /^error: EFBIG/ });
   });
 
-  test("a command does its work whether its output is read or not", async (t) => {
+  test("a command completes its work even if its output is not read", async (t) => {
     const names = Array.from({ length: 20 }, (_, index) => `said/${index}`);
     const { folder, run } = at(t, Object.fromEntries(names.map((name) => [name, name])));
     const shell = async (line: string) => {
@@ -199,20 +202,20 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       return await promisify(execFile)("bash", ["-o", "pipefail", "-c", line, process.execPath, mainFile], options);
     };
     await shell(`"$0" "$1" put said --parallel 1 | head -c 1`);
-    assert.match((await run("check", "said")).stderr, /^20 the same/);
+    assert.match((await run("check", "said")).stderr, /^20 identical/);
     await shell(`"$0" "$1" cat said/1 large said/2 | head -c 1`);
     await shell(`"$0" "$1" status --watch --json | head -c 1`);
     await assert.rejects(shell(`"$0" "$1" ls > /dev/full`), { code: 1, stderr: /^error: ENOSPC.*\n$/ });
   });
 
-  test("a range that no file has, and a tag that no node can be sent, are commands that were not understood", async (t) => {
+  test("an impossible range and an invalid entity tag are usage errors", async (t) => {
     const { run } = at(t);
     assert.equal((await run("rm", "large", "--if-match", "“x”")).code, 2);
     for (const range of ["5-3", "99999999999999999999-"])
       assert.equal((await run("cat", "large", "--range", range)).code, 2, range);
   });
 
-  test("a file that is changed while it is sent is not deposited, in however many parts it goes", async (t) => {
+  test("a file that changes during its upload is not deposited, in one request or resumable", async (t) => {
     const sizeBytes = 4 * 1024 * 1024;
     const { folder } = at(t);
     const path = join(folder, "changing");
@@ -233,14 +236,14 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       const own = new DepositoClient({ endpoints: [broken], ...api.client, retry: { onRetry } });
       await assert.rejects(
         own.put("changing", source, { inParts, size: sizeBytes }),
-        { exitReason: "conflict", message: /changed while it was read/ },
+        { exitReason: "conflict", message: /changed while it was being read/ },
         `inParts: ${inParts}`,
       );
       await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
     }
   });
 
-  test("a Ctrl-C that npx passes on once more leaves nothing half-written", async (t) => {
+  test("a Ctrl-C that npx forwards a second time leaves no partial file", async (t) => {
     await client.put("slow", "12345");
     api.service.readScript = async function* (bytes) {
       yield bytes.subarray(0, 2);
@@ -255,7 +258,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     t.after(() => child.kill("SIGKILL"));
     while (readdirSync(folder).length === 0) await new Promise(setImmediate);
     const exited = once(child, "exit");
-    // Several, so that two are heard as two.
+    // Send several signals, so that at least two are delivered separately.
     for (let count = 0; count < 20 && child.exitCode === null; count++) {
       child.kill("SIGINT");
       await new Promise(setImmediate);
@@ -264,7 +267,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  test("nor does a second Ctrl-C, which ends the command at once", async (t) => {
+  test("a second Ctrl-C, which exits immediately, leaves no partial file", async (t) => {
     const { folder } = at(t);
     const source = join(import.meta.dirname, "../../../cli/download/download-writer.ts");
     const script = `
@@ -282,7 +285,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     assert.deepEqual(readdirSync(folder), []);
   });
 
-  test("Ctrl-C ends a deposit whose standard input says nothing", async (t) => {
+  test("Ctrl-C stops a deposit whose standard input is idle", async (t) => {
     const { folder } = at(t);
     const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "silent"], {
       cwd: folder,
@@ -290,13 +293,13 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
       stdio: ["pipe", "ignore", "inherit"],
     });
     t.after(() => child.kill("SIGKILL"));
-    child.stdin.write(Buffer.alloc(100_000)); // enough to begin with
+    child.stdin.write(Buffer.alloc(100_000)); // enough to start the upload
     while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
     child.kill("SIGINT");
     assert.deepEqual(await once(child, "exit"), [130, null]);
   });
 
-  test("what is cut off because Ctrl-C ended its source, too, is not deposited", async (t) => {
+  test("input that is truncated because Ctrl-C also stopped its producer is not deposited", async (t) => {
     const { folder } = at(t);
     const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "cut off"], {
       cwd: folder,
@@ -306,7 +309,7 @@ describe("Command line: no file of this machine is lost or cut, and none is depo
     t.after(() => child.kill("SIGKILL"));
     child.stdin.write(Buffer.alloc(100_000));
     while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
-    // As on a busy machine, where the source has ended before this command gets to see its own signal.
+    // Mimics a busy machine, where the producer exits before this command sees its own signal.
     child.kill("SIGSTOP");
     child.stdin.end();
     await once(child.stdin, "close");

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
-test("Command line: get asks before it replaces files with other bytes, and in scripts leaves them if told so", async (t) => {
+test("Command line: get asks before it overwrites a differing file, and keeps the file with --keep", async (t) => {
   const { client, environment, run } = await startCliUser();
   const folder = temporaryFolder(t);
   const textOf = (name: string) => readFileSync(join(folder, name), "utf8");
@@ -16,10 +16,10 @@ test("Command line: get asks before it replaces files with other bytes, and in s
 
   const kept = await run(["get", "notes/", "--keep"], { folder });
   assert.deepEqual([kept.code, textOf("notes/a")], [5, "changed here"]);
-  assert.match(kept.stderr, /notes\/a is here with other bytes, and stays/);
+  assert.match(kept.stderr, /notes\/a already exists with different content and was not overwritten/);
 
   const declined = Terminal.open(t, ["get", "notes/"], { environment, folder });
-  await declined.waitFor("This file is here with other bytes: notes/a. Replace it?");
+  await declined.waitFor("This local file has different content: notes/a. Replace it?");
   declined.press("enter");
   assert.deepEqual([await declined.exited, textOf("notes/a")], [0, "changed here"]);
   const agreed = Terminal.open(t, ["get", "notes/"], { environment, folder });
@@ -29,5 +29,5 @@ test("Command line: get asks before it replaces files with other bytes, and in s
 
   writeFileSync(join(folder, "notes/b"), "changed here");
   assert.equal((await run(["get", "notes/"], { folder })).code, 0);
-  assert.equal(textOf("notes/b"), "notes/b of the cluster", "a script goes on as before");
+  assert.equal(textOf("notes/b"), "notes/b of the cluster", "without a terminal, get overwrites the file");
 });

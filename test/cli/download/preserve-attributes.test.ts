@@ -7,7 +7,7 @@ import { startCliUser } from "../support/cli-user.ts";
 
 const taken = new Date("2019-05-04T03:02:01.250Z");
 
-test("Retrieving: files have the time again that they had where they were deposited, and with --preserve the permissions", async (t) => {
+test("Retrieving: get restores modification times, and with --preserve also permissions", async (t) => {
   const folder = temporaryFolder(t);
   const { client, run } = await startCliUser();
   const said = { sourceModifiedAt: taken.toISOString(), sourceMode: "0710" };

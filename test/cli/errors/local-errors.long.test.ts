@@ -9,7 +9,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 const secrets = { secret: "a secret of sixteen", adminToken: "a token of sixteen" };
 const nodes = [{ id: "n1", dataDir: "n1", api: { host: "127.0.0.1", port: 1 }, peer: { host: "127.0.0.1", port: 2 } }];
 
-test("Command line: secrets are read from one file in one way, by nodes and by the command that starts them", async (t) => {
+test("Command line: nodes and the command that starts them parse the secrets file the same way", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "cluster.json"), JSON.stringify({ cluster: "c", nodes }));
   const file = join(folder, "secrets.env");
@@ -20,10 +20,10 @@ test("Command line: secrets are read from one file in one way, by nodes and by t
     DEPOSITO_ADMIN_TOKEN: secrets.adminToken,
   });
   const args = ["backup", "--config", "cluster.json", "--node", "n1", "--secrets", "secrets.env", "--out", "x"];
-  assert.match((await runDeposito(args, {}, { folder })).stderr, /^deposito: node n1 at .* does not run/);
+  assert.match((await runDeposito(args, {}, { folder })).stderr, /^deposito: node n1 at .* is not running/);
 });
 
-test("Command line: what this machine refuses is told in one line, without a stack", async (t) => {
+test("Command line: a local error is reported in one line, without a stack trace", async (t) => {
   const folder = temporaryFolder(t);
   const config = join(folder, "cluster.json");
   writeFileSync(config, JSON.stringify({ cluster: "c", ...secrets, nodes }));
@@ -31,14 +31,14 @@ test("Command line: what this machine refuses is told in one line, without a sta
     runDeposito(["backup", "--config", config, "--node", "n1", "--out", out], {}, { folder });
   const { code, stderr } = await backup("new/x");
   assert.deepEqual([code, stderr.split("\n").length], [1, 2], stderr);
-  assert.match(stderr, /^deposito: node n1 at 127\.0\.0\.1:1 does not run/);
+  assert.match(stderr, /^deposito: node n1 at 127\.0\.0\.1:1 is not running/);
   const { stderr: refused } = await backup("cluster.json/x");
   assert.match(refused, /^deposito: E[A-Z]+: .*cluster\.json[^\n]*\n$/);
 });
 
-test("Command line: a Node that is too old is named as the reason where none came with the package", async () => {
+test("Command line: an outdated Node is reported if the package brought no Node of its own", async () => {
   const older =
     "data:text/javascript,for(const[key,value]of[['version','v20.9.0'],['arch','none']])Object.defineProperty(process,key,{value})";
   const { code, stderr } = await runDeposito(["--version"], { NODE_OPTIONS: `--import=${older}` });
-  assert.deepEqual([code, stderr], [1, "deposito: Node 24.5 or newer is needed, and this is v20.9.0\n"]);
+  assert.deepEqual([code, stderr], [1, "deposito: Node 24.5 or newer is required, but this is v20.9.0\n"]);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AdaptiveIo } from "../../../cli/fs/adaptive-io.ts";
 
-test("Local files: after one that came from a slow disk, more and more are left to threads, until one comes at once", async () => {
+test("Local files: after a slow call, a growing share of calls goes to the thread pool until one is fast again", async () => {
   let nowMs = 0;
   const calls = new AdaptiveIo(() => nowMs);
   const places = async (count: number, tookMs: number) => {

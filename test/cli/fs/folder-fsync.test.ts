@@ -8,14 +8,14 @@ import { setImmediate } from "node:timers/promises";
 import { DownloadWriter } from "../../../cli/download/download-writer.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-test("Files that come at once into a new folder share its syncs, and none is told before the folder's own name is durable", async (t) => {
+test("Concurrent downloads into a new folder share its syncs, and none completes before the folder's name is durable", async (t) => {
   const above = temporaryFolder(t);
   const folder = join(above, "new");
   const synced: number[] = [];
   const handle = await open(above);
   t.mock.method(Object.getPrototypeOf(handle), "sync", async function (this: FileHandle) {
     const { ino } = await this.stat();
-    // The first one takes until all files have their names.
+    // The first sync of the folder lasts until all files have been renamed into place.
     while (ino === statSync(folder).ino && !names.every((name) => existsSync(name))) await setImmediate();
     synced.push(ino);
   });

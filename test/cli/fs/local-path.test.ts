@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { localPath } from "../../../cli/fs/local-path.ts";
 
 const here = "C:\\Users\\ann\\photos";
-const refused = { exitReason: "failed", message: /can be no file's name here/ };
+const refused = { exitReason: "failed", message: /is not a valid local file name/ };
 
-test("Names: on Windows none leads out of the folder, nor to a device", () => {
+test("Names: on Windows, no name can escape the folder or refer to a device", () => {
   const elsewhere = [
     "..\\..\\x",
     "a/..\\..\\..\\x",
@@ -27,7 +27,7 @@ test("Names: on Windows none leads out of the folder, nor to a device", () => {
   }
 });
 
-test("Names: elsewhere only what leads out is refused, and a name that begins with / stays in the folder", () => {
+test("Names: on other systems, only names that escape the folder are refused, and a leading / stays inside it", () => {
   for (const place of ["..", "../x", "a/../../x", "."]) assert.throws(() => localPath(place, place, "linux"), refused);
   for (const place of ["..\\x", "C:x", "con", "a.", "a?"]) assert.equal(localPath(place, place, "linux"), place);
   assert.equal(localPath("b//etc/x", "/etc/x", "linux"), "etc/x");

@@ -12,7 +12,7 @@ import { startCliUser } from "../support/cli-user.ts";
 
 const { signal } = new AbortController();
 
-/** Reads a file as `put` does, and calls `meanwhile` when the first piece was read. */
+/** Reads a file as `put` does, and calls `meanwhile` after the first chunk. */
 async function bytesOf(path: string, meanwhile: () => void = () => undefined): Promise<Buffer> {
   const { source, sizeBytes } = await readStableFile(path, signal);
   const pieces: Uint8Array[] = [];
@@ -22,11 +22,11 @@ async function bytesOf(path: string, meanwhile: () => void = () => undefined): P
   return Buffer.concat(pieces);
 }
 
-describe("Command line: a file that changes while it is read is never deposited as a mixture", async () => {
+describe("Command line: a file that changes during the read is never deposited as a mix of two versions", async () => {
   const { environment, run, client } = await startCliUser();
-  const conflict = { exitReason: "conflict", message: /was changed while it was read/ };
+  const conflict = { exitReason: "conflict", message: /changed while it was being read/ };
 
-  test("a small file that is rewritten all the time is read as one of its versions, or refused", async (t) => {
+  test("a small file that is rewritten constantly is read as one of its versions, or refused", async (t) => {
     const path = join(temporaryFolder(t), "data");
     const writer = spawn(process.execPath, [
       "--eval",
@@ -45,7 +45,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     }
   });
 
-  test("a large file that a program changes without a trace in its times is refused while it was changed lately", async (t) => {
+  test("a recently modified large file is refused if its content changes while its times do not", async (t) => {
     const path = join(temporaryFolder(t), "database");
     writeFileSync(path, Buffer.alloc(1_000_000, "a"));
     const { atime, mtime } = statSync(path);
@@ -57,7 +57,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     await assert.rejects(Array.fromAsync(openSource(source, sizeBytes).open()), conflict);
   });
 
-  test("a time that was set back does not hide a change; a file that only got another name is deposited", async (t) => {
+  test("a reset modification time does not hide a change, and a new hard link does not count as one", async (t) => {
     const path = join(temporaryFolder(t), "container");
     writeFileSync(path, Buffer.alloc(1_000_000, "a"));
     utimesSync(path, 1, 1);
@@ -71,7 +71,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     assert.equal((await bytesOf(path, () => linkSync(path, `${path}.link`))).byteLength, 1_000_000);
   });
 
-  test("a file that nobody writes to is read whole, whatever its age, and one that gets more bytes meanwhile is refused", async (t) => {
+  test("an unchanged file of any age is read in full, and a file that grows during the read is refused", async (t) => {
     const path = join(temporaryFolder(t), "log");
     const text = Buffer.alloc(600_000, "line\n");
     for (const sizeBytes of [0, 1, 262_144, 262_145, 600_000]) {
@@ -86,7 +86,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     );
   });
 
-  test("a file that comes as standard input is one, too", async (t) => {
+  test("a file that is redirected to standard input is checked too", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "data"), Buffer.alloc(3_000_000, "a"));
     const shell = async (line: string) =>
@@ -96,21 +96,28 @@ describe("Command line: a file that changes while it is read is never deposited 
       });
     assert.match((await shell(`"$0" "$1" put - --name whole < data`)).stdout, /^created/);
     const changing = `"$0" "$1" put - --name cut < data & while kill -0 $! 2> /dev/null; do printf a >> data; done; wait $!`;
-    await assert.rejects(shell(changing), { code: 5, stderr: /standard input was changed while it was read/ });
+    await assert.rejects(shell(changing), { code: 5, stderr: /standard input changed while it was being read/ });
     await assert.rejects(client.stat("cut"), { slug: "file-not-found" });
   });
 
-  test("an empty pipe does not take the place of a file: the program before it may have failed", async () => {
+  test("an empty pipe does not replace a file, because its producer may have failed", async () => {
     assert.equal((await run(["put", "-", "--name", "backup.sql"], { input: "CREATE TABLE" })).code, 0);
     const { code, stdout, stderr } = await run(["put", "-", "--name", "backup.sql"]);
     assert.deepEqual([code, stdout], [5, ""]);
-    assert.match(stderr, /nothing came .* backup\.sql has 12 B: it stays\nhint: .*\/dev\/null --name backup\.sql/);
+    assert.match(
+      stderr,
+      /standard input was empty, so backup\.sql \(12 B\) was not replaced\nhint: .*\/dev\/null --name backup\.sql/,
+    );
     assert.equal((await run(["cat", "backup.sql"])).stdout, "CREATE TABLE");
-    assert.equal((await run(["put", "/dev/null", "--name", "backup.sql"])).code, 0, "who wants an empty file says so");
+    assert.equal(
+      (await run(["put", "/dev/null", "--name", "backup.sql"])).code,
+      0,
+      "/dev/null empties the file explicitly",
+    );
     assert.equal((await run(["put", "-", "--name", "empty"])).code, 0);
   });
 
-  test("a repeated put --new of the same bytes has nothing left to do; of other bytes it is refused", async (t) => {
+  test("a repeated put --new succeeds with the same bytes, and is refused with different bytes", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "new"), "bytes");
     const put = async (...more: string[]) => await run(["put", "new", "--new", ...more], { folder });
@@ -123,7 +130,7 @@ describe("Command line: a file that changes while it is read is never deposited 
     assert.equal((await put()).code, 5);
   });
 
-  test("an empty file is a lock: one put --new gets it, and the next one is refused", async (t) => {
+  test("an empty file works as a lock: the first put --new acquires it, and the next is refused", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "lock"), "");
     const put = async () => (await run(["put", "lock", "--new"], { folder })).code;

@@ -11,7 +11,7 @@ import { startCliUser } from "../support/cli-user.ts";
 
 const mainFile = fileURLToPath(new URL("../../../node/main.ts", import.meta.url));
 
-/** A folder with files, and links from the first to the second. */
+/** Creates a folder with these files and symbolic links. `links` maps each link to its target. */
 function folderWith(t: TestContext, files: readonly string[], links: Readonly<Record<string, string>> = {}): string {
   const folder = temporaryFolder(t);
   for (const name of files) {
@@ -22,7 +22,7 @@ function folderWith(t: TestContext, files: readonly string[], links: Readonly<Re
   return folder;
 }
 
-test("Local files: links are followed within their folder, never round in a circle, and out of it only if asked", async (t) => {
+test("Local files: links are followed inside the folder, never in a loop, and outside it only with --copy-links", async (t) => {
   const folder = folderWith(t, ["photos/a/1", "photos/b/2", "other/3"], {
     "photos/a/to-b": "../b",
     "photos/b/to-a": "../a",
@@ -40,12 +40,12 @@ test("Local files: links are followed within their folder, never round in a circ
   const inside = await found(false);
   assert.deepEqual(inside.names, ["photos/a/1", "photos/a/to-b/2", "photos/b/2", "photos/b/to-a/1"]);
   assert.deepEqual(inside.leftOut, [
-    "photos/a/to-b/to-a leads back to photos/a, which it lies in",
-    "photos/b/to-a/to-b leads back to photos/b, which it lies in",
-    "photos/here leads back to photos, which it lies in",
+    "photos/a/to-b/to-a is a link loop: it points to its ancestor photos/a",
+    "photos/b/to-a/to-b is a link loop: it points to its ancestor photos/b",
+    "photos/here is a link loop: it points to its ancestor photos",
     "photos/nowhere is a link to missing, which does not exist",
-    "photos/other leads out of photos",
-    "photos/up leads out of photos",
+    "photos/other points outside photos",
+    "photos/up points outside photos",
   ]);
   const all = await found(true);
   assert.ok(all.names.includes("photos/other/3"));
@@ -58,37 +58,37 @@ test("Local files: a search can be interrupted at any time", async (t) => {
   await assert.rejects(findLocalFiles([folder], {}, search), { name: "AbortError" });
 });
 
-describe("Command line: files as people have them", async () => {
+describe("Command line: unusual local files", async () => {
   const { client, environment, run } = await startCliUser();
 
-  test("what is left out of a folder is told and ends with a code, and the rest is deposited", async (t) => {
+  test("a skipped file is reported and sets the exit code, and the rest of the folder is deposited", async (t) => {
     const folder = folderWith(t, ["site/index.html"], { "site/self": "." });
     const { code, stdout, stderr } = await run(["put", "site"], { folder });
     assert.equal(code, 1, stderr);
     assert.match(stdout, /^created {2}site\/index\.html /);
-    assert.match(stderr, /^error: site\/self leads back to site/);
+    assert.match(stderr, /^error: site\/self is a link loop: it points to its ancestor site/);
   });
 
-  test("a name that is not UTF-8 is told as that, alone and in a folder", async (t) => {
+  test("a name that is not valid UTF-8 is reported, alone and inside a folder", async (t) => {
     const folder = folderWith(t, ["old/b"]);
     execFileSync("bash", ["-c", `echo x > $'old/caf\\xe9'`], { cwd: folder });
     const inFolder = await run(["put", "old"], { folder });
     assert.equal(inFolder.code, 1);
-    assert.match(inFolder.stderr, /^error: the name of old\/caf\ufffd is not UTF-8.*\nhint: .*--name/);
+    assert.match(inFolder.stderr, /^error: the name of old\/caf\ufffd is not valid UTF-8.*\nhint: .*--name/);
     const line = `"$0" "$1" put $'old/caf\\xe9'`;
     const options = { cwd: folder, env: { ...process.env, ...environment } };
     const alone = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
-    await assert.rejects(alone, { code: 1, stderr: /is not UTF-8/ });
+    await assert.rejects(alone, { code: 1, stderr: /is not valid UTF-8/ });
   });
 
-  test("a folder without files is told, and is no failure", async (t) => {
+  test("an empty folder is reported, but is not a failure", async (t) => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "empty"));
     const ran = await run(["put", "empty"], { folder });
     assert.deepEqual(ran, { code: 0, stdout: "", stderr: "there are no files in empty\n" });
   });
 
-  test("where no file can be made, the error names the file that was asked for", {
+  test("if the output file cannot be created, the error names that file and not the temporary one", {
     skip: !existsSync("/proc"),
   }, async () => {
     await client.put("a", "a");
@@ -98,7 +98,7 @@ describe("Command line: files as people have them", async () => {
     assert.doesNotMatch(stderr, /\.part/);
   });
 
-  test("what is no regular file is deposited as it comes", async (t) => {
+  test("a path that is not a regular file is deposited as a stream", async (t) => {
     const line = `"$0" "$1" put <(printf one; printf two) --name piped`;
     const options = { cwd: temporaryFolder(t), env: { ...process.env, ...environment } };
     await promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);

@@ -6,18 +6,18 @@ import { test } from "node:test";
 import { loadOrCreateSecrets, newSecrets, planCluster } from "../../../cli/local/cluster-file.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-test("Own clusters: a file that the nodes would refuse is refused with the cause before any of them starts", (t) => {
+test("Local clusters: an invalid configuration file is refused with the cause before any node starts", (t) => {
   const data = temporaryFolder(t);
   const plan = () => planCluster("", { nodes: undefined, data, basePort: undefined });
   const own = plan();
-  assert.deepEqual(plan(), own, "one that an earlier start has left is used again");
+  assert.deepEqual(plan(), own, "the file from an earlier start is reused");
   const refusals = [
     [
       { cluster: "c", Nodes: own.file.nodes },
-      /cluster\.json: nodes: missing; Nodes: unknown key; it is written nodes$/,
+      /cluster\.json: nodes: missing; Nodes: unknown key; did you mean nodes\?$/,
     ],
     [{ cluster: "c", nodes: [{ ...own.file.nodes[0], peer: undefined }] }, /nodes\[0\]\.peer: missing$/],
-    [[], /expected object/],
+    [[], /must be an object/],
     [{ ...own.file, tls: { certificate: "a.pem", key: "a.key" } }, /run its nodes with deposito serve$/],
   ] as const;
   for (const [file, cause] of refusals) {
@@ -26,7 +26,7 @@ test("Own clusters: a file that the nodes would refuse is refused with the cause
   }
 });
 
-test("Own clusters: a first start on a full disk leaves nothing that the next one trips over", (t) => {
+test("Local clusters: a first start on a full disk leaves nothing that breaks the next start", (t) => {
   const file = join(temporaryFolder(t), "data", "secrets.env");
   const { writeFileSync: write } = fs;
   const full = t.mock.method(fs, "writeFileSync", (path: string, _text: string, options: fs.WriteFileOptions) => {
@@ -40,7 +40,7 @@ test("Own clusters: a first start on a full disk leaves nothing that the next on
   assert.deepEqual(loadOrCreateSecrets(file), loadOrCreateSecrets(file));
 });
 
-test("Own clusters: the pages that may use one are those that a start named last", (t) => {
+test("Local clusters: the CORS origins that were given last stay in effect", (t) => {
   const data = temporaryFolder(t);
   const plan = (...corsOrigins: string[]) =>
     planCluster("", {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { localNodes } from "../../../cli/local/cluster-file.ts";
 import { firstStepsText } from "../../../cli/local/startup-text.ts";
 
-test("First steps: a shell passes the address in the line for rclone on with its quotes", () => {
+test("First steps: the endpoint in the rclone command keeps its quotes when a shell runs it", () => {
   const ports = { apiPort: () => 4001, peerPort: () => 4101, s3Port: () => 4201 };
   const nodes = localNodes({ count: 1, ...ports, dataDir: (id) => id }).map((node) => ({ node, pid: 1 }));
   const credentials = { clientId: "id", secret: "secret" };

@@ -6,7 +6,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
-test("Menu: after a login Enter goes on as the same client, and a new one can be chosen", async (t) => {
+test("Menu: after a login, Enter continues as the same client, and - registers a new one", async (t) => {
   const { api } = await startCliUser();
   const { clientId, secret } = api.client;
   const folder = temporaryFolder(t);
@@ -21,7 +21,7 @@ test("Menu: after a login Enter goes on as the same client, and a new one can be
     ["-", /You are client [0-9a-f-]{36}/],
   ] as const) {
     const terminal = Terminal.open(t, [], { folder, environment: { DEPOSITO_PROFILES: file, LC_ALL: "C" } });
-    await terminal.waitFor("? Take part as");
+    await terminal.waitFor("? Run as");
     terminal.press("down", "enter");
     await terminal.waitFor("? Host (127.0.0.1)");
     terminal.press("enter");
@@ -35,5 +35,5 @@ test("Menu: after a login Enter goes on as the same client, and a new one can be
     assert.equal(await terminal.exited, 130, terminal.text);
   }
   const { members: _, ...kept } = JSON.parse(readFileSync(file, "utf8")).profiles[ofMenu];
-  assert.deepEqual(kept, profiles[ofMenu], "with its admin token");
+  assert.deepEqual(kept, profiles[ofMenu], "the profile keeps its admin token");
 });

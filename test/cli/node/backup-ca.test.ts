@@ -9,7 +9,7 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-test("backup: it reaches a node with another certificate than this machine's, given its authority", {
+test("backup: connects to a node whose certificate differs from the local one, given its CA", {
   skip: lacksOpenssl,
 }, async (t) => {
   const folder = temporaryFolder(t);
@@ -35,11 +35,11 @@ test("backup: it reaches a node with another certificate than this machine's, gi
     );
   };
   const tls = ours.issue();
-  assert.match((await backUp(tls, [])).stderr, /--ca names a file/);
-  assert.match((await backUp(tls, ["--ca", theirs.caFile])).stdout, /read back and whole/);
-  assert.match((await backUp(tls, [], { DEPOSITO_CA: theirs.caFile })).stdout, /read back and whole/);
-  assert.match((await backUp({ certificate, key }, [], { DEPOSITO_CA: ours.caFile })).stdout, /read back and whole/);
+  assert.match((await backUp(tls, [])).stderr, /use --ca to name a file/);
+  assert.match((await backUp(tls, ["--ca", theirs.caFile])).stdout, /read back and verified/);
+  assert.match((await backUp(tls, [], { DEPOSITO_CA: theirs.caFile })).stdout, /read back and verified/);
+  assert.match((await backUp({ certificate, key }, [], { DEPOSITO_CA: ours.caFile })).stdout, /read back and verified/);
   writeFileSync(certificate, `\ufeff${readFileSync(certificate, "utf8")}`, "utf16le");
-  assert.match((await backUp({ certificate, key }, [])).stdout, /read back and whole/);
-  assert.match((await backUp(undefined, ["--ca", theirs.caFile])).stderr, /--ca is for nodes with TLS/);
+  assert.match((await backUp({ certificate, key }, [])).stdout, /read back and verified/);
+  assert.match((await backUp(undefined, ["--ca", theirs.caFile])).stderr, /--ca requires TLS/);
 });

@@ -20,25 +20,25 @@ function saved(t: TestContext, content: object, mode = 0o600): string {
 
 const three = ["n1", "n2", "n3"].map((id, index) => nodeAt(id, `10.0.0.${index + 1}`));
 
-test("check-config: says where each node listens and stores, and where each secret was found", (t) => {
+test("check-config: shows each node's addresses and data directory, and where each secret was found", (t) => {
   const config = saved(t, { cluster: "shop", registration: "admin", adminToken: secrets.adminToken, nodes: three });
   const { plan, warnings, problems } = checkConfig({ config, node: "n2" }, { DEPOSITO_SECRET: secrets.secret });
   assert.deepEqual([warnings, problems], [[], []]);
   for (const line of [
-    "cluster shop: serves while 2 of n1, n2, n3 run",
+    "cluster shop: serves while 2 of n1, n2, n3 are running",
     "secret: found in DEPOSITO_SECRET",
     "otherSecret: none",
     `adminToken: found in ${config}`,
     "  clients: 10.0.0.2:4001",
     "  S3: none",
     "  other nodes: 10.0.0.2:4101",
-    `  data: ${join(config, "..", "n2")}, which the first start makes`,
+    `  data: ${join(config, "..", "n2")}, created on the first start`,
   ])
     assert.ok(plan.includes(line), `${line} in\n${plan.join("\n")}`);
   assert.ok(!plan.some((line) => line.startsWith("node n1")));
 });
 
-test("check-config: says all at once that a node would refuse one after the other", (t) => {
+test("check-config: reports all errors at once", (t) => {
   const config = saved(t, { cluster: "shop", colour: "blue", nodes: [three[0], three[0]] });
   const secretsFile = join(temporaryFolder(t), "absent.env");
   const { plan, problems } = checkConfig({ config, secrets: secretsFile }, { DEPOSITO_LOG_LEVEL: "loud" });
@@ -48,7 +48,7 @@ test("check-config: says all at once that a node would refuse one after the othe
     `cannot read ${secretsFile}`,
     "secret: missing",
     "colour: unknown key",
-    "nodes[1].id: n1 is also nodes[0].id",
+    "nodes[1].id: n1 is already used by nodes[0].id",
   ])
     assert.ok(
       problems.some((problem) => problem.startsWith(start)),
@@ -56,7 +56,7 @@ test("check-config: says all at once that a node would refuse one after the othe
     );
 });
 
-test("check-config: what is allowed and seldom meant is pointed out", (t) => {
+test("check-config: warns about settings that are valid but rarely intended", (t) => {
   const nodes = [nodeAt("n1", "127.0.0.1"), nodeAt("n2", "10.0.0.2")];
   const config = saved(
     t,
@@ -72,28 +72,28 @@ test("check-config: what is allowed and seldom meant is pointed out", (t) => {
   assert.match(warnings.at(-1) ?? "", /chmod 600/);
 });
 
-test("check-config: says where a node listens that is reached elsewhere, and that its certificate cannot be used", (t) => {
+test("check-config: shows a listen address that differs from the advertised one, and reports an unusable certificate", (t) => {
   const listen = { host: "0.0.0.0", port: 8443 };
   const [first] = three;
   const nodes = [{ ...first, api: { host: "n1.example", port: 443, listen } }];
   const { plan } = checkConfig({ config: saved(t, { cluster: "shop", ...secrets, nodes }) }, {});
-  assert.ok(plan.includes("  clients: n1.example:443, where it listens at 0.0.0.0:8443"), plan.join("\n"));
+  assert.ok(plan.includes("  clients: n1.example:443, listening on 0.0.0.0:8443"), plan.join("\n"));
   const tls = { certificate: "none.pem", key: "none.key" };
   const { problems } = checkConfig({ config: saved(t, { cluster: "shop", ...secrets, nodes, tls }) }, {});
   assert.match(problems.join(), /^cannot read .*none\.pem/);
 });
 
-test("check-config: ends with 0 where the nodes would start, and otherwise with 1 and the reasons", async (t) => {
+test("check-config: exits with 0 for a valid file, and otherwise with 1 and the reasons", async (t) => {
   const config = saved(t, { cluster: "shop", ...secrets, nodes: three });
   const good = await runDeposito(["check-config", config], {});
   assert.deepEqual([good.code, good.stderr], [0, ""]);
   assert.match(good.stdout, /^cluster shop: /);
   const bad = await runDeposito(["check-config", config, "--node", "n4"], {});
   assert.deepEqual([bad.code, bad.stdout], [1, ""]);
-  assert.match(bad.stderr, /cannot be used yet:\n {2}there is no node n4; its nodes are n1, n2, n3\n$/);
+  assert.match(bad.stderr, /is not valid:\n {2}node n4 does not exist; the configured nodes are n1, n2, n3\n$/);
 });
 
-test("check-config: warns where other machines can register clients", (t) => {
+test("check-config: warns if other machines can register clients", (t) => {
   const doubtsAt = (host: string) =>
     checkConfig(
       { config: saved(t, { cluster: "shop", ...secrets, defaultReplicas: 1, nodes: [nodeAt("n1", host)] }) },

@@ -5,7 +5,7 @@ import { withWait } from "../../../cli/options/common-options.ts";
 import { findRuleErrors, oneFile, withOptionRules } from "../../../cli/options/option-rules.ts";
 import { createProgram } from "../../../cli/program.ts";
 
-/** `ran`, or the exit code and the message of the refusal. */
+/** Returns `ran`, or the exit code and the message of the refusal. */
 function outcomeOf(line: string): string {
   let outcome = "did not run";
   const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
@@ -51,7 +51,7 @@ test("Option rules: --wait-limit waits without --wait, and its default does not"
   assert.deepEqual(optionsOf(), { waitLimit: 3600 });
 });
 
-test("Option rules: every option of every command has one", async () => {
+test("Option rules: every option of every command has a rule", async () => {
   const faultsBelow = (command: Command): readonly string[] =>
     [...findRuleErrors(command), ...command.commands.flatMap(faultsBelow)].map((fault) => `${command.name()} ${fault}`);
   assert.deepEqual(faultsBelow(await createProgram()), []);

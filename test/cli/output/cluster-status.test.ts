@@ -5,7 +5,7 @@ import { Output } from "../../../cli/output/output.ts";
 import { english } from "../../../cli/texts/english.ts";
 import type { ClusterStatusJson } from "../../../client/index.ts";
 
-test("Status: it says what there is besides files, and that some are still being counted only while they are", async () => {
+test("Status: shows noncurrent versions, and notes a recount only while it is in progress", async () => {
   const output = new Output({ texts: english, isJson: false, isQuiet: false });
   const textOf = async (isExact: boolean, more: Partial<ClusterStatusJson> = {}) => {
     const status: ClusterStatusJson = {
@@ -23,7 +23,7 @@ test("Status: it says what there is besides files, and that some are still being
     return (await describeCluster(status, output))[2];
   };
   assert.equal(await textOf(true), "1 file, 1 of 2 replicas present");
-  assert.match((await textOf(false)) ?? "", /, files of nodes that went or came are still being counted/);
+  assert.match((await textOf(false)) ?? "", /, files are still being counted after a node went down or came up/);
   const former = await textOf(true, { formerVersions: { count: 3, bytes: 2048 } });
-  assert.equal(former, "1 file, 1 of 2 replicas present, 3 former versions of 2.0 KiB");
+  assert.equal(former, "1 file, 1 of 2 replicas present, 3 noncurrent versions (2.0 KiB)");
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { barLine } from "../../../cli/output/progress-bar.ts";
 
-test("a command that is ended at once in the middle of its progress leaves a terminal with its cursor and its line breaks", () => {
+test("a command that exits while its progress bar is shown restores the terminal's cursor and line wrapping", () => {
   const source = (name: string) => JSON.stringify(join(import.meta.dirname, "../../../cli", name));
   const script = `
     import { ProgressBar } from ${source("output/progress-bar.ts")};

@@ -7,7 +7,7 @@ import { english } from "../../../cli/texts/english.ts";
 const terminal = { isTTY: true } as NodeJS.WriteStream;
 const pipe = { isTTY: false } as NodeJS.WriteStream;
 
-test("Printed text: what others wrote cannot colour, retitle or forge a line, nor turn the direction of writing", () => {
+test("Printed text: untrusted text cannot set colours or the title, forge a line, or reverse the writing direction", () => {
   assert.equal(
     sanitize("a\u001b[31m\u001b]0;title\u0007\r\nerror: b\u009b2J", terminal),
     "a\\u001b[31m\\u001b]0;title\\u0007\\u000d\\u000aerror: b\\u009b2J",
@@ -17,7 +17,7 @@ test("Printed text: what others wrote cannot colour, retitle or forge a line, no
   assert.equal(sanitize("Ação 日本語 👩‍💻 فارسی‌ها", terminal), "Ação 日本語 👩‍💻 فارسی‌ها");
 });
 
-test("Printed text: what this program styles keeps its style, and only that", (t) => {
+test("Printed text: only the program's own styles are kept", (t) => {
   t.mock.property(process, "env", { FORCE_COLOR: "1" });
   const text = styled(["red", "bold"], "mine \u001b[32mtheirs", process.stdout);
   assert.equal(
@@ -26,7 +26,7 @@ test("Printed text: what this program styles keeps its style, and only that", (t
   );
 });
 
-test("Printed text: a table has its colours, and no codes of them to read", async (t) => {
+test("Printed text: a table keeps its colours and shows no escaped control codes", async (t) => {
   t.mock.property(process, "env", { FORCE_COLOR: "1" });
   const output = new Output({ texts: english, isJson: false, isQuiet: false });
   const lines = await output.table(["state", "node"], [[output.styled("green", "up"), "n1"]]);

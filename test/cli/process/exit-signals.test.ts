@@ -8,7 +8,7 @@ import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
-test("Command line: a deposit without a terminal goes on when one closes, as `nohup` has it", async () => {
+test("Command line: a deposit without a terminal survives SIGHUP, as under `nohup`", async () => {
   const { api, client, environment } = await startCliUser();
   const put = spawn(process.execPath, [bundled("main"), "put", "-", "--name", "night.log"], {
     env: { ...process.env, ...environment },
@@ -26,10 +26,10 @@ test("Command line: a deposit without a terminal goes on when one closes, as `no
 
 const isWindows = process.platform === "win32";
 
-test("Command line: a file operation that hangs neither keeps a node from ending nor changes its exit code", {
+test("Command line: a hanging file operation neither keeps a node from exiting nor changes its exit code", {
   skip: isWindows,
 }, async (t) => {
-  // Whoever opens a pipe without a writer waits, as on a disk that is gone.
+  // Opening a pipe without a writer blocks, like a call to a disk that is gone.
   const pipe = join(temporaryFolder(t), "pipe");
   execFileSync("mkfifo", [pipe]);
   const code = `

@@ -11,7 +11,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 
 const urlAt = (port: number) => `http://127.0.0.1:${port}`;
 
-/** A profile that was made before the third node got an address of its own. */
+/** Sets up a profile that predates the third node's current address. */
 async function startLoggedIn(t: TestContext) {
   const api = await startApi();
   const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
@@ -35,7 +35,7 @@ async function startLoggedIn(t: TestContext) {
   };
 }
 
-test("Profiles: any command learns a node that was added", async (t) => {
+test("Profiles: any command discovers a node that was added", async (t) => {
   const { first, anotherPort, save, addNode, endpointsAfter } = await startLoggedIn(t);
   save([first], [first]);
   const port = await anotherPort();
@@ -43,7 +43,7 @@ test("Profiles: any command learns a node that was added", async (t) => {
   assert.deepEqual(await endpointsAfter("ls"), [first, urlAt(port)]);
 });
 
-test("Profiles: one made with --only, or for proxies, learns no node", async (t) => {
+test("Profiles: a profile that was created with --only, or that lists proxies, discovers no nodes", async (t) => {
   const { first, anotherPort, save, addNode, endpointsAfter } = await startLoggedIn(t);
   addNode(await anotherPort());
   const proxies = [urlAt(await anotherPort()), urlAt(await anotherPort())];
@@ -53,7 +53,7 @@ test("Profiles: one made with --only, or for proxies, learns no node", async (t)
   }
 });
 
-test("Profiles: another program at a node's address gets no credentials, and is asked once", async (t) => {
+test("Profiles: another program at a node's address receives no credentials, and is probed only once", async (t) => {
   const { first, save, addNode, endpointsAfter } = await startLoggedIn(t);
   save([first], [first]);
   const seen: (string | undefined)[] = [];

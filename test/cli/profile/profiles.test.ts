@@ -16,27 +16,27 @@ import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
 
-describe("Profiles: what is nowhere else is not given up unasked", async () => {
+describe("Profiles: the only copy of a secret is never discarded without confirmation", async () => {
   const { port, cluster } = await startApi();
   const endpoint = `http://127.0.0.1:${port}`;
   const own = async () => await DepositoClient.register({ endpoints: [endpoint] });
 
-  test("a profile whose secret alone opens files is forgotten only when that is confirmed; its line brings it back anywhere", async (t) => {
+  test("removing the only profile with access to files needs confirmation, and the recovery command works on any machine", async (t) => {
     const folder = temporaryFolder(t);
     const environment = { DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" };
     const run = (...args: string[]) => runDeposito(args, environment, { folder, input: "precious" });
     const { stderr: said } = await run("login", endpoint, "--only");
-    assert.match(said, /deposito profile recovery default prints a line to keep elsewhere/);
+    assert.match(said, /deposito profile recovery default and store its output somewhere else/);
     await run("put", "-", "--name", "precious");
     const refused = await run("profile", "remove", "default");
     assert.equal(refused.code, 2);
     assert.match(
       refused.stderr,
-      /only the secret in this profile opens the file \(8 B\) of client .*\nhint: .*recovery default/,
+      /only this profile has the secret needed to access the file \(8 B\) of client .*\nhint: .*recovery default/,
     );
     const { stdout: line } = await run("profile", "recovery");
     const asked = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
-    await asked.waitFor("Forget the profile default all the same? (y/N)");
+    await asked.waitFor("Remove the profile default anyway? (y/N)");
     asked.press("enter");
     assert.equal(await asked.exited, 0);
     assert.equal((await run("cat", "precious")).stdout, "precious");
@@ -51,7 +51,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     assert.match(stdout, /precious$/);
   });
 
-  test("an operator gives a client that lost its secret a new one, and the line with which it logs in", async (t) => {
+  test("an operator replaces a client's lost secret, and gets the command to log in with it", async (t) => {
     const lost = await own();
     await new DepositoClient({ endpoints: [endpoint], ...lost }).put("file", "bytes");
     const operate = (id: string) =>
@@ -74,10 +74,10 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
       await operator.replaceSecret(lost.clientId, { key }),
       await operator.replaceSecret(lost.clientId, { key }),
     ];
-    assert.deepEqual(again[0], again[1], "a lost answer is had by asking again");
+    assert.deepEqual(again[0], again[1], "a retry with the same key returns the same secret");
   });
 
-  test("a profile is forgotten unasked where nothing is lost: without files, or with the same secret in another one", async (t) => {
+  test("a profile is removed without confirmation if its client has no files, or if another profile has the same secret", async (t) => {
     const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
     const profiles = new Profiles(environment);
     const [empty, full] = [await own(), await own()];
@@ -87,17 +87,17 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     const remove = async (name: string) => (await runDeposito(["profile", "remove", name], environment)).code;
     assert.deepEqual([await remove("empty"), await remove("one"), await remove("other")], [0, 0, 2]);
     const { stderr } = await runDeposito(["ls"], environment);
-    assert.match(stderr, /no profile is in use\nhint: deposito profile use NAME, which can be other/);
+    assert.match(stderr, /no profile is selected\nhint: run deposito profile use NAME with one of other/);
   });
 
-  test("a profile that is in use stays in use when another one takes its name", (t) => {
+  test("the current profile stays current when another profile takes its name", (t) => {
     const profiles = new Profiles({ DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json") });
     profiles.save("dev", { endpoints: ["http://a"], clientId: "1", secret: "s1" }, true);
     profiles.save("dev", { endpoints: ["http://b"], clientId: "2", secret: "s2" }, false);
     assert.equal(profiles.find(profiles.current ?? "")?.clientId, "1");
   });
 
-  test("a link to the profiles stays one, also before there are any", (t) => {
+  test("a profiles file that is a symbolic link stays one, even if its target does not exist yet", (t) => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "kept"));
     const file = join(folder, "profiles.json");
@@ -111,7 +111,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     ]);
   });
 
-  test("refused credentials are corrected where they are from", async (t) => {
+  test("the hint for refused credentials names their source", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const { clientId, secret } = await own();
     const profile = { endpoints: [endpoint], clientId, secret, adminToken: "the former token" };
@@ -121,15 +121,18 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
       assert.equal(code, 4, stderr);
       return stderr;
     };
-    assert.match(await said("status"), /hint: deposito login --operator takes the new admin token/);
+    assert.match(await said("status"), /hint: run deposito login --operator to save the new admin token/);
     assert.match(
       await said("status", { DEPOSITO_ADMIN_TOKEN: "wrong" }),
-      /hint: DEPOSITO_ADMIN_TOKEN is set here, and is wrong/,
+      /hint: DEPOSITO_ADMIN_TOKEN is set to a wrong value/,
     );
-    assert.match(await said("ls", { DEPOSITO_CLIENT_SECRET: "wrong" }), /hint: DEPOSITO_CLIENT_SECRET is set here/);
+    assert.match(
+      await said("ls", { DEPOSITO_CLIENT_SECRET: "wrong" }),
+      /hint: DEPOSITO_CLIENT_SECRET is set to a wrong value/,
+    );
   });
 
-  test("a node that was removed is forgotten once it does not answer; one that only a person named is not", async (t) => {
+  test("a removed node is dropped once it stops responding, but an address that the user entered is kept", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const [removed, proxy] = (await freePorts(2)).map((each) => `http://127.0.0.1:${each}`);
     assert.ok(removed !== undefined && proxy !== undefined);
@@ -142,7 +145,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     assert.deepEqual(mine, { ...profile, endpoints: [proxy, endpoint], members: [endpoint] });
   });
 
-  test("while a node is down no address is forgotten: it may be that node's, by a name that the cluster does not use", async (t) => {
+  test("no address is dropped while a node is down, because it may be another name for that node", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const [down] = (await freePorts(1)).map((each) => `http://localhost:${each}`);
     assert.ok(down !== undefined);
@@ -155,7 +158,7 @@ describe("Profiles: what is nowhere else is not given up unasked", async () => {
     assert.deepEqual(profiles.find("mine")?.endpoints, profile.endpoints);
   });
 
-  test("a link that would lead past the proxy through which the nodes are reached is not given out", () => {
+  test("a link that would bypass the cluster's TLS proxy is refused", () => {
     const sessionAt = (at: string) =>
       new Session({ endpoint: at }, { DEPOSITO_PROFILES: "none" }, new AbortController().signal);
     assert.throws(() => sessionAt("https://depot.example").refusePlaintextLink("http://depot.example:4201/x"), {

@@ -14,13 +14,13 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-// Files are in reach of their client's secret only: who loses it has lost them.
+// Only a client's secret gives access to its files, so losing the secret loses the files.
 
-describe("Secrets that are kept on this machine", async () => {
+describe("Secrets that are saved on this machine", async () => {
   const api = await startApi();
   const endpoint = `http://127.0.0.1:${api.port}`;
 
-  test("the client of an earlier start is not given up because a node cannot answer for now", async (t) => {
+  test("the client from an earlier start is kept when a node temporarily fails to respond", async (t) => {
     const dataDir = temporaryFolder(t);
     let answersToLose = 0;
     const wire = await startFaultyProxy(endpoint, {
@@ -38,7 +38,7 @@ describe("Secrets that are kept on this machine", async () => {
     assert.deepEqual(await cluster.client("as if only this file remembered"), { credentials: renewed, isNew: false });
   });
 
-  test("a login in the place of another client keeps that one's secret", async (t) => {
+  test("a login that displaces another client keeps that client's secret", async (t) => {
     const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
     const run = (...args: string[]) => runDeposito(args, environment, { input: "bytes" });
     await run("login", endpoint, "--only");
@@ -49,7 +49,7 @@ describe("Secrets that are kept on this machine", async () => {
     assert.equal((await run("cat", "of the first")).code, 3);
   });
 
-  test("of logins at the same moment each keeps its secret", async (t) => {
+  test("concurrent logins each keep their secret", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const environment = { DEPOSITO_PROFILES: file, LC_ALL: "C" };
     const logins = await Promise.all(
@@ -59,7 +59,7 @@ describe("Secrets that are kept on this machine", async () => {
     assert.equal(Object.keys(JSON.parse(readFileSync(file, "utf8")).profiles).length, logins.length);
   });
 
-  test("a profile that the environment names is the one in use, for every command", async (t) => {
+  test("DEPOSITO_PROFILE selects the profile for every command", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const run = (args: readonly string[], named = "") =>
       runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: named, LC_ALL: "C" });
@@ -70,11 +70,11 @@ describe("Secrets that are kept on this machine", async () => {
     assert.notEqual(after.mine.secret, before.mine.secret);
     assert.equal(after.other.secret, before.other.secret);
     assert.match((await run(["profile", "show"], "mine")).stdout, /^profile: mine$/m);
-    assert.match((await run(["profile", "use", "other"], "mine")).stderr, /DEPOSITO_PROFILE still says mine/);
+    assert.match((await run(["profile", "use", "other"], "mine")).stderr, /DEPOSITO_PROFILE still selects mine/);
     assert.equal((await run(["profile", "use", "other"])).stderr, "");
   });
 
-  test("a login with an address is kept in the profile that the environment names, where the next command looks", async (t) => {
+  test("a login with an address is saved in the profile that DEPOSITO_PROFILE names", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const run = (...args: string[]) =>
       runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: "mine", LC_ALL: "C" });
@@ -83,7 +83,7 @@ describe("Secrets that are kept on this machine", async () => {
     assert.equal(code, 0, stderr);
   });
 
-  test("a login without an address goes on as the same client, and adds the admin token if it is the cluster's", async (t) => {
+  test("a login without an address keeps the client, and adds the admin token if the cluster accepts it", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const with_ = (token: string, ...args: string[]) =>
       runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_ADMIN_TOKEN: token, LC_ALL: "C" });
@@ -101,11 +101,11 @@ describe("Secrets that are kept on this machine", async () => {
     assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), kept, "the token stays with its client");
     const { code, stderr } = await with_("another cluster's token", "login", "--operator", "--only");
     assert.equal(code, 4);
-    assert.match(stderr, /not the admin token of the cluster/);
+    assert.match(stderr, /the cluster rejected this admin token/);
     assert.deepEqual(JSON.parse(readFileSync(file, "utf8")), kept);
   });
 
-  test("a login does not bring an old secret back in the place of one that was made meanwhile", async (t) => {
+  test("a login does not overwrite a concurrently rotated secret with the old one", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const clientId = randomUUID();
     let secret = "old";
@@ -130,13 +130,13 @@ describe("Secrets that are kept on this machine", async () => {
     assert.equal(code, 4, stderr);
   });
 
-  test("a login as a client whose secret was renewed on another machine takes the new one", async (t) => {
+  test("a login saves the new secret of a client whose secret was rotated on another machine", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
     const old = { endpoints: [endpoint], clientId, secret };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: old } }));
     const renewed = await new DepositoClient(old).rotateSecret();
-    const given = `${renewed.secret}\r`; // from a file of Windows
+    const given = `${renewed.secret}\r`; // as read from a file with Windows line endings
     const run = (...args: string[]) =>
       runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_CLIENT_SECRET: given, LC_ALL: "C" });
     const { code, stderr } = await run("login", endpoint, "--client-id", clientId, "--name", "mine", "--only");
@@ -144,7 +144,7 @@ describe("Secrets that are kept on this machine", async () => {
     assert.equal(JSON.parse(readFileSync(file, "utf8")).profiles.mine.secret, renewed.secret);
   });
 
-  test("a new secret whose answer was lost for good is had by asking again", async (t) => {
+  test("if the response to a rotation is lost, running the command again recovers the new secret", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
     const save = (endpoints: readonly string[]) =>
@@ -171,10 +171,10 @@ describe("Secrets that are kept on this machine", async () => {
     );
   });
 
-  test("a secret is not renewed where the new one could not be kept", async (t) => {
+  test("a secret is not rotated if the new one could not be saved", async (t) => {
     const folder = join(temporaryFolder(t), "config");
     mkdirSync(folder);
-    // It can be read, and its successor, which has a longer name at first, not be written.
+    // The file is readable, but the name of its temporary replacement is too long to create.
     const file = join(folder, "p".repeat(255));
     const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
     const profile = { endpoints: [endpoint], clientId, secret };

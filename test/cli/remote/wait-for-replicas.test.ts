@@ -22,19 +22,19 @@ describe("Command line: --wait", async () => {
   const run = (args: readonly string[]) =>
     runDeposito([...args, "--wait", "--wait-limit", "1"], environment, { input: "bytes" });
 
-  test("a replica that does not come is waited for as long as was said, and the deposit is told all the same", async () => {
-    // One holder fails on the way, and no node makes its replica later.
+  test("the wait for a missing replica ends at --wait-limit, and the deposit is still reported", async () => {
+    // One holder fails during the deposit, and no node creates its replica later.
     api.cluster.onCall = ({ type, to }) => {
       if (to === "n3" && type !== "discard") throw unreachable(to);
     };
     const put = await run(["put", "-", "--name", "short", "--replicas", "3"]);
     assert.equal(put.code, 6, put.stderr);
     assert.match(put.stdout, /^created {2}short {2}5 B {2}2 of 3 replicas so far\n$/);
-    assert.match(put.stderr, /error: short: not done after 1 s\nhint: .*the same command waits again/);
+    assert.match(put.stderr, /error: short: not done after 1 s\nhint: .*running the command again resumes the wait/);
     assert.equal((await run(["replicas", "short", "3"])).code, 6);
   });
 
-  test("once every replica is there, nothing more is said to help", async () => {
+  test("once every replica is present, the record has no remedy", async () => {
     api.cluster.onCall = () => undefined;
     const session = new Session({ quiet: true }, environment, new AbortController().signal);
     const record = await session.client().put("whole", "bytes", { replicas: 2 });
@@ -48,13 +48,13 @@ describe("Command line: --wait", async () => {
     assert.deepEqual([state, remedy], ["safe", undefined]);
   });
 
-  test("a node that the one that is asked does not know yet is not said to be removed", async (t) => {
+  test("a new node that the coordinator does not know yet is not reported as removed", async (t) => {
     t.mock.method(api.service, "addMember", async (node: NodeId) => ({ node, membership: "learner" }));
     const { code, stdout } = await run(["node", "add", "n9", "127.0.0.1:4109"]);
     assert.deepEqual([code, stdout], [6, ""]);
   });
 
-  test("a repeated addition waits for the node that the first one let in", async (t) => {
+  test("a repeated node add waits for the node that the first one added", async (t) => {
     t.after(() => {
       api.service.failure = undefined;
       api.service.statusScript = undefined;
@@ -68,6 +68,6 @@ describe("Command line: --wait", async () => {
       return (await run(["node", "add", id, "127.0.0.1:4101"])).code;
     };
     assert.equal(await add("n1"), 6);
-    assert.equal(await add("n2"), 5, "it may be the former node of this id");
+    assert.equal(await add("n2"), 5, "the member may be an earlier node with this id");
   });
 });

@@ -1,9 +1,11 @@
+/** Starts an in-process cluster with one client, and runs `deposito` commands against it. */
+
 import { DepositoClient } from "../../../client/index.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
 import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
 
-/** A person at the command line, with nodes in this process. */
+/** A command-line user, with nodes in this process. */
 export interface CliUser {
   readonly api: RunningApi;
   readonly client: DepositoClient;
@@ -19,7 +21,7 @@ export async function startCliUser(settings: ApiSettings = {}): Promise<CliUser>
   return { api, client, environment, run: (args, options) => runDeposito(args, environment, options) };
 }
 
-/** Puts a file under legal hold, which only S3 has a request for. */
+/** Puts a file under legal hold through the service, because only S3 has a request for that. */
 export async function setLegalHold({ api }: CliUser, name: string): Promise<void> {
   const grant = await api.service.authenticate(api.client);
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };

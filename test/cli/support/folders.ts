@@ -1,10 +1,12 @@
+/** Creates and reads local folders for the tests of `put`, `get` and `sync`. */
+
 import { mkdirSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { TestContext } from "node:test";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "./cli-user.ts";
 
-/** Long ago, so that no file is read twice for having just been written. */
+/** An old modification time, because recently modified files are read twice. */
 export const longAgo = new Date("2020-02-03T04:05:06.789Z");
 
 export function write(folder: string, files: Readonly<Record<string, string>>, time: Date = longAgo): void {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { contentOf, startInFolder, write } from "../support/folders.ts";
 
-test("Sync: files that a path, a class or braces exclude are neither uploaded nor deleted", async (t) => {
+test("Sync: files excluded by a path, a character class or braces are neither uploaded nor deleted", async (t) => {
   const { folder, sync, names } = await startInFolder(t);
   const files = { ".env": "", a: "", b: "", kept: "", "main.c": "", "one/x": "", "three/x": "", "two/x": "" };
   write(join(folder, "here"), files);
@@ -16,10 +16,10 @@ test("Sync: files that a path, a class or braces exclude are neither uploaded no
   assert.deepEqual([down.code, contentOf(join(folder, "here"))], [0, files], down.stderr);
   const refused = await sync("x/", "./here", "--delete", "--exclude", "../elsewhere");
   assert.deepEqual([refused.code, contentOf(join(folder, "here"))], [2, files]);
-  assert.match(refused.stderr, /\.\.\/elsewhere can match nothing in \.\/here/);
+  assert.match(refused.stderr, /\.\.\/elsewhere cannot match anything in \.\/here/);
 });
 
-test("Sync: what is excluded is not entered or inspected, in either direction", async (t) => {
+test("Sync: excluded paths are not entered or inspected, in either direction", async (t) => {
   const { folder, sync, names, client } = await startInFolder(t);
   const here = join(folder, "here");
   write(here, { "main.js": "1" });
@@ -41,7 +41,7 @@ test("Sync: what is excluded is not entered or inspected, in either direction", 
   assert.match((await sync("x/", "./here", ...options)).stderr, /here\/cache is excluded/);
 });
 
-test("Sync: a pattern that begins with the folder's own name excludes both readings, whatever either side holds", async (t) => {
+test("Sync: a pattern that starts with the folder's own name excludes both interpretations, whatever either side holds", async (t) => {
   const { folder, sync, names, client } = await startInFolder(t);
   const files = { ".env": "", "app/.env": "", "app/db/inner": "", "db/outer": "", kept: "" };
   write(join(folder, "app"), files);
@@ -55,7 +55,7 @@ test("Sync: a pattern that begins with the folder's own name excludes both readi
   assert.deepEqual(contentOf(join(folder, "back")), { kept: "" });
 });
 
-test("Sync: a pattern that reaches the target through a link holds before the target exists", async (t) => {
+test("Sync: a pattern that reaches the target through a link applies before the target exists", async (t) => {
   const { folder, sync, client } = await startInFolder(t);
   for (const name of ["x/kept", "x/secret"]) await client.put(name, "");
   mkdirSync(join(folder, "real"));

@@ -15,7 +15,7 @@ test("Sync: a target that is itself a link is mirrored fully", async (t) => {
   assert.deepEqual([code, contentOf(join(folder, "real"))], [0, { a: "a" }]);
 });
 
-test("Sync and get: a link that is not followed is reported once, however many files lie behind it", async (t) => {
+test("Sync and get: a link that is not followed is reported once, however many files are behind it", async (t) => {
   const { folder, deposito, client } = await startInFolder(t);
   write(folder, { "outside/mine": "mine", "here/stale": "" });
   symlinkSync("../outside", join(folder, "here/out"));

@@ -8,7 +8,7 @@ test("Sync: a file that failed is counted as failed", async (t) => {
   const { folder, sync, client } = await startInFolder(t);
   for (const name of ["x/blocked", "x/fine"]) await client.put(name, name);
   write(folder, { "here/blocked/inside": "" });
-  assert.match((await sync("x/", "./here")).stderr, /^1 file copied, 0 the same, 1 failed$/m);
+  assert.match((await sync("x/", "./here")).stderr, /^1 file copied, 0 unchanged, 1 failed$/m);
 });
 
 test("Sync: a dry run lists what the real run copies, counts it, and changes nothing", async (t) => {
@@ -23,10 +23,10 @@ test("Sync: a dry run lists what the real run copies, counts it, and changes not
   const records = await Array.fromAsync(client.list());
   const up = await sync("./here", "x/", "-n", "-c");
   assert.deepEqual(up.lines.sort(), ["would copy  x/changed", "would copy  x/new"]);
-  assert.match(up.stderr, /^would copy 2 and remove 0 files; 2 the same$/m);
+  assert.match(up.stderr, /^would copy 2 and remove 0 files; 2 unchanged$/m);
   const down = await sync("x/", "./here", "-n", "-c", "--delete");
   assert.deepEqual(down.lines, ["would copy  here/changed", "would remove  here/new"]);
-  assert.match(down.stderr, /^would copy 1 and remove 1 files; 2 the same$/m);
+  assert.match(down.stderr, /^would copy 1 and remove 1 files; 2 unchanged$/m);
   assert.deepEqual(await Array.fromAsync(client.list()), records);
   assert.deepEqual([existsSync(join(here, leftover)), statSync(join(here, "touched")).mtimeMs], [true, 1000]);
 });
@@ -37,11 +37,11 @@ test("Sync: a changed replica count and a restored file are reported, also by a 
   await sync("./here", "x/", "--replicas", "3");
   await api.cluster.loseReplicas(await api.cluster.record(0, "x/a"));
   assert.deepEqual((await sync("./here", "x/", "-n")).lines, ["would copy  x/a"]);
-  assert.match((await sync("./here", "x/")).stderr, /^1 file copied, 0 the same$/m);
+  assert.match((await sync("./here", "x/")).stderr, /^1 file copied, 0 unchanged$/m);
   assert.deepEqual((await sync("./here", "x/", "-r", "1", "-n")).lines, ["would change replicas  x/a"]);
   const { lines, stderr } = await sync("./here", "x/", "-r", "1");
   assert.match(lines.join("\n"), /^replicas changed {2}x\/a /);
-  assert.match(stderr, /^0 files copied, 0 the same, 1 with another replica count$/m);
+  assert.match(stderr, /^0 files copied, 0 unchanged, 1 with a changed replica count$/m);
 });
 
 /** The kernel's clock for ctime lags by up to a tick, so one `chmod` may seem to precede the request that came before it. */
@@ -73,11 +73,11 @@ test("Sync: the summary counts the files that were removed, in both directions",
   const { folder, sync, client } = await startInFolder(t);
   write(folder, { "here/a": "a" });
   await client.put("x/stale", "");
-  assert.match((await sync("./here", "x/", "--delete")).stderr, /^1 file copied, 0 the same, 1 removed$/m);
+  assert.match((await sync("./here", "x/", "--delete")).stderr, /^1 file copied, 0 unchanged, 1 removed$/m);
   write(folder, { "here/b": "", "here/c": "" });
-  assert.match((await sync("x/", "./here", "--delete")).stderr, /^0 files copied, 1 the same, 2 removed$/m);
-  // The bytes of `a` are then in `real`, which therefore stays.
+  assert.match((await sync("x/", "./here", "--delete")).stderr, /^0 files copied, 1 unchanged, 2 removed$/m);
+  // The bytes of `a` are written to `real`, so `real` is not deleted.
   write(folder, { "there/real": "old" });
   symlinkSync("real", join(folder, "there/a"));
-  assert.match((await sync("x/", "./there", "--delete")).stderr, /^1 file copied, 0 the same$/m);
+  assert.match((await sync("x/", "./there", "--delete")).stderr, /^1 file copied, 0 unchanged$/m);
 });

@@ -8,7 +8,7 @@ import { RateLimit } from "../../../cli/transfer/rate-limit.ts";
 
 const root: PatternRoot = { name: "./here", isNamedBy: (path) => path === "/home/[me]/here/" };
 
-test("Sync: patterns leave out names anywhere, paths from the top, and folders with what is in them", async () => {
+test("Sync: patterns exclude names at any depth, paths from the root, and folders with their contents", async () => {
   const places = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]", "x1", "a (1)", "!#"];
   for (const [pattern, ...expected] of [
     ["*.tmp", "a.tmp", "b/a.tmp"],
@@ -37,7 +37,7 @@ test("Sync: patterns leave out names anywhere, paths from the top, and folders w
     );
 });
 
-test("Sync: any path excludes itself, whatever characters it has", async () => {
+test("Sync: any path, used as a pattern, excludes itself", async () => {
   const name = fc
     .string({
       unit: fc.constantFrom(..."ab1-,.!#^$+@|()[]{}\\ \n*?".split(""), "\u{1f600}"),
@@ -54,12 +54,12 @@ test("Sync: any path excludes itself, whatever characters it has", async () => {
   );
 });
 
-test("Sync: a pattern that can match nothing, or stands for too many, is refused", async () => {
+test("Sync: a pattern that cannot match, or that expands to too many patterns, is refused", async () => {
   for (const pattern of [".", "./", "/", "..", "../other", "a/../..", "{a,../b}", "{1..9999}", "a**".repeat(30)])
     await assert.rejects(compileExcludes([pattern], root), { exitReason: "usage" }, pattern);
 });
 
-test("Sync: times are compared as coarsely as the disk keeps them, and no more", () => {
+test("Sync: times are compared at exactly the precision of the file system", () => {
   const stepOf = (...times: number[]) => detectTimePrecision(times.map((modifiedMs) => ({ modifiedMs })));
   assert.deepEqual(
     [stepOf(2000, 8000), stepOf(2000, 3000), stepOf(2000, 3010), stepOf(2000, 3011)],
@@ -75,7 +75,7 @@ test("Sync: times are compared as coarsely as the disk keeps them, and no more",
   assert.equal(isCopyOf(unpacked, { modifiedMs: 5000, storedMs: 9000 }, 2000), false, "it was replaced since");
 });
 
-test("Sync: names that look the same are one file, unless each has its own counterpart", () => {
+test("Sync: names that differ only in Unicode normalization are paired, unless each has an exact match", () => {
   const [mac, linux] = ["e\u0301", "\u00e9"];
   const placed = (...places: string[]) => places.map((relativePath) => ({ relativePath }));
   const pairsOf = (locals: string[], remotes: string[]) =>
@@ -98,7 +98,7 @@ test("Sync: names that look the same are one file, unless each has its own count
   ]);
 });
 
-test("Rate limit: all transfers together take as long as their bytes at that rate", async () => {
+test("Rate limit: concurrent transfers share one limit", async () => {
   let nowMs = 0;
   const limit = new RateLimit(
     1000,

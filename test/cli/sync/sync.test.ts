@@ -28,7 +28,7 @@ async function start(t: TestContext) {
   return { ...person, folder, run, names };
 }
 
-test("Sync: a folder comes back with its names, bytes, times and permissions, and is known then", async (t) => {
+test("Sync: a round trip preserves names, bytes, times and permissions, and a repeated sync copies nothing", async (t) => {
   const { folder, run, client } = await start(t);
   const files = {
     "a beside": "a",
@@ -55,7 +55,7 @@ test("Sync: a folder comes back with its names, bytes, times and permissions, an
     assert.deepEqual((await run(...ends)).said, [], "nothing is copied again");
 });
 
-test("Sync: only what differs is sent, and a new time alone sends no bytes", async (t) => {
+test("Sync: only files that differ are sent, and a changed time alone sends no bytes", async (t) => {
   const { folder, run, client } = await start(t);
   const here = join(folder, "here");
   write(here, { changed: "one", touched: "two", same: "three" });
@@ -65,10 +65,10 @@ test("Sync: only what differs is sent, and a new time alone sends no bytes", asy
   for (const name of ["changed", "touched"]) utimesSync(join(here, name), later, later);
   const { said, stderr } = await run("./here", "x/");
   assert.match(said.join("\n"), /^replaced {2}x\/changed {2}3 B .*$/);
-  assert.match(stderr, /1 file copied, 2 the same/);
+  assert.match(stderr, /1 file copied, 2 unchanged/);
   const { sourceModifiedAt, etag } = await client.stat("x/touched");
   assert.equal(sourceModifiedAt, later.toISOString());
-  // Another file of the same size and time is found by its bytes.
+  // Only --checksum detects a different file with the same size and time.
   await client.put("x/same", "eerht", { sourceModifiedAt: longAgo.toISOString() });
   await client.edit("x/same", { sourceMode: (await client.stat("x/touched")).sourceMode });
   assert.deepEqual((await run("./here", "x/")).said, []);
@@ -76,7 +76,7 @@ test("Sync: only what differs is sent, and a new time alone sends no bytes", asy
   assert.equal((await client.stat("x/touched")).etag, etag);
 });
 
-test("Sync: it deletes only if asked, only as much as it may, and nothing where the source may not be whole", async (t) => {
+test("Sync: deletes only with --delete and within --max-delete, and never if the source may be incomplete", async (t) => {
   const { folder, run, names, client } = await start(t);
   const here = join(folder, "here");
   write(here, { a: "a", "b/c": "c" });
@@ -109,7 +109,7 @@ test("Sync: it deletes only if asked, only as much as it may, and nothing where 
   assert.equal(existsSync(join(here, "d")), false);
 });
 
-test("Sync: nothing is written to what a link leads to that is not followed, and nothing deleted behind one", async (t) => {
+test("Sync: nothing is written through a link that is not followed, and nothing is deleted behind a link", async (t) => {
   const { folder, run, client } = await start(t);
   const mine = { file: "mine", "deep/f": "mine", "deep/other": "mine" };
   write(join(folder, "outside"), mine);
@@ -121,7 +121,7 @@ test("Sync: nothing is written to what a link leads to that is not followed, and
     const { stderr } = await run("x/", "./here", "--delete", ...how);
     assert.match(
       stderr,
-      how.length === 0 ? /here\/deep leads out of/ : /here\/deep is a link here, and is not followed/,
+      how.length === 0 ? /here\/deep points outside/ : /here\/deep is a symbolic link and is not followed/,
     );
     assert.deepEqual(contentOf(join(folder, "outside")), mine);
     assert.ok(lstatSync(join(folder, "here/broken")).isSymbolicLink());
@@ -141,7 +141,7 @@ test("Sync: nothing is written to what a link leads to that is not followed, and
   assert.equal(readFileSync(join(folder, "there/b/f"), "utf8"), "kept");
 });
 
-test("Sync: what is in the way of others goes only once all else was copied", async (t) => {
+test("Sync: local files that block a download are deleted only after everything else was copied", async (t) => {
   const { folder, run, client } = await start(t);
   for (const name of ["x/one", "x/one/in", "x/two", "x/new"]) await client.put(name, name);
   write(folder, { "here/one/mine": "mine", "here/two/mine": "mine" });
@@ -156,7 +156,7 @@ test("Sync: what is in the way of others goes only once all else was copied", as
   assert.deepEqual(contentOf(join(folder, "here")), { new: "x/new", "one/in": "x/one/in", two: "x/two" });
 });
 
-test("Sync: what the cluster has of links that are left out stays there", async (t) => {
+test("Sync: the cluster keeps its files for links that --skip-links skips", async (t) => {
   const { folder, run, names } = await start(t);
   write(folder, { "here/a": "a", "disk/b": "b" });
   symlinkSync("../disk", join(folder, "here/disk"));
@@ -171,7 +171,7 @@ test("Sync: what the cluster has of links that are left out stays there", async 
   assert.deepEqual(await names(), ["x/a", "x/same"]);
 });
 
-test("Sync: a file that became a folder, and a folder that became a file, go both ways", async (t) => {
+test("Sync: a file that became a folder, and a folder that became a file, are synced in both directions", async (t) => {
   const { folder, run, names } = await start(t);
   const [here, there] = [join(folder, "here"), join(folder, "there")];
   write(here, { one: "a file", "two/in": "in a folder" });
@@ -183,32 +183,32 @@ test("Sync: a file that became a folder, and a folder that became a file, go bot
   assert.deepEqual(await names(), ["x/one/in", "x/two"]);
   const kept = await run("x/", "./there");
   assert.notEqual(kept.code, 0);
-  assert.match(kept.stderr, /there\/one.* needs a folder where a file is here/);
+  assert.match(kept.stderr, /there\/one.*: one of its parent folders is a file/);
   assert.deepEqual(contentOf(there), { one: "a file", "two/in": "in a folder" }, "without --delete they stay");
   const { code, stderr } = await run("x/", "./there", "--delete");
   assert.deepEqual([code, contentOf(there)], [0, contentOf(here)], stderr);
 });
 
-test("Sync: names that cannot lie here beside each other are named, and the others come", async (t) => {
+test("Sync: names that cannot be saved locally are reported, and the other files are downloaded", async (t) => {
   const { folder, run, client } = await start(t);
   for (const name of ["x/a", "x/a/b", "x/c", "x//d"]) await client.put(name, name);
   const { code, stderr } = await run("x/", "./here");
   assert.notEqual(code, 0);
-  assert.match(stderr, /x\/\/d can be no file's name here/);
+  assert.match(stderr, /x\/\/d is not a valid local file name/);
   assert.match(stderr, /here\/a\b/);
   assert.equal(readFileSync(join(folder, "here/c"), "utf8"), "x/c");
 });
 
-test("Sync: a failure at the beginning of many files is repeated at the end", async (t) => {
+test("Sync: a failure early in a long run is repeated at the end", async (t) => {
   const { folder, run } = await start(t);
   write(join(folder, "here"), Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`file ${at}`, `${at}`])));
   symlinkSync("missing", join(folder, "here/broken"));
   const { code, said, stderr } = await run("./here", "x/");
   assert.deepEqual([code, said.length], [3, 30]);
-  assert.match(stderr, /^error: .*broken is a link[^]*\nerror: this failed:\n.*broken is a link.*\n$/);
+  assert.match(stderr, /^error: .*broken is a link[^]*\nerror: 1 failure:\n.*broken is a link.*\n$/);
 });
 
-test("Sync: one of both ends is here, and written so", async (t) => {
+test("Sync: exactly one of the two arguments must be written as a local path", async (t) => {
   const { run } = await start(t);
   for (const ends of [
     ["photos", "photos/"],

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { AdaptiveConcurrency } from "../../../cli/transfer/adaptive-concurrency.ts";
 import { inParallel } from "../../../cli/transfer/in-parallel.ts";
 
-/** How many at once it comes to where that many are done in a millisecond. */
+/** Returns the concurrency at which the limit settles. `perMs` is the throughput at a given concurrency. */
 function settled(perMs: (concurrency: number) => number): number {
   let nowMs = 0;
   const pace = new AdaptiveConcurrency(() => nowMs);
@@ -14,11 +14,11 @@ function settled(perMs: (concurrency: number) => number): number {
   return pace.limit;
 }
 
-test("Pace: as many at once as bring more, and no more", () => {
+test("Adaptive concurrency: the limit grows only while throughput improves", () => {
   assert.equal(
     settled((concurrency) => concurrency),
     64,
-    "each one more helps",
+    "throughput grows with every transfer",
   );
   assert.equal(
     settled((concurrency) => Math.min(concurrency, 16)),
@@ -27,11 +27,11 @@ test("Pace: as many at once as bring more, and no more", () => {
   );
   assert.ok(
     settled((concurrency) => (concurrency <= 8 ? concurrency : 8 / concurrency)) <= 16,
-    "more than 8 are in each other's way",
+    "more than 8 transfers slow each other down",
   );
 });
 
-test("In parallel: everything is done once, never more at a time than allowed, and the first failure ends it", async () => {
+test("In parallel: each item runs once, within the concurrency limit, and the first failure stops the rest", async () => {
   const done: number[] = [];
   let inFlight = 0;
   let most = 0;
@@ -55,7 +55,7 @@ test("In parallel: everything is done once, never more at a time than allowed, a
   assert.deepEqual(done.slice(20), [49]);
 });
 
-test("In parallel: of many files no more than 16 MiB are in memory, and a large one counts as a piece", async () => {
+test("In parallel: at most 16 MiB are in memory, and a large file counts as one chunk", async () => {
   let inFlight = 0;
   let most = 0;
   const act = async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { inParallel } from "../../../cli/transfer/in-parallel.ts";
 
-test("Command line: what was under way has ended when a failure ends the rest", async () => {
+test("Command line: a failure is thrown only after the transfers in flight have finished", async () => {
   const events: string[] = [];
   const late = Promise.withResolvers<void>();
   const all = inParallel(["late", "failing", "never begun"], 2, async (name) => {

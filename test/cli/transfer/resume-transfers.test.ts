@@ -19,7 +19,7 @@ import { startCliUser } from "../support/cli-user.ts";
 const mebibyte = 1024 * 1024;
 const film = Buffer.alloc(12 * mebibyte, "frames of a film, ");
 
-describe("Command line: after an interruption the same command goes on from there", async () => {
+describe("Command line: the same command resumes an interrupted transfer", async () => {
   const { api, client, environment, run } = await startCliUser();
   const ranges: (string | undefined)[] = [];
   api.server.on("request", ({ url = "", headers }) => url.startsWith("/v1/files/") && ranges.push(headers.range));
@@ -44,13 +44,16 @@ describe("Command line: after an interruption the same command goes on from ther
     child.kill("SIGINT");
     const [stderr, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
     assert.equal(code, 130);
-    assert.match(Buffer.concat(stderr).toString(), /10\.0 MiB of 12\.0 MiB are kept .* goes on with film/);
+    assert.match(
+      Buffer.concat(stderr).toString(),
+      /of film \(10\.0 MiB of 12\.0 MiB\) is kept .* same command to resume/,
+    );
     api.service.readScript = undefined;
     ranges.splice(0);
     return { folder, part: join(folder, readdirSync(folder)[0] ?? "") };
   }
 
-  test("get asks only for the rest of a large file", async (t) => {
+  test("get requests only the rest of a large file", async (t) => {
     await client.put("film", film);
     const { folder } = await interruptedGet(t);
     assert.equal((await run(["get", "film"], { folder })).code, 0);
@@ -59,7 +62,7 @@ describe("Command line: after an interruption the same command goes on from ther
     assert.deepEqual(readdirSync(folder), ["film"]);
   });
 
-  test("get takes what is there now, where the file was replaced meanwhile or its beginning here is damaged", async (t) => {
+  test("get downloads the current file if it was replaced, or if the partial download is damaged", async (t) => {
     await client.put("film", film);
     const damaged = await interruptedGet(t);
     writeFileSync(damaged.part, "x", { flag: "r+" });
@@ -75,7 +78,7 @@ describe("Command line: after an interruption the same command goes on from ther
     }
   });
 
-  /** Interrupts a `put` of 65 MiB in the middle; what the next one sends then. */
+  /** Interrupts a `put` of 65 MiB halfway, and returns the fraction of the file that the next `put` sends. */
   async function sentAfter(t: TestContext, signal: "SIGINT" | "SIGKILL", change: (path: string) => void = () => {}) {
     const folder = temporaryFolder(t);
     const sizeBytes = 65 * mebibyte;
@@ -104,7 +107,7 @@ describe("Command line: after an interruption the same command goes on from ther
     const [stderr, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
     if (signal === "SIGINT") {
       assert.equal(code, 130);
-      assert.match(Buffer.concat(stderr).toString(), /sent of disk is kept .* goes on from there/);
+      assert.match(Buffer.concat(stderr).toString(), /keeps the partial upload of disk .* same command to resume/);
     }
     change(join(folder, "disk"));
     let sent = 0;
@@ -124,25 +127,29 @@ describe("Command line: after an interruption the same command goes on from ther
     return sent / sizeBytes;
   }
 
-  test("put sends only the rest of a large file, also after it was killed with its machine", async (t) => {
+  test("put sends only the rest of a large file, even after SIGKILL", async (t) => {
     for (const signal of ["SIGINT", "SIGKILL"] as const) {
       const share = await sentAfter(t, signal);
-      assert.ok(share < 0.7, `${signal}: ${share} of it`);
+      assert.ok(share < 0.7, `${signal}: sent ${share} of the file`);
     }
   });
 
-  test("put sends all of a file that was changed after it was killed", async (t) => {
+  test("put sends the whole file if the file changed after put was killed", async (t) => {
     assert.ok((await sentAfter(t, "SIGKILL", (path) => writeFileSync(path, "another", { flag: "r+" }))) >= 1);
   });
 
-  test("get goes on at once with what was left before its machine was started again", async (t) => {
+  test("get immediately resumes a partial download from before a reboot", async (t) => {
     const folder = temporaryFolder(t);
     const digest = "a".repeat(64);
     const left = newPartialPath(folder, "film", digest).replace(/-[0-9a-f]{8}-/, "-00000000-");
     writeFileSync(left, "half");
     const minuteAgo = Date.now() / 1000 - 60;
     utimesSync(left, minuteAgo, minuteAgo);
-    assert.equal(await claimPartial(folder, [basename(left)], "film"), undefined, "another machine may be at it");
+    assert.equal(
+      await claimPartial(folder, [basename(left)], "film"),
+      undefined,
+      "another machine may still be writing it",
+    );
     t.mock.method(os, "uptime", () => 30);
     syncBuiltinESMExports();
     const taken = await claimPartial(folder, [basename(left)], "film");
@@ -171,7 +178,7 @@ describe("Command line: after an interruption the same command goes on from ther
     assert.equal(new PausedUploads(folder, "another client").take("a"), undefined);
   });
 
-  test("what another machine of the same name writes in a shared folder stays its own", async (t) => {
+  test("a partial download by another machine with the same host name is left alone until it is stale", async (t) => {
     const folder = temporaryFolder(t);
     const { readFileSync: read } = fs;
     t.mock.method(fs, "readFileSync", (path: string, ...how: [BufferEncoding]) =>
@@ -195,11 +202,11 @@ describe("Command line: after an interruption the same command goes on from ther
       [taken?.sizeBytes, taken?.matchesDigest(digest), taken?.matchesDigest("b".repeat(64))],
       [4, true, false],
     );
-    assert.equal(await claimPartial(folder, names, "film"), undefined, "one command gets it");
+    assert.equal(await claimPartial(folder, names, "film"), undefined, "only one command can claim it");
     assert.equal(basename(taken?.path ?? "").split("-")[1], basename(newPartialPath(folder)).split("-")[1]);
   });
 
-  test("what another user has begun, as by `sudo`, stays, and the file comes whole", async (t) => {
+  test("another user's partial download, as after `sudo`, is neither resumed nor deleted", async (t) => {
     const folder = temporaryFolder(t);
     const theirs = join(
       folder,

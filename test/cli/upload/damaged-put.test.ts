@@ -12,7 +12,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 test("Command line: a file that is damaged in transit replaces nothing, whatever its size", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 2 }, t);
   const api = await HttpClient.open(cluster, 0);
-  // No header field has this byte.
+  // No header contains this byte.
   const marked = 0xfe;
   const proxy = createServer((client) => {
     const node = connect(api.port, "127.0.0.1");

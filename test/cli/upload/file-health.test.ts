@@ -14,18 +14,18 @@ import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
-describe("Command line: an original that check or put calls safe can be deleted without loss", async () => {
+describe("Command line: an original that check or put reports as safe can be deleted without loss", async () => {
   const { api, client, environment, run } = await startCliUser();
   const { cluster } = api;
 
-  test("nodes of 0.1.0 do not say that a file is lost, and it is told all the same", async (t) => {
+  test("a lost file is detected even with 0.1.0 nodes, which do not report file health", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "file"), "bytes");
     assert.equal((await run(["put", "file"], { folder })).code, 0);
     const asked: string[] = [];
     api.server.on("request", ({ method, url }) => asked.push(`${method} ${url}`));
     const old = await startFaultyProxy(`http://127.0.0.1:${api.port}`, {
-      // Of the same length, so that the message stays whole.
+      // The replacements have the same length, so that `Content-Length` stays valid.
       toClient: () => (bytes) =>
         Buffer.from(
           bytes
@@ -40,7 +40,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     await cluster.loseReplicas(await cluster.record(0, "file"));
     const { code, stdout } = await ask("check", "file");
     assert.deepEqual([code, stdout], [8, "lost  file\n"]);
-    assert.match((await ask("stat", "file")).stdout, /lost: no node has the bytes/);
+    assert.match((await ask("stat", "file")).stdout, /lost: no node has the data/);
     await ask("put", "file");
     assert.ok(asked.includes("POST /v1/archive"), "the bytes are sent again");
   });
@@ -56,7 +56,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     assert.deepEqual([code, stdout], [6, "short of replicas  rotten\n"]);
   });
 
-  test("a file that was removed while it was read here is neither called the same nor unchanged", async (t) => {
+  test("a file that is removed from the cluster during the local read is reported as neither same nor unchanged", async (t) => {
     const path = join(temporaryFolder(t), "file");
     writeFileSync(path, "bytes");
     const session = new Session({ quiet: true }, { ...environment }, new AbortController().signal);
@@ -69,7 +69,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     assert.equal((await depositFile(session, long, {}, silentProgress.start(file.name))).outcome, "created");
   });
 
-  test("put ends well for an unchanged file only where as many replicas stand as a deposit makes", async (t) => {
+  test("put of an unchanged file succeeds only if it has as many replicas as a new deposit would create", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "few"), "bytes");
     const put = async () => await run(["put", "few", "--replicas", "3", "--type", "text/plain"], { folder });
@@ -79,9 +79,9 @@ describe("Command line: an original that check or put calls safe can be deleted 
     const { code, stdout, stderr } = await put();
     assert.equal(code, 6);
     assert.match(stdout, /^unchanged {2}few .* 1 of 3 replicas/);
-    assert.match(stderr, /hint: replicas are being made/);
+    assert.match(stderr, /hint: replication is in progress/);
     const retyped = await run(["put", "few", "--type", "text/csv"], { folder });
-    assert.deepEqual([retyped.code, retyped.stdout.slice(0, 8)], [6, "replaced"], "its bytes are as they were");
+    assert.deepEqual([retyped.code, retyped.stdout.slice(0, 8)], [6, "replaced"], "the bytes are unchanged");
     assert.equal((await put()).code, 6);
     const other = ["put", "few", "--name", "restarted", "--replicas", "3"];
     assert.equal((await run(other, { folder })).code, 0);
@@ -89,10 +89,10 @@ describe("Command line: an original that check or put calls safe can be deleted 
     await cluster.loseReplicas({ ...restarted, holders: restarted.holders.filter(({ node }) => node === "n3") });
     cluster.takeDown(1);
     t.after(() => cluster.bringUp(1));
-    assert.equal((await run(other, { folder })).code, 0, "a node that is restarted keeps what it has");
+    assert.equal((await run(other, { folder })).code, 0, "a restarting node keeps its replicas");
   });
 
-  test("a file that is called - is not taken for standard input", async (t) => {
+  test("a file named - is not mistaken for standard input", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "-"), Buffer.alloc(300_000, "x")); // large enough to be read as a stream
     assert.equal((await run(["put", "."], { folder })).code, 0);
@@ -100,7 +100,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     assert.match((await run(["get", "-"], { folder })).stdout, /^unchanged /);
   });
 
-  test("what a shell numbers has no name of its own; with one, streams are compared like files", async () => {
+  test("a process substitution needs --name, and named streams are compared like files", async () => {
     const shell = async (line: string) =>
       await promisify(execFile)("bash", ["-c", line, process.execPath, bundled("main")], {
         env: { ...process.env, ...environment },
@@ -114,7 +114,7 @@ describe("Command line: an original that check or put calls safe can be deleted 
     await assert.rejects(shell(`printf two | "$0" "$1" check - --name one`), { code: 7 });
   });
 
-  test("put does not say that it replaced a file, where an empty description takes away none", async (t) => {
+  test("put with an empty description reports a file that has none as unchanged", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "plain"), "bytes");
     const put = () => run(["put", "plain", "--type", "text/plain", "--description", ""], { folder });

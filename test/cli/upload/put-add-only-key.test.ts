@@ -7,7 +7,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
-test("Command line: put by a key that only adds deposits what is new, also beside files of another count", async (t) => {
+test("Command line: put with an add-only key deposits new files, even if existing ones have another replica count", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const httpClient = await HttpClient.open(cluster, 0);
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
@@ -28,7 +28,7 @@ test("Command line: put by a key that only adds deposits what is new, also besid
   assert.equal((await sync()).code, 0);
   utimesSync(join(folder, "backup/a"), 1, 1);
   const touched = await sync();
-  assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are there\n${touched.stderr}`);
+  assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are unchanged\n${touched.stderr}`);
   const again = await runDeposito(["put", "backup"], environment, { folder });
   assert.deepEqual([again.code, again.stderr.match(/unchanged files keep their age/g)?.length], [0, 1], again.stderr);
 });

@@ -8,7 +8,7 @@ import { uploadDirection } from "../../../cli/sync/upload.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
-test("Command line: put keeps the times and permissions of files, also of those whose bytes are there already", async (t) => {
+test("Command line: put records times and permissions, even for files whose bytes are unchanged", async (t) => {
   const folder = temporaryFolder(t);
   const { client, run } = await startCliUser();
   mkdirSync(join(folder, "tools"));
@@ -51,7 +51,7 @@ test("Command line: put keeps the times and permissions of files, also of those 
   assert.deepEqual((await kept())[1], ["2020-05-04T03:02:01.000Z", "0640"]);
 });
 
-test("Command line: a file that sync has found, and that was changed before its turn, has the time of the bytes that are sent", async (t) => {
+test("Command line: a file that changes between sync's listing and its upload gets the time of the bytes that are sent", async (t) => {
   const folder = temporaryFolder(t);
   const { client, environment } = await startCliUser();
   const session = new Session({ quiet: true }, { ...environment }, new AbortController().signal);

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { orAborted } from "../../../client/base/abortable.ts";
 
-test("orAborted: calls share one listener of a signal, which goes with the last of them", async () => {
+test("orAborted: calls share one listener per signal, which is removed when the last call settles", async () => {
   const { signal } = new AbortController();
   const calls = [0, 1, 2].map(() => Promise.withResolvers<number>());
   const results = Promise.allSettled(calls.map(({ promise }) => orAborted(promise, signal)));
@@ -18,7 +18,7 @@ test("orAborted: calls share one listener of a signal, which goes with the last 
   assert.equal(getEventListeners(signal, "abort").length, 0);
 });
 
-test("orAborted: an abort ends all calls that wait, also after others have ended, and those that follow", async () => {
+test("orAborted: an abort rejects all pending and later calls, even after other calls have settled", async () => {
   const controller = new AbortController();
   const never = () => orAborted(Promise.withResolvers<never>().promise, controller.signal);
   await orAborted(Promise.resolve(), controller.signal);

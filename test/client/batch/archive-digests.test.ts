@@ -18,7 +18,7 @@ let cluster: InProcessCluster;
 let client: DepositoClient;
 let endpoint = "";
 
-/** A test with a cluster of its own. */
+/** A test with its own cluster. */
 function test(title: string, run: (t: TestContext) => Promise<void>): void {
   void plainTest(title, async (t) => {
     cluster = await InProcessCluster.start({ nodes: 2 }, t);
@@ -104,13 +104,13 @@ describe("Digests of archives", () => {
     }
   });
 
-  test("a DEPOSITO record that is unknown or malformed refuses its file", async () => {
+  test("a file with an unknown or malformed DEPOSITO record is refused", async () => {
     const entries = [entry("a", "x", { "DEPOSITO.Content-MD5": "x" }), entry("b", "x", { "DEPOSITO.sha256": "x" })];
     assert.deepEqual((await send(archiveOf(...entries))).outcomes, ["refused", "refused"]);
   });
 });
 
-describe("Batches of the library, with one byte changed in transit", () => {
+describe("Library batches with one byte changed in transit", () => {
   const swap = (bytes: Buffer, from: string, to: string) => {
     if (bytes.includes(from)) bytes.write(to, bytes.indexOf(from));
     return new Uint8Array(bytes);
@@ -140,10 +140,10 @@ describe("Batches of the library, with one byte changed in transit", () => {
       assert.deepEqual(await Array.fromAsync(client.list({ prefix: folder })), []);
     });
 
-  test("damage is reported where a node ignores the digests", async () => {
+  test("corruption is reported even if the node ignores the digests", async () => {
     const unknown = ["DEPOSITO.sha256", "DEPOSITO.records"].map((text) => [text, "X"] as const);
     await assert.rejects(put(damaging("up", ...unknown, ["pay 1000", "pay 9000"])), { name: "DigestMismatch" });
-    await assert.rejects(put(damaging("up", ...unknown, ["é1", "é3"])), /name .* was damaged/);
+    await assert.rejects(put(damaging("up", ...unknown, ["é1", "é3"])), /name .* was corrupted/);
   });
 
   test("a removal with a damaged name removes no other file", async () => {
@@ -162,7 +162,7 @@ describe("Batches of the library, with one byte changed in transit", () => {
   });
 });
 
-describe("Large files of the library, with one byte changed in transit", () => {
+describe("Large library uploads with one byte changed in transit", () => {
   const bytes = Buffer.alloc(400_000, "large");
   const damaging: typeof fetch = async (url, init) => {
     if (init?.method !== "PUT" && init?.method !== "PATCH") return await fetch(url, init);
@@ -176,7 +176,7 @@ describe("Large files of the library, with one byte changed in transit", () => {
 
   for (const [what, [source, options]] of Object.entries(sources))
     for (const inParts of [false, true])
-      test(`${what} replaces no file, ${inParts ? "in parts" : "in one request"}`, async () => {
+      test(`${what} replaces no file, ${inParts ? "in a resumable upload" : "in one request"}`, async () => {
         await client.put(`${folder}file`, "good");
         await assert.rejects(clientBy(damaging).put(`${folder}file`, source, { ...options, inParts }), {
           slug: "digest-mismatch",
@@ -186,7 +186,7 @@ describe("Large files of the library, with one byte changed in transit", () => {
 });
 
 describe("Limits of archives", () => {
-  test("a key that only reads is refused before the archive is parsed", async () => {
+  test("a read-only key is refused before the archive is parsed", async () => {
     const { keyId, secret } = await client.addKey({ can: "read" });
     const { status } = await send(Buffer.from("not tar"), { authorization: `Basic ${btoa(`${keyId}:${secret}`)}` });
     assert.equal(status, 403);
@@ -211,9 +211,9 @@ describe("Limits of archives", () => {
   });
 });
 
-describe("Archives of other programs", () => {
+describe("Archives created by other programs", () => {
   for (const [name, compress] of Object.entries({ gzip: gzipSync, zstd: zstdCompressSync })) {
-    test(`${name} is decompressed, whatever the header fields call it`, async () => {
+    test(`${name} is decompressed regardless of the headers`, async () => {
       const large = someBytes(700_000);
       const body = compress(
         archiveOf(entry("small", "x"), entry("large", large), entry("zeros", Buffer.alloc(1 << 20))),
@@ -228,7 +228,7 @@ describe("Archives of other programs", () => {
       assert.ok(large.equals(await stored("large")));
     });
 
-    test(`${name} that is cut off, or followed by another archive, is refused`, async () => {
+    test(`${name} that is truncated, or followed by another archive, is refused`, async () => {
       const plain = archiveOf(entry("large", someBytes(700_000)));
       const body = compress(plain);
       for (const broken of [
@@ -240,7 +240,7 @@ describe("Archives of other programs", () => {
     });
   }
 
-  test("other formats are named, also when they are shorter than a tar header", async () => {
+  test("the error names an unsupported format, even if the body is shorter than a tar header", async () => {
     const signatures = {
       bzip2: "425a6839",
       xz: "fd377a585a00",
@@ -257,7 +257,7 @@ describe("Archives of other programs", () => {
   });
 
   for (const format of ["gnu", "pax"])
-    test(`a sparse file of 40 parts in the format ${format} is refused by its name, and the next file is stored`, async (t) => {
+    test(`a sparse file of 40 parts in ${format} format is refused by name, and the next file is stored`, async (t) => {
       const local = temporaryFolder(t);
       const disk = openSync(join(local, "disk.img"), "w");
       for (let part = 0; part < 40; part++) writeSync(disk, "data", part << 17);
@@ -270,7 +270,7 @@ describe("Archives of other programs", () => {
     });
 });
 
-describe("Archives for other programs", () => {
+describe("Archives read by other programs", () => {
   for (const [format, program, unpack] of [
     ["tar", "tar", "-xpf"],
     ["zip", "unzip", "-K"],
@@ -297,7 +297,7 @@ describe("Archives for other programs", () => {
       assert.ok(inner.equals(readFileSync(join(cwd, folder, "full%2F"))));
     });
 
-  test("no name in a zip leaves its folder on Windows", async () => {
+  test("no name in a zip escapes its folder on Windows", async () => {
     const names = ["..\\..\\up", "C:/absolute", ".. /up", "12:30 .. fine"];
     for (const name of names) await client.put(`${folder}${name}`, "x");
     const stream = await client.archive({ names: names.map((name) => `${folder}${name}`), folder, format: "zip" });

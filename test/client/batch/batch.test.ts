@@ -7,9 +7,9 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
-/** Requests of the client, by method and path. */
+/** The client's requests, as method and path. */
 let asked: string[] = [];
-/** Interferes with a request that was carried out. */
+/** Called after the node has handled a request. It may throw to simulate a lost response. */
 let onAnswer: (path: string) => void = () => undefined;
 let isOld = false;
 const cluster = await InProcessCluster.start({ nodes: 3 });
@@ -48,7 +48,7 @@ const outcomes = (results: readonly object[]) =>
     return "error" in result && result.error instanceof DepositoProblem ? result.error.slug : result;
   });
 
-test("Library: many small files go in, come back, are edited and removed by few requests", async () => {
+test("Library: many small files are deposited, retrieved, edited and removed in a few requests", async () => {
   const own = client();
   const large = someBytes(200_000);
   const put = await all(own.putMany([...files("few", 300), { name: "few/large", source: large }], { replicas: 2 }));
@@ -80,7 +80,7 @@ test("Library: many small files go in, come back, are edited and removed by few 
   assert.deepEqual(await all(own.list({ prefix: "few/" })), []);
 });
 
-test("Library: of many files only those are sent that are not there", async () => {
+test("Library: putMany does not upload files that the cluster already has", async () => {
   const own = client();
   await all(own.putMany(files("known", 20)));
   asked = [];
@@ -89,7 +89,7 @@ test("Library: of many files only those are sent that are not there", async () =
   assert.deepEqual(asked, ["POST /v1/changes"]);
 });
 
-test("Library: what is said of one of many files holds for it, and what is refused for it alone", async () => {
+test("Library: in putMany, each file's options and refusal apply to that file only", async () => {
   const own = client();
   await own.put("said/there", "old");
   const results = await all(
@@ -115,7 +115,7 @@ test("Library: what is said of one of many files holds for it, and what is refus
   assert.deepEqual([replicas, contentType, description], [1, "text/x-own", "s\u00fc\u00df"]);
 });
 
-test("Library: many files count once where the answer was lost, whatever came in between", async () => {
+test("Library: putMany is idempotent when a response is lost", async () => {
   const own = client();
   const other = client();
   let lost = 0;
@@ -129,7 +129,7 @@ test("Library: many files count once where the answer was lost, whatever came in
   assert.equal((await all(other.list({ prefix: "once/" }))).length, 10);
 });
 
-test("Library: of many files with one name the last stays, whichever the cluster had, and however large they are", async () => {
+test("Library: if putMany gets one name twice, the last file wins, regardless of sizes and of the existing content", async () => {
   const own = client();
   const large = "large".repeat(20_000);
   for (const [name, sources] of Object.entries({
@@ -142,7 +142,7 @@ test("Library: of many files with one name the last stays, whichever the cluster
   }
 });
 
-test("Library: a request for many files waits for one under way that changes the same", async () => {
+test("Library: a batch request waits for a request in flight that changes the same name", async () => {
   const events: string[] = [];
   const fetch: typeof globalThis.fetch = async (_, init) => {
     const { changes } = JSON.parse(init?.body as string) as { changes: { name: string }[] };
@@ -157,7 +157,7 @@ test("Library: a request for many files waits for one under way that changes the
   assert.deepEqual(events, ["asked 1000", "answered 1000", "asked 1", "answered 1"]);
 });
 
-test("Library: calls for one file that travel with others each count, also where a node could not go on", async (t) => {
+test("Library: batched calls for the same file all take effect, even if the node fails partway", async (t) => {
   const { service } = cluster.node(0);
   const depositMany = service.depositBatch.bind(service);
   let calls = 0;
@@ -169,7 +169,7 @@ test("Library: calls for one file that travel with others each count, also where
   assert.deepEqual(new Set(outcomes(answers)), new Set(["created", "replaced"]));
 });
 
-test("Library: with nodes of an earlier release each file goes by itself", async () => {
+test("Library: with nodes of an earlier release, each file gets its own request", async () => {
   const own = client();
   isOld = true;
   assert.deepEqual(new Set(outcomes(await all(own.putMany(files("old", 5))))), new Set(["created"]));
@@ -178,7 +178,7 @@ test("Library: with nodes of an earlier release each file goes by itself", async
   assert.deepEqual(new Set(outcomes(await all(own.removeMany(records)))), new Set(["removed"]));
 });
 
-test("Library: what a file leaves undefined is as it is said for all, whatever way the file goes", async () => {
+test("Library: an option that a file leaves undefined takes the common value, for small and large files", async () => {
   const unsaid = { description: undefined, ifNoneMatch: undefined };
   const both = (text: string) => [
     { name: "unsaid/small", source: text, ...unsaid },

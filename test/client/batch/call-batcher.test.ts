@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CallBatcher } from "../../../client/batch/call-batcher.ts";
 
-test("Library: calls that travel together fill requests of 2 MiB, and a larger one goes alone", async () => {
+test("Library: batched calls fill requests of up to 2 MiB, and a larger call is sent alone", async () => {
   const sent: (readonly number[])[] = [];
   const kib = 1024;
   const gathered = new CallBatcher(

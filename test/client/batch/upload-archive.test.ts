@@ -8,7 +8,7 @@ interface Said {
   readonly sourceMode?: string | undefined;
 }
 
-test("Library: what many files say of their originals arrives as it does for each alone", async () => {
+test("Library: putMany stores each file's modification time and mode, as put does", async () => {
   const api = await startApi();
   const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client });
   const said: readonly Said[] = [

@@ -4,7 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, type RetryOptions } from "../../../client/index.ts";
 import { hangTimeoutMs } from "../../support/cluster-options.ts";
 
-// What is aborted or left ends at once, and keeps no connection; no node is needed for that, only what it would answer.
+// An aborted or abandoned call ends at once and leaks no connection. Scripted responses stand in for a node.
 
 type Body = NonNullable<RequestInit["body"]>;
 type Answer = (request: {
@@ -25,7 +25,7 @@ function clientOf(answer: Answer, retry: RetryOptions = {}): DepositoClient {
   return new DepositoClient({ endpoints: ["http://one"], clientId: "id", secret: "secret", fetch, retry });
 }
 
-/** A body that sends `text` and then nothing more, and tells when it is let go. */
+/** A body that sends `text` and then stalls. `isLetGo` resolves when the body is cancelled. */
 function openBody(text: string) {
   const { promise: isLetGo, resolve } = Promise.withResolvers<boolean>();
   const start = (controller: ReadableStreamDefaultController<Uint8Array>) =>
@@ -33,11 +33,11 @@ function openBody(text: string) {
   return { body: new ReadableStream({ start, cancel: () => resolve(true) }), isLetGo };
 }
 
-/** Longer than any test lasts: what waits for as long hangs. */
+/** Longer than any test, so a wait of this length is a hang. */
 const hourMs = 3_600_000;
 const tooLate = async () => await delay(hangTimeoutMs, false, { ref: false });
 
-test("Library: who aborts while it is told of a retry does not wait for it", async () => {
+test("Library: an abort from onRetry skips the backoff", async () => {
   const stop = new AbortController();
   const reason = new Error("enough");
   const busy = () => new Response(null, { status: 503, headers: { "retry-after": "3600" } });
@@ -46,7 +46,7 @@ test("Library: who aborts while it is told of a retry does not wait for it", asy
   assert.equal(await Promise.race([ended, tooLate()]), reason);
 });
 
-test("Library: who stops to follow events at the first one keeps no connection", async () => {
+test("Library: leaving the event stream at its first event releases the connection", async () => {
   const { body, isLetGo } = openBody("");
   const headers = { "content-type": "text/event-stream" };
   for await (const { type } of clientOf(() => new Response(body, { headers })).events())
@@ -54,7 +54,7 @@ test("Library: who stops to follow events at the first one keeps no connection",
   assert.ok(await Promise.race([isLetGo, tooLate()]));
 });
 
-test("Library: a file that is not wanted any more while another node is asked for its rest is not begun there", async () => {
+test("Library: cancelling a download while it is being resumed releases the new response", async () => {
   const ofFile = { "deposito-version": "1", "repr-digest": `sha-256=:${"A".repeat(43)}=:` };
   const headers = { "content-length": "10", ...ofFile };
   const rest = openBody("6789");
@@ -77,7 +77,7 @@ test("Library: a file that is not wanted any more while another node is asked fo
   assert.ok(await Promise.race([rest.isLetGo, tooLate()]));
 });
 
-test("Library: an aborted deposit in parts does not wait for a node that is silent", async () => {
+test("Library: an aborted resumable upload does not wait for an unresponsive node", async () => {
   const stop = new AbortController();
   const reason = new Error("enough");
   const client = clientOf(
@@ -94,7 +94,7 @@ test("Library: an aborted deposit in parts does not wait for a node that is sile
   assert.equal(await Promise.race([ended, tooLate()]), reason);
 });
 
-test("Library: a deposit in parts whose answer was lost with its node is done when the file has its bytes", async () => {
+test("Library: a resumable upload that is lost with its node succeeds if the file has the uploaded bytes", async () => {
   const sha256 = "277089d91c0bdf4f2e6862ba7e4a07605119431f5d13f726dd352b06f1b206a9"; // of "bytes"
   let beginnings = 0;
   const problem = (status: number, slug: string) =>

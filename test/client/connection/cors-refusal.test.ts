@@ -6,7 +6,7 @@ import { freePorts } from "../../support/free-ports.ts";
 
 const origin = "http://app.example";
 
-/** Lets this process be a page of that origin: a browser hides what a server does not allow it to read. */
+/** Makes this process act like a browser page of `origin`, which cannot read responses that CORS does not allow. */
 function bePage(t: TestContext, isBroken: () => boolean = () => false): void {
   const { fetch } = globalThis;
   t.mock.method(globalThis, "fetch", async (asked: string | URL | Request, init?: RequestInit) => {
@@ -27,7 +27,7 @@ describe("Library: in a page of another origin", async () => {
   const clientOf = ({ port, client }: typeof open) =>
     new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...client, retry: { limitMs: 0 } });
 
-  test("it is said that the nodes do not allow the origin, and what would", async (t) => {
+  test("the error says that the nodes do not allow the origin, and names the setting", async (t) => {
     bePage(t);
     await assert.rejects(clientOf(closed).account(), {
       slug: "forbidden",
@@ -36,13 +36,13 @@ describe("Library: in a page of another origin", async () => {
     assert.equal((await clientOf(open).account()).clientId, open.client.clientId);
   });
 
-  test("the next node is asked, which may allow it", async (t) => {
+  test("the client tries the next node, which may allow the origin", async (t) => {
     bePage(t);
     const endpoints = [closed, open].map(({ port }) => `http://127.0.0.1:${port}`);
     assert.equal((await new DepositoClient({ endpoints, ...open.client }).account()).clientId, open.client.clientId);
   });
 
-  test("a line that breaks now and then is no refusal by a node that has answered before", async (t) => {
+  test("a broken connection to a node that has responded before is not a CORS refusal", async (t) => {
     let isBroken = false;
     bePage(t, () => isBroken);
     const client = clientOf(open);
@@ -51,7 +51,7 @@ describe("Library: in a page of another origin", async () => {
     await assert.rejects(client.account(), NodesUnreachable);
   });
 
-  test("a node that is down is no refusal", async (t) => {
+  test("a node that is down is not a CORS refusal", async (t) => {
     bePage(t);
     const [port = 0] = await freePorts(1);
     await assert.rejects(clientOf({ ...closed, port }).account(), NodesUnreachable);

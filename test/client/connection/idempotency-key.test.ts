@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { newIdempotencyKey } from "../../../client/connection/idempotency-key.ts";
 
-test("Library: two copies of one machine, which draw the same random numbers, give their requests different keys", (t) => {
+test("Library: idempotency keys differ even if the random numbers repeat, as on cloned machines", (t) => {
   t.mock.method(crypto, "getRandomValues", (bytes: Uint8Array) => bytes.fill(7));
   let nowMs = 1000;
   t.mock.method(performance, "now", () => (nowMs += 0.001));

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
 
-describe("Library: a removal, whose answer has no body", async () => {
+describe("Library: a removal, whose response has no body", async () => {
   const api = await startApi();
   const asked: string[] = [];
   const clientWith = (change: (answer: Response) => Response) =>
@@ -16,7 +16,7 @@ describe("Library: a removal, whose answer has no body", async () => {
       },
     });
 
-  test("takes one request where a node's header fields come with the answer", async () => {
+  test("takes one request if the response has a node's headers", async () => {
     const client = clientWith((answer) => answer);
     await client.put("old", "bytes");
     asked.splice(0);
@@ -24,7 +24,7 @@ describe("Library: a removal, whose answer has no body", async () => {
     assert.deepEqual(asked, ["DELETE /v1/files/old"]);
   });
 
-  test("is believed without them, too, once the same address knows the client", async () => {
+  test("is accepted without those headers, once the same address returns the client's account", async () => {
     const client = clientWith((answer) => (answer.status === 204 ? new Response(null, { status: 204 }) : answer));
     await client.put("old", "bytes");
     asked.splice(0);

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { DepositoClient, type Retry } from "../../../client/index.ts";
 
-// What is sent again, where and when; no node is needed for that, only what it would answer.
+// Which requests are retried, on which node and when. Scripted responses stand in for the nodes.
 
 type Script = (endpoint: string) => Response | Error;
 
-/** A client of two nodes that answer by `script`, and what it did. */
+/** Returns a client of two nodes that respond according to `script`, and records its requests, keys and retries. */
 function scripted(script: Script) {
   const asked: string[] = [];
   const retries: Retry[] = [];
@@ -37,14 +37,14 @@ function problem(status: number, slug: string, headers: Record<string, string> =
   return new Response(body, { status, headers: { "content-type": "application/problem+json", ...headers } });
 }
 
-test("Library: a node that fails is left for the next, which is then kept", async () => {
+test("Library: the client fails over to the next node and stays with it", async () => {
   const { client, asked } = scripted((host) => (host === "one" ? problem(500, "internal-error") : account()));
   await client.account();
   await client.account();
   assert.deepEqual(asked, ["one", "two", "two"]);
 });
 
-test("Library: who asks too often waits as long as the node says, and does not turn to another one", async () => {
+test("Library: a rate-limited client waits as long as Retry-After says", async () => {
   let answers = 0;
   const { client, asked, retries } = scripted(() =>
     answers++ === 0 ? problem(429, "too-many-requests", { "retry-after": "1" }) : account(),
@@ -53,13 +53,13 @@ test("Library: who asks too often waits as long as the node says, and does not t
   assert.deepEqual([asked.length, retries[0]?.pauseMs], [2, 1000]);
 });
 
-test("Library: a wait that is longer than patience is not begun", async () => {
+test("Library: a Retry-After beyond the retry timeout fails immediately", async () => {
   const { client, asked } = scripted(() => problem(429, "too-many-requests", { "retry-after": "60" }));
   await assert.rejects(client.account(), { slug: "too-many-requests", retryAfterSeconds: 60 });
   assert.equal(asked.length, 1);
 });
 
-test("Library: a new secret whose answer is lost is asked for again by the same key, so that only one is made", async () => {
+test("Library: a secret rotation whose response is lost is retried with the same key, so only one secret is created", async () => {
   let answers = 0;
   const { client, asked, keys } = scripted(() =>
     answers++ === 0 ? broken() : Response.json({ clientId: "id", secret: "new" }),
@@ -70,12 +70,12 @@ test("Library: a new secret whose answer is lost is asked for again by the same 
   assert.match([...keys][0] ?? "", /^"[0-9a-f-]{36}"$/);
 });
 
-test("Library: an answer that no node gives is told as such", async () => {
+test("Library: a response that does not come from a node is reported as unexpected", async () => {
   const { client } = scripted(() => new Response("<h1>Welcome</h1>", { headers: { "content-type": "text/html" } }));
   await assert.rejects(client.account(), { slug: "unexpected-answer", status: 200, endpoint: "http://two" });
 });
 
-test("Library: aborting ends a pause, too", async () => {
+test("Library: an abort interrupts the backoff", async () => {
   const { client, retries } = scripted(refused);
   const stop = new AbortController();
   const reason = new Error("enough");
@@ -85,7 +85,7 @@ test("Library: aborting ends a pause, too", async () => {
   await assert.rejects(waiting, reason);
 });
 
-test("Library: what a page bundles of it has no module of Node and one package", () => {
+test("Library: the browser bundle imports no Node module and only one package", () => {
   const root = join(import.meta.dirname, "../../../client");
   const files = new Set(["index.ts"]);
   const packages = new Set<string>();
@@ -102,7 +102,7 @@ test("Library: what a page bundles of it has no module of Node and one package",
   );
 });
 
-test("Library: a change keeps its key where the way to the node was lost after the connection was made", async () => {
+test("Library: a change keeps its idempotency key if the host becomes unreachable after connecting", async () => {
   for (const [syscall, keyCount] of [
     ["read", 1],
     ["write", 1],
@@ -117,7 +117,7 @@ test("Library: a change keeps its key where the way to the node was lost after t
   }
 });
 
-test("Library: files of many that are done stay so, whatever the request for the others comes to", async () => {
+test("Library: files that succeeded in a batch keep their result when the retry for the others fails", async () => {
   const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
   const results = [
     { name: "a", outcome: "removed" },
@@ -133,7 +133,7 @@ test("Library: files of many that are done stay so, whatever the request for the
   );
 });
 
-test("Library: the rest of many is not done one by one with all others at a node of an earlier release", async () => {
+test("Library: a batch retry that reaches an older node does not fall back to one request per file", async () => {
   const removed = (name: string) => ({ name, outcome: "removed" });
   const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
   const answers = [[removed("a"), { name: "b", outcome: "refused", problem: later }], [removed("b")]];
@@ -144,7 +144,7 @@ test("Library: the rest of many is not done one by one with all others at a node
   assert.equal(keys.size, 1);
 });
 
-test("Library: files that were deposited without their bytes stay so where the bytes of the others are refused", async () => {
+test("Library: files deposited by digest keep their result when the upload of the others is refused", async () => {
   const unknown = { type: "/problems/file-not-found", status: 404, title: "", detail: "" };
   const results = [
     { name: "a", outcome: "created", sha256: "" },
@@ -159,7 +159,7 @@ test("Library: files that were deposited without their bytes stay so where the b
   );
 });
 
-test("Library: a call that waits for others ends with its own signal, and is not sent", async () => {
+test("Library: a queued batch call is aborted by its own signal, and is not sent", async () => {
   const { client, asked } = scripted(() => problem(403, "forbidden"));
   const together = client.batch();
   const stop = new AbortController();

@@ -10,19 +10,19 @@ import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { startFaultyProxy } from "../support/faulty-proxy.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
-/** A node that hangs: connections are taken, and nothing is ever said. */
+/** A hung node: it accepts connections and never responds. */
 async function hungNode(): Promise<string> {
   const server = createServer((socket) => socket.on("error", () => undefined));
   return `http://127.0.0.1:${await listenOnFreePort(server)}`;
 }
 
-describe("Library: nodes that hang, and sources that are slow", async () => {
+describe("Library: hung nodes and slow sources", async () => {
   const uploadIdleMs = 3000;
   const api = await startApi({ uploadIdleMs, maxFileBytes: 1e9 });
   const endpoint = `http://127.0.0.1:${api.port}`;
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
 
-  test("with the default settings a node that hangs is left for another, and remembered", async () => {
+  test("with the default settings, the client fails over from a hung node and then avoids it", async () => {
     const hung = await hungNode();
     const left: string[] = [];
     const retry = { onRetry: (failed: { readonly endpoint: string }) => left.push(failed.endpoint) };
@@ -33,7 +33,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
     assert.deepEqual(left, [hung]);
   });
 
-  test("a large deposit is not given up for a node that hangs", async () => {
+  test("a large deposit fails over from a hung node", async () => {
     const both = new DepositoClient({ endpoints: [await hungNode(), endpoint], ...api.client });
     const bytes = Buffer.alloc(3_000_000, "x");
     const source = async function* () {
@@ -42,7 +42,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
     assert.equal((await both.put("large", source)).size, bytes.length);
   });
 
-  test("a removal whose answer was lost does not remove what came in between", async () => {
+  test("a retried removal does not remove a file that was deposited after the first attempt", async () => {
     await client.put("raced", "old");
     let answers = 0;
     const wire = await startFaultyProxy(endpoint, { toClient: () => (bytes) => (answers++ === 0 ? undefined : bytes) });
@@ -56,7 +56,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
     assert.equal(await (await client.get("raced")).text(), "newer");
   });
 
-  test("what is read again after a break is read before the node is asked", async () => {
+  test("after a broken connection, the source is reread before the next request starts", async () => {
     const sizeBytes = 4 * 1024 * 1024;
     let connections = 0;
     const wire = await startFaultyProxy(endpoint, {
@@ -75,7 +75,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
     assert.equal(readings, 2);
   });
 
-  test("a source may read into one buffer, as Node's own `read` does", async () => {
+  test("a source may reuse one buffer, as Node's `read` does", async () => {
     const sizeBytes = 4 * 1024 * 1024;
     const source = async function* () {
       const buffer = Buffer.alloc(16 * 1024);
@@ -85,7 +85,7 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
     assert.equal((await client.stat("buffer")).sha256, sha256);
   });
 
-  test("while a source is silent, what was held back leaves byte by byte, and the last byte only when it has ended", async (t) => {
+  test("while a source stalls, the reserve is sent byte by byte, and the last byte only after the source has ended", async (t) => {
     t.mock.timers.enable({ apis: ["setTimeout"] });
     const end = Promise.withResolvers<void>();
     const slow = async function* () {
@@ -107,12 +107,12 @@ describe("Library: nodes that hang, and sources that are slow", async () => {
   });
 });
 
-describe("Library: what a deposit in parts leaves and answers", async () => {
+describe("Library: the result and cleanup of a resumable upload", async () => {
   const api = await startApi();
   const endpoint = `http://127.0.0.1:${api.port}`;
   const other = new DepositoClient({ endpoints: [endpoint], ...api.client });
 
-  /** A client whose request for the record comes after a change by another. */
+  /** Returns a client whose request for the record is delayed until `act` has finished. */
   function overtakenBy(act: () => Promise<unknown>): DepositoClient {
     let done: Promise<unknown> | undefined;
     const overtaken = async (asked: string | URL | Request, init?: RequestInit) => {
@@ -123,19 +123,19 @@ describe("Library: what a deposit in parts leaves and answers", async () => {
     return new DepositoClient({ endpoints: [endpoint], ...api.client, fetch: overtaken });
   }
 
-  test("it answers with its own tag, not with that of a file that has replaced it since", async () => {
+  test("the result has the upload's own entity tag, not that of a file that has replaced it since", async () => {
     const client = overtakenBy(() => other.put("own", "another's, never seen here"));
     const mine = await client.put("own", new Blob(["mine"]), { inParts: true });
     assert.deepEqual([mine.outcome, mine.size], ["created", 4]);
     await assert.rejects(client.put("own", "more", { ifMatch: mine.etag }), { slug: "precondition-failed" });
   });
 
-  test("it is a success also when the file was removed since", async () => {
+  test("the upload succeeds even if the file has been removed since", async () => {
     const client = overtakenBy(() => other.remove("gone"));
     assert.equal((await client.put("gone", new Blob(["mine"]), { inParts: true })).outcome, "created");
   });
 
-  test("a refused one leaves nothing on the node", async () => {
+  test("a refused upload leaves nothing on the node", async () => {
     const begun: string[] = [];
     const noting = async (...asked: Parameters<typeof fetch>) => {
       const answer = await fetch(...asked);

@@ -29,14 +29,14 @@ describe("Library: behind a proxy that compresses pages, as nginx does", async (
   const proxy = createServer((...asked) => void pass(...asked));
   const endpoints = [`http://127.0.0.1:${await listenOnFreePort(proxy)}`];
 
-  test("a page comes whole, with its own size and entity tag", async () => {
+  test("a page is downloaded intact, with its original size and entity tag", async () => {
     const got = await new DepositoClient({ endpoints, ...api.client }).get("index.html");
     assert.deepEqual([got.size, got.etag], [page.length, (await direct.stat("index.html")).etag]);
     assert.equal(await got.text(), page);
     assert.equal(compressed, 0);
   });
 
-  test("so it does in a browser, which asks for compressed bytes whatever it is told", async () => {
+  test("the same holds in a browser, which always accepts compression", async () => {
     const asBrowser: typeof fetch = async (input, init) => {
       const headers = new Headers(init?.headers);
       headers.set("accept-encoding", headers.has("range") ? "identity" : "gzip, br");

@@ -7,7 +7,7 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
   const api = await startApi();
   const endpoints = [`http://127.0.0.1:${api.port}`];
 
-  /** The proxy; `answers` are what nodes say that are not of this release. */
+  /** Returns a client behind the proxy. `answers` simulates the responses of older nodes. */
   function clientBehind(answers?: (request: Headers) => Response | undefined): DepositoClient {
     const withoutLength: typeof fetch = async (input, init) => {
       const answer = answers?.(new Headers(init?.headers)) ?? (await fetch(input, init));
@@ -19,7 +19,7 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
   }
 
   for (const [title, text] of Object.entries({ "a file": "hello", "an empty file": "" })) {
-    test(`${title} comes whole, with its size`, async () => {
+    test(`${title} is downloaded intact, with its size`, async () => {
       const client = clientBehind();
       await client.put(title, text);
       const got = await client.get(title);
@@ -28,7 +28,7 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
     });
   }
 
-  test("an empty file comes from nodes, too, that have no range of one", async () => {
+  test("an empty file is downloaded from older nodes, which refuse a range of it", async () => {
     await clientBehind().put("old", "");
     const unsatisfiable = JSON.stringify({
       type: "/problems/range-not-satisfiable",
@@ -43,7 +43,7 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
     assert.deepEqual([got.size, await got.text()], [0, ""]);
   });
 
-  test("a range comes with the size of the whole file", async () => {
+  test("a range reports the size of the whole file", async () => {
     const client = clientBehind();
     await client.put("part", "hello");
     const got = await client.get("part", { range: { start: 1, end: 3 } });

@@ -4,16 +4,16 @@ import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
 import { startFaultyProxy } from "../support/faulty-proxy.ts";
 
-describe("Library: what changes in a cluster", async () => {
+describe("Library: cluster events", async () => {
   const api = await startApi();
   const direct = `http://127.0.0.1:${api.port}`;
 
-  test("a stream that ends is followed by another node's, and both ends are told, until it is aborted", async () => {
+  test("when a stream ends, the client reports the disconnect and reconnects to another node, until it is aborted", async () => {
     const first = await startFaultyProxy(direct, {});
     const client = new DepositoClient({ endpoints: [first, direct], ...api.client });
     const stop = new AbortController();
     const events = client.events({ signal: stop.signal });
-    /** Passes over what each stream says of the nodes, after the leader. */
+    /** Skips the `node` and `member` events that follow the leader event in each stream. */
     const next = async () => {
       for (;;) {
         const { value } = await events.next();
@@ -33,7 +33,7 @@ describe("Library: what changes in a cluster", async () => {
     assert.equal(await waiting, undefined);
   });
 
-  test("who may not follow it is told so", async () => {
+  test("wrong credentials are refused", async () => {
     const wrongSecret = new DepositoClient({ endpoints: [direct], ...api.client, secret: "another" });
     await assert.rejects(wrongSecret.events().next(), { slug: "unauthenticated" });
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 
-/** What a link is good for, made by the client `mine`. */
+/** Returns the lifetime of a link that is created with the key `mine`. */
 async function secondsOf(keys: () => Response): Promise<string | null> {
   const answers: Readonly<Record<string, () => Response>> = {
     "/v1/records/a": () => Response.json({ name: "a", sha256: "0", placement: [], state: "safe" }),
@@ -17,7 +17,7 @@ async function secondsOf(keys: () => Response): Promise<string | null> {
   return new URL(await client.share("a", { seconds: 7 * 86_400 })).searchParams.get("X-Amz-Expires");
 }
 
-test("Client: a link is promised for no longer than the key that it is made with", async () => {
+test("Client: a link expires no later than the key that signs it", async () => {
   const inMinutes = (minutes: number) => new Date(Date.now() + 60_000 * minutes + 500).toISOString();
   const [mine, other] = [
     { keyId: "mine", endsAt: inMinutes(60) },
@@ -29,7 +29,7 @@ test("Client: a link is promised for no longer than the key that it is made with
   assert.equal(await secondsOf(() => Response.json({ keys: [other] })), "604800");
 });
 
-test("Client: nodes of a release without keys make links, too", async () => {
+test("Client: links also work with nodes of a release without keys", async () => {
   const problem = { type: "/problems/not-found", title: "Not found", status: 404, detail: "" };
   const headers = { "content-type": "application/problem+json" };
   assert.equal(await secondsOf(() => new Response(JSON.stringify(problem), { status: 404, headers })), "604800");

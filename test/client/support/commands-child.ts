@@ -1,15 +1,15 @@
+/** A child process that runs `deposito` commands one at a time, with fake time and through a faulty connection. */
+
 import { readFileSync } from "node:fs";
 import { createProgram } from "../../../cli/program.ts";
 import { DepositoClient, DepositoProblem, NodesUnreachable } from "../../../client/index.ts";
 import { FakeTime } from "./fake-time.ts";
 import { type Fault, openFaultyConnection } from "./faulty-connection.ts";
 
-// Runs one command after the other as `deposito` does, in a time of its own, behind a line that may fail.
-
 export interface Job {
-  /** Of the command; `parts` and a file is what the library does with large ones. */
+  /** The command's arguments. `parts FILE` is not a command: it runs the library's resumable upload. */
   readonly args: readonly string[];
-  /** Where the line ends. */
+  /** The port that the connection leads to. */
   readonly port: number;
   readonly clientId: string;
   readonly secret: string;

@@ -1,9 +1,9 @@
-/** Time that runs as usual, and can be moved on: what is due by then happens at once. */
+/** A clock that runs normally but can be advanced. Timers that become due fire immediately. */
 export class FakeTime {
   readonly #timers = new Map<NodeJS.Timeout, { readonly atMs: number; readonly fire: () => void }>();
   #aheadMs = 0;
 
-  /** For this whole process, which must not have read the time before. */
+  /** Patches the whole process, which must not have read the time before. */
   constructor() {
     const now = performance.now.bind(performance);
     const realSetTimeout = globalThis.setTimeout;

@@ -1,3 +1,5 @@
+/** A TCP proxy that stalls, cuts or delays a connection, and advances fake time while it holds bytes back. */
+
 import { once } from "node:events";
 import { type AddressInfo, createServer, connect as dial, type Server, type Socket } from "node:net";
 import { setImmediate as nextTurn } from "node:timers/promises";
@@ -5,16 +7,18 @@ import type { FakeTime } from "./fake-time.ts";
 
 /** What goes wrong between a client and a server. */
 export interface Fault {
-  /** `stall`: the connection stays open and carries nothing more; `cut`: it ends; `delay`: each piece comes 20 s late. */
+  /**
+   * `stall`: the connection stays open but carries no more data; `cut`: it closes; `delay`: each chunk is 20 s late.
+   */
   readonly kind: "stall" | "cut" | "delay";
   readonly direction: "up" | "down";
-  /** So many bytes pass before. */
+  /** How many bytes pass before the fault. */
   readonly afterBytes: number;
-  /** Whether it happens to every connection, and not to the first one only. */
+  /** Whether the fault affects every connection, or only the first. */
   readonly isPersistent?: boolean;
 }
 
-/** A line to a port of this machine. While it holds bytes back, a second passes in each turn. */
+/** Opens a proxy to a local port. While it holds bytes back, fake time advances one second per event loop tick. */
 export async function openFaultyConnection(
   port: number,
   time: FakeTime,
@@ -52,7 +56,7 @@ export async function openFaultyConnection(
             });
         }
       });
-      // Neither end learns that a silent connection is gone.
+      // Neither side learns that a stalled connection has closed.
       from.on("error", () => to.destroy()).on("close", () => isStalled || to.destroy());
     };
     forward(client, target, "up");

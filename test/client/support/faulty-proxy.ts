@@ -1,10 +1,12 @@
+/** A TCP proxy in front of a node that corrupts bytes or breaks connections. */
+
 import { createServer, connect as dial, type Socket } from "node:net";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 
-/** What a wire does to the bytes that pass; answers what arrives, or undefined to break the connection instead. */
+/** Transforms a chunk in transit. Returns the bytes to forward, or undefined to break the connection. */
 export type ByteFault = (bytes: Buffer) => Buffer | undefined;
 
-/** Harms a connection in each direction; called anew for each, so that a harm may count. */
+/** A fault for each direction. Each function is called once per connection, so a fault can keep its own counters. */
 export interface ByteFaults {
   readonly toNode?: () => ByteFault;
   readonly toClient?: () => ByteFault;
@@ -12,7 +14,7 @@ export interface ByteFaults {
 
 const passThrough: ByteFault = (bytes) => bytes;
 
-/** A wire in front of a node's API port that breaks or damages what goes through; answers its URL. It ends with the test. */
+/** Starts a proxy to a node's API port and returns its URL. The proxy stops when the test ends. */
 export async function startFaultyProxy(api: string, { toNode, toClient }: ByteFaults): Promise<string> {
   const forward = (from: Socket, to: Socket, fault: ByteFault) => {
     from.on("data", (bytes: Buffer) => {
@@ -35,7 +37,7 @@ export async function startFaultyProxy(api: string, { toNode, toClient }: ByteFa
   return `http://127.0.0.1:${await listenOnFreePort(server)}`;
 }
 
-/** Flips a bit of the byte that comes after so many others. */
+/** Flips one bit of the byte at offset `count`. */
 export function flipAfter(count: number): ByteFault {
   let seen = 0;
   return (bytes) => {
@@ -48,5 +50,5 @@ export function flipAfter(count: number): ByteFault {
   };
 }
 
-/** The node does what it is asked, and its answer never arrives. */
+/** The node handles the request, but its response never arrives. */
 export const dropResponse: ByteFault = () => undefined;

@@ -1,6 +1,8 @@
+/** Generates large, deterministic test content. */
+
 const chunkBytes = 256 * 1024;
 
-/** So many bytes, the same in every run, made as they are read and never all in memory. */
+/** Yields `sizeBytes` bytes in chunks, without holding them all in memory. */
 export async function* pseudoBytes(sizeBytes: number): AsyncGenerator<Uint8Array> {
   const pattern = Buffer.alloc(chunkBytes);
   for (let at = 0; at < chunkBytes; at++) pattern[at] = (at * 31 + (at >> 8) * 17) % 251;

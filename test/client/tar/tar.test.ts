@@ -11,7 +11,7 @@ import { temporaryFolder } from "../../support/serve.ts";
 const names = [
   "plain.txt",
   `${"long/".repeat(60)}name.txt`,
-  "Zo\u0308e/\u{1f600}.txt", // decomposed, as a Mac has it
+  "Zo\u0308e/\u{1f600}.txt", // decomposed, as on macOS
   "Zo\u00eb/\u{1f600}.txt",
   "a",
   "a b/-c",
@@ -19,7 +19,7 @@ const names = [
   "line\nbreak",
 ];
 
-test("Tar: names, times, modes and bytes come back as they were written", async () => {
+test("Tar: names, times, modes and bytes survive a round trip", async () => {
   const files = names.map((name, at) => ({
     name,
     bytes: Buffer.alloc(at * 300, name),
@@ -34,7 +34,7 @@ test("Tar: names, times, modes and bytes come back as they were written", async 
 });
 
 for (const format of ["pax", "gnu", "ustar", "v7"])
-  test(`Tar: what GNU tar writes in the format ${format} is read`, async (t) => {
+  test(`Tar: reads archives that GNU tar writes in ${format} format`, async (t) => {
     const folder = temporaryFolder(t);
     const own = names.filter((name) => name.length < 90 || format === "pax" || format === "gnu");
     for (const name of own) write(folder, name);
@@ -44,7 +44,7 @@ for (const format of ["pax", "gnu", "ustar", "v7"])
     assert.deepEqual(new Map(found), new Map(own.map((name) => [name, name])));
   });
 
-test("Tar: GNU tar reads what is written here", (t) => {
+test("Tar: GNU tar reads our archives", (t) => {
   const folder = temporaryFolder(t);
   const files = names.map((name) => ({ name, bytes: Buffer.from(name), modifiedMs: 1_600_000_000_250, mode: 0o600 }));
   const { status, stderr } = spawnSync("tar", ["-x", "-C", folder], { input: archiveOf(files) });
@@ -52,7 +52,7 @@ test("Tar: GNU tar reads what is written here", (t) => {
   for (const { name } of files) assert.equal(readFileSync(join(folder, name), "utf8"), name);
 });
 
-test("Tar: what is no file with all its bytes is named as what it is", async (t) => {
+test("Tar: links, sparse files and pipes are reported by their kind", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "file"), "x");
   symlinkSync("file", join(folder, "link"));
@@ -74,7 +74,7 @@ test("Tar: what is no file with all its bytes is named as what it is", async (t)
   }
 });
 
-test("Tar: a name that is not UTF-8 is told as such", async (t) => {
+test("Tar: a name that is not UTF-8 is flagged", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(Buffer.concat([Buffer.from(`${folder}/caf`), Buffer.of(0xe9)]), "x");
   for (const format of ["pax", "gnu"]) {
@@ -97,7 +97,7 @@ test("Tar: times before 1970 and fractions of seconds are read as GNU tar writes
   assert.equal(again?.modifiedMs, -1_000_500);
 });
 
-test("Tar: an archive that was cut off anywhere, or damaged, is refused", async () => {
+test("Tar: a truncated or damaged archive is refused", async () => {
   const archive = archiveOf([
     { name: "a", bytes: Buffer.alloc(700, "a"), modifiedMs: 0, mode: 0o600 },
     { name: "\u00e9", bytes: Buffer.alloc(20, "b"), modifiedMs: 0, mode: 0o600 },
@@ -106,17 +106,17 @@ test("Tar: an archive that was cut off anywhere, or damaged, is refused", async 
     await assert.rejects(all(archive.subarray(0, end), 512), TarError, `cut after ${end} bytes`);
   const damaged = Buffer.from(archive);
   damaged[3] = 0x21;
-  await assert.rejects(all(damaged, 512), /another checksum/);
+  await assert.rejects(all(damaged, 512), /checksum does not match/);
 });
 
-test("Tar: what stands behind the end of an archive is not passed over", async () => {
+test("Tar: data after the end of an archive is refused", async () => {
   const one = archiveOf([{ name: "a", bytes: Buffer.from("a"), modifiedMs: 0, mode: 0o600 }]);
   assert.equal((await all(Buffer.concat([one, Buffer.alloc(9000)]), 512)).length, 1);
   for (const concurrency of [512, 1_000_000])
-    await assert.rejects(all(Buffer.concat([one, one]), concurrency), /more behind the end of the archive/);
+    await assert.rejects(all(Buffer.concat([one, one]), concurrency), /data after the end of the archive/);
 });
 
-test("Tar: a name that ends with / is a file where it has bytes", async () => {
+test("Tar: a name that ends with / is a file if it has content", async () => {
   const facts = { modifiedMs: 0, mode: 0o600 };
   const files = [Buffer.from("x"), Buffer.alloc(0)].map((bytes) => ({ name: "a/", bytes, ...facts }));
   const kinds = (await all(archiveOf(files), 512)).map(({ otherKind }) => otherKind);
@@ -128,7 +128,7 @@ function write(folder: string, name: string): void {
   writeFileSync(join(folder, name), name);
 }
 
-test("Tar: records that come in many headers are bounded together, for one file and for all", async () => {
+test("Tar: the size limit for pax records spans all headers, both per file and global", async () => {
   const headOf = (at: number, type: string) => {
     const records = new Map([[`note${at}`, "a".repeat(400_000)]]);
     const head = tarHead({ name: "a", sizeBytes: 0, modifiedMs: 0, mode: 0, records });

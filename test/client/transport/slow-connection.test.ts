@@ -4,7 +4,9 @@ import { test } from "node:test";
 import { type NodeHttp, NodeUpload, sendBytes } from "../../../client/transport/node-upload.ts";
 import { platformTransport } from "../../../client/transport/platform.ts";
 
-/** Sends 150,000 bytes to a node that does `onWrite` with each piece; it tells what happened, and its answer. */
+/**
+ * Sends 150,000 bytes to a fake node that calls `onWrite` for each chunk. Returns the events and the response status.
+ */
 async function sendTo(
   status: number,
   onWrite: (answer: () => void, onTaken: () => void) => void,
@@ -34,19 +36,19 @@ async function sendTo(
   return { events, status: sent.status };
 }
 
-test("Library: of bytes in memory each piece that leaves tells that the node is not silent", async () => {
-  // A slow line takes the next piece only then.
+test("Library: each sent chunk of an in-memory body counts as activity", async () => {
+  // A slow connection accepts the next chunk only on a later tick.
   const { events } = await sendTo(200, (_, onTaken) => setImmediate(onTaken));
   assert.deepEqual(events, ["65536 bytes", "moved", "65536 bytes", "moved", "18928 bytes", "moved"]);
 });
 
-test("Library: bytes in memory that a node has refused are not sent to their end", async () => {
+test("Library: the rest of an in-memory body is not sent after the node refuses it", async () => {
   const { events, status } = await sendTo(413, (answer) => answer());
   assert.equal(status, 413);
   assert.deepEqual(events, ["65536 bytes", "destroyed"]);
 });
 
-test("Library: a `100 Continue` tells that the node is not silent, however late it comes", () => {
+test("Library: a `100 Continue` counts as activity, however late it arrives", () => {
   const request = new EventEmitter();
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
@@ -56,7 +58,7 @@ test("Library: a `100 Continue` tells that the node is not silent, however late 
   assert.equal(moves, 1);
 });
 
-test("Library: small files in memory are sent by the `fetch` that a program has put in its place", async (t) => {
+test("Library: small in-memory files are sent through a replaced global `fetch`", async (t) => {
   const sent: number[] = [];
   t.mock.method(globalThis, "fetch", async (_: string, { body }: { readonly body: Uint8Array }) => {
     sent.push(body.length);

@@ -18,7 +18,7 @@ const sizeBytes = 8 * 1024 * 1024;
 const open = () => pseudoBytes(sizeBytes);
 const inParts = { inParts: true, size: sizeBytes };
 
-describe("Library: deposits in parts", async () => {
+describe("Library: resumable uploads", async () => {
   const api = await startApi({ maxFileBytes: 2 * sizeBytes });
   const direct = `http://127.0.0.1:${api.port}`;
   const retries: Retry[] = [];
@@ -30,8 +30,8 @@ describe("Library: deposits in parts", async () => {
     });
   const client = clientOf(direct);
 
-  test("a broken connection costs only the rest", async () => {
-    // No connection carries more than a third: who began anew each time would never end.
+  test("after a broken connection, only the rest is sent", async () => {
+    // No connection carries more than a third of the file, so restarting from zero would never finish.
     const breaking = await startFaultyProxy(direct, {
       toNode: () => {
         let passed = 0;
@@ -54,7 +54,7 @@ describe("Library: deposits in parts", async () => {
     assert.deepEqual(await (await client.get("broken")).bytes(), await new Response(toReadableStream(open())).bytes());
   });
 
-  test("a network that is away for longer than a request is repeated costs only the rest, too", async () => {
+  test("after an outage longer than the retry timeout, only the rest is sent", async () => {
     let passed = 0;
     let isAway = false;
     const breaking = await startFaultyProxy(direct, {
@@ -69,7 +69,7 @@ describe("Library: deposits in parts", async () => {
     api.server.on("request", ({ url }) => (begun += url === "/v1/uploads" ? 1 : 0));
     let lastPauseMs = 0;
     const onRetry = ({ pauseMs }: Retry) => {
-      // Pauses grow until a request is given up. The next one finds the network back.
+      // The backoff grows until a request times out. The network is back for the next request.
       if (lastPauseMs >= 200 && pauseMs <= 100) isAway = false;
       lastPauseMs = pauseMs;
     };
@@ -78,7 +78,7 @@ describe("Library: deposits in parts", async () => {
     assert.equal(begun, 1);
   });
 
-  test("what was interrupted is gone on with by a later call, if the source begins as it did, and the same is wished for", async () => {
+  test("a later call resumes an interrupted upload if the source has the same prefix and the options match", async () => {
     const interrupted = async (name: string): Promise<PausedUpload> => {
       let passed = 0;
       const interruption = new AbortController();
@@ -127,7 +127,7 @@ describe("Library: deposits in parts", async () => {
     const kept: PausedUpload[] = [];
     const ended = async function* () {
       interruption.abort();
-      interruption.signal.throwIfAborted(); // as a file does that is read with the same signal
+      interruption.signal.throwIfAborted(); // like a file that is read with the same signal
       yield* open();
     };
     const again = put("twice", ended, {
@@ -136,11 +136,11 @@ describe("Library: deposits in parts", async () => {
       onPaused: (upload) => kept.push(upload),
     });
     await assert.rejects(again, { name: "AbortError" });
-    assert.deepEqual(kept, [early], "an interruption before anything was sent leaves it as it was");
+    assert.deepEqual(kept, [early], "an interruption before any byte is sent keeps the paused upload unchanged");
     assert.deepEqual(await put("twice", open, { paused: early }), { outcome: "created", isRest: true });
   });
 
-  test("a source that has other bytes when it is read again is not deposited as a mixture", async () => {
+  test("a source that returns different bytes when it is reread is not deposited", async () => {
     let connections = 0;
     const breaking = await startFaultyProxy(direct, {
       toNode: () => {
@@ -153,12 +153,15 @@ describe("Library: deposits in parts", async () => {
       const isOther = ++readings > 1;
       for await (const piece of open()) yield isOther ? piece.map((byte) => ~byte) : piece;
     };
-    await assert.rejects(clientOf(breaking).put("changing", changing, inParts), /other bytes when it was read again/);
+    await assert.rejects(
+      clientOf(breaking).put("changing", changing, inParts),
+      /different bytes when it was read again/,
+    );
     assert.ok(readings > 2, `${readings} readings`);
     await assert.rejects(client.stat("changing"), { slug: "file-not-found" });
   });
 
-  test("refusals and outcomes are those of a whole deposit", async () => {
+  test("refusals and outcomes are the same as for a deposit in one request", async () => {
     const { etag } = await client.put("standing", "x");
     retries.splice(0);
     await assert.rejects(client.put("standing", open, { ...inParts, ifNoneMatch: "*" }), {
@@ -175,7 +178,7 @@ describe("Library: deposits in parts", async () => {
     assert.equal((await client.put("standing", open, { ...inParts, waitSeconds: 5 })).outcome, "unchanged");
   });
 
-  test("a source that fails, or has another size than it said, is no node's fault", async () => {
+  test("a source that fails or has the wrong size is not treated as a node failure", async () => {
     const failing = async function* () {
       yield new Uint8Array(1000);
       throw new Error("the disk broke");
@@ -189,7 +192,7 @@ describe("Library: deposits in parts", async () => {
   });
 });
 
-test("Library: a large file for which its node has room, but not for its parts besides, is deposited at once", async () => {
+test("Library: a large file is deposited in one request if the node has no space for a resumable upload", async () => {
   const api = await startApi();
   const size = 64 * 1024 * 1024;
   api.service.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
@@ -200,5 +203,9 @@ test("Library: a large file for which its node has room, but not for its parts b
       { size, replicas: 1, ...options },
     );
   assert.equal((await put({})).outcome, "created");
-  await assert.rejects(put({ inParts: true }), { slug: "not-enough-space" }, "who wants parts is told");
+  await assert.rejects(
+    put({ inParts: true }),
+    { slug: "not-enough-space" },
+    "an explicitly resumable upload does not fall back",
+  );
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: a key is made with its limits, listed without its secret, and removed", async () => {
+test("Command line: a key is created with its limits, listed without its secret, and removed", async () => {
   const { run } = await startCliUser();
   const made = await run(["key", "add", "phone", "--can", "read", "--folder", "photos", "--expires", "30d"]);
   const [keyId = "", secret = "", ...more] = made.stdout.trim().split("\n");

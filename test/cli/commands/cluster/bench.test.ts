@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { bundled } from "../../../support/node-bundle.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: bench that is interrupted leaves none of its files", async () => {
+test("Command line: an interrupted bench removes all its files", async () => {
   const { api, client, environment } = await startCliUser();
   const child = spawn(process.execPath, [bundled("main"), "bench", "--quiet", "--seconds", "600"], {
     env: { ...process.env, ...environment },
@@ -17,7 +17,7 @@ test("Command line: bench that is interrupted leaves none of its files", async (
   api.service.deposit = async (request) => {
     const answer = await deposit(request);
     if (++deposits === 100) child.kill("SIGINT");
-    if (deposits >= 100) await delay(300); // deposited, and not answered before the signal is there
+    if (deposits >= 100) await delay(300); // the file is stored, but the response arrives after the signal
     return answer;
   };
   assert.deepEqual(await once(child, "exit"), [130, null]);

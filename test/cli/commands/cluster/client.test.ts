@@ -4,7 +4,7 @@ import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: a client is removed with its files, after its numbers were told", async () => {
+test("Command line: client remove reports the client's usage, and with --force removes it with its files", async () => {
   const { environment, client, api } = await startCliUser();
   const { clientId } = api.client;
   for (const name of ["a", "b", "c"]) await client.put(name, name);

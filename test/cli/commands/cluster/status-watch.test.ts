@@ -8,7 +8,7 @@ import { bundled } from "../../../support/node-bundle.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: status --watch goes on until it is told to end, also without events and without a terminal", async (t) => {
+test("Command line: status --watch runs until it is interrupted, even without events or a terminal", async (t) => {
   const { client, environment } = await startCliUser();
   const status = JSON.stringify(await client.cluster());
   let looks = 0;
@@ -29,7 +29,7 @@ test("Command line: status --watch goes on until it is told to end, also without
   assert.deepEqual(await exited, [0, null]);
 });
 
-test("Command line: status --watch ends where asking again does not help", async () => {
+test("Command line: status --watch exits on an error that a retry cannot fix", async () => {
   const { environment } = await startCliUser();
   const { code, stderr } = await runDeposito(["status", "--watch"], { ...environment, DEPOSITO_ADMIN_TOKEN: "wrong" });
   assert.deepEqual([code, stderr.match(/^error: /gm)?.length], [4, 1], stderr);

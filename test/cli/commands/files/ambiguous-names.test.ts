@@ -9,11 +9,11 @@ import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-describe("Command line: what a name stands for", async () => {
+describe("Command line: which files a name selects", async () => {
   const { client, environment, run } = await startCliUser();
   const names = async (prefix: string) => (await client.page({ prefix })).records.map(({ name }) => name);
 
-  test("rm -r of a name that a file and a folder have asks about both, and removes one of them only where it is named", async (t) => {
+  test("rm -r of a name that is both a file and a folder asks about both, and either can be removed alone", async (t) => {
     const folder = temporaryFolder(t);
     const all = ["album", "album/1", "album/2"];
     const deposit = async () => await Promise.all(all.map((name) => client.put(name, name)));
@@ -22,10 +22,10 @@ describe("Command line: what a name stands for", async () => {
     assert.equal(refused.code, 2);
     assert.match(
       refused.stderr,
-      /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ the folder/,
+      /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ removes the folder/,
     );
     const asked = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
-    await asked.waitFor("Remove the file album, and all 2 files under album/? (y/N)");
+    await asked.waitFor("Remove the file album and all 2 files under album/? (y/N)");
     asked.press("enter");
     assert.equal(await asked.exited, 0);
     assert.deepEqual(await names("album"), all);
@@ -39,7 +39,7 @@ describe("Command line: what a name stands for", async () => {
     assert.deepEqual(await names("album"), []);
   });
 
-  test("rm -r removes what was there when it asked: what came or was replaced before the answer stays, whatever the clocks say", async (t) => {
+  test("rm -r keeps files that were added or replaced during its prompt, regardless of clock skew", async (t) => {
     const ahead = t.mock.method(systemClock, "wallMs", () => Date.now() + 3_600_000);
     await client.put("year/1", "1");
     ahead.mock.restore();
@@ -53,9 +53,9 @@ describe("Command line: what a name stands for", async () => {
     assert.equal((await run(["rm", "-rf", "year/"])).code, 0);
   });
 
-  test("get . brings back what put . deposited, but for a name that was a file and is a folder now", async (t) => {
+  test("get . retrieves what put . deposited, except a file whose name has become a folder", async (t) => {
     const [home, back] = [temporaryFolder(t), temporaryFolder(t)];
-    assert.match((await run(["get", "."], { folder: back })).stderr, /nothing is deposited yet/);
+    assert.match((await run(["get", "."], { folder: back })).stderr, /no files have been deposited yet/);
     mkdirSync(join(home, "docs", "notes"), { recursive: true });
     for (const name of [".hidden", "a.txt", "docs/1.txt", "docs/notes/monday"]) writeFileSync(join(home, name), name);
     await client.put("docs/notes", "of yesterday");
@@ -64,7 +64,10 @@ describe("Command line: what a name stands for", async () => {
       assert.match((await run(["get", all], { folder: back })).stderr, /hint: deposito get \. retrieves everything/);
     const { code, stderr } = await run(["get", "."], { folder: back });
     assert.equal(code, 5);
-    assert.match(stderr, /docs\/notes would be a file where docs\/notes\/monday needs a folder\nhint: .* --output/);
+    assert.match(
+      stderr,
+      /cannot save docs\/notes as a file: docs\/notes\/monday needs a folder at that path\nhint: .* --output/,
+    );
     const here = readdirSync(back, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
     assert.deepEqual(here.map(({ name }) => name).sort(), [".hidden", "1.txt", "a.txt", "monday"]);
     assert.equal((await run(["get", "docs/notes", "--output", "old"], { folder: back })).code, 0);
@@ -72,7 +75,7 @@ describe("Command line: what a name stands for", async () => {
     assert.equal((await run(["get", "./"], { folder: back })).code, 0);
   });
 
-  test("a deposit of a home folder leaves out, and names, what is deposito's own; who names that means it", async (t) => {
+  test("put of a home folder skips and reports deposito's own data, unless that data is named explicitly", async (t) => {
     const home = temporaryFolder(t);
     const own = {
       XDG_CONFIG_HOME: join(home, ".config"),
@@ -107,7 +110,7 @@ describe("Command line: what a name stands for", async () => {
       "home/shop/secrets.env",
     ]);
     for (const place of [".config/deposito", "data/deposito", "trial", "node"])
-      assert.match(stderr, new RegExp(`^left out: ${place.replaceAll(".", "\\.")}, `, "m"));
+      assert.match(stderr, new RegExp(`^skipped ${place.replaceAll(".", "\\.")}, `, "m"));
     assert.equal((await put("trial")).code, 0);
     assert.deepEqual(await names("home/trial/"), [
       "home/trial/n1.log",
@@ -116,7 +119,7 @@ describe("Command line: what a name stands for", async () => {
     ]);
   });
 
-  test("what a killed get has left is neither deposited nor left for ever; what another one is writing stays", async (t) => {
+  test("partial downloads are never deposited; those of a dead process are deleted, and those in progress are kept", async (t) => {
     const folder = temporaryFolder(t);
     const own = newPartialPath(folder);
     const released = join(folder, ".deposito-0123456789abcdef.part");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { HttpClient } from "../../../api/s3/support/http-client.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: cp copies files and folders in the cluster, with all that is said of them", async () => {
+test("Command line: cp copies files and folders within the cluster, with their metadata", async () => {
   const { client, run } = await startCliUser();
   const said = { contentType: "text/x-cat", description: "the cat", sourceModifiedAt: "2020-02-03T04:05:06.789Z" };
   await client.put("photos/cat", "miaow", { ...said, replicas: 1 });
@@ -23,7 +23,7 @@ test("Command line: cp copies files and folders in the cluster, with all that is
   assert.equal((await run(["cp", "photos/", "photos/deep/"])).code, 2);
 });
 
-test("Library: a copy honours the conditions of both files, and counts once", async () => {
+test("Library: a copy honours the preconditions of both source and destination", async () => {
   const { client } = await startCliUser();
   const first = await client.put("a", "first");
   const other = await client.put("b", "other");
@@ -36,7 +36,7 @@ test("Library: a copy honours the conditions of both files, and counts once", as
   assert.equal(await (await client.get("b")).text(), "first");
 });
 
-test("HTTP: a repeated copy gets its first answer, whatever became of the source; a key reads and writes only what it may", async () => {
+test("HTTP: a retried copy returns the stored response even if the source is gone, and a key's limits apply to both files", async () => {
   const { api, client } = await startCliUser();
   const httpClient = await HttpClient.open(api.cluster, 0);
   await client.put("a", "first");
@@ -69,13 +69,13 @@ test("HTTP: a repeated copy gets its first answer, whatever became of the source
   assert.equal((await copy("b", "private/b", ofFolder)).status, 404);
 });
 
-test("Command line: cp says when it replaced a file", async () => {
+test("Command line: cp reports a file that it replaced", async () => {
   const { client, run } = await startCliUser();
   for (const name of ["a", "b"]) await client.put(name, name);
   assert.equal((await run(["cp", "a", "b"])).stdout, "copied  a → b\nreplaced  b\n");
 });
 
-test("Command line: cp --new names the file that exists, and the option", async () => {
+test("Command line: the error of cp --new names the existing file and the option", async () => {
   const { client, run } = await startCliUser();
   for (const name of ["p/top", "p/.env", "q/top"]) await client.put(name, name);
   for (const [from, to, existing] of [

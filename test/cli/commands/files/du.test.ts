@@ -6,7 +6,7 @@ import { adminToken } from "../../../api/support/running-api.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: du shows what each folder takes, and how much of the quota is left", async () => {
+test("Command line: du shows the size of each folder and the quota usage", async () => {
   const { api, client, run } = await startCliUser();
   for (const name of ["a", "photos/1", "photos/2026/2"]) await client.put(name, "x".repeat(2048), { replicas: 3 });
   const whole = await run(["du"]);
@@ -22,7 +22,7 @@ test("Command line: du shows what each folder takes, and how much of the quota i
     ],
   );
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
-  assert.match((await run(["du", "."])).stdout, /\n6\.0 KiB of the quota of 1\.0 MiB are taken\n$/);
+  assert.match((await run(["du", "."])).stdout, /\n6\.0 KiB of the 1\.0 MiB quota used\n$/);
   const { stdout } = await run(["du", "photos", "--json"]);
   const lines = stdout
     .trimEnd()
@@ -46,7 +46,7 @@ test("Command line: du and client ls count noncurrent S3 versions towards the qu
   for (const name of ["bucket/a", "plain"]) for (const size of [4096, 1024]) await client.put(name, "x".repeat(size));
   assert.match(
     (await run(["du"])).stdout,
-    /\n6\.0 KiB of the quota of 10\.0 KiB are taken, 4\.0 KiB by noncurrent S3 versions\n$/,
+    /\n6\.0 KiB of the 10\.0 KiB quota used, 4\.0 KiB by noncurrent S3 versions\n$/,
   );
   const listed = await runDeposito(["client", "ls"], { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   assert.match(listed.stdout, /6\.0 KiB +10\.0 KiB/);

@@ -12,7 +12,7 @@ describe("Commands on a folder of more than one page", async () => {
   const names = Array.from({ length: 450 }, (_, at) => `many/${1000 + at}`);
   await Array.fromAsync(client.putMany(names.map((name) => ({ name, source: "x" }))));
 
-  /** Has 300 names on a page. What is asked of the node from now on, in order; the same in a row once, but for lists. */
+  /** Limits pages to 300 names and records the node's calls in order. Consecutive calls of `call` are recorded once. */
   function watch(t: TestContext, call: "changeBatch" | "retrieve"): string[] {
     const asked: string[] = [];
     const list = api.service.list.bind(api.service);
@@ -28,14 +28,14 @@ describe("Commands on a folder of more than one page", async () => {
     return asked;
   }
 
-  test("get retrieves what one page lists before it asks for the next, and keeps no list of all", async (t) => {
+  test("get retrieves the files of one page before it lists the next, so it never holds the whole list", async (t) => {
     const asked = watch(t, "retrieve");
     const { stdout, code } = await run(["get", "many/", "--output", "-"]);
     assert.deepEqual([code, stdout.length], [0, names.length]);
     assert.deepEqual(asked, ["list", "list", "list", "retrieve", "list", "retrieve"]);
   });
 
-  test("rm removes all of them by few requests", async (t) => {
+  test("rm removes all the files in a few requests", async (t) => {
     const asked = watch(t, "changeBatch");
     let requests = 0;
     const count = ({ url = "" }) => {
@@ -50,7 +50,7 @@ describe("Commands on a folder of more than one page", async () => {
   });
 });
 
-describe("Commands that bring many small files here", async () => {
+describe("Commands that download many small files", async () => {
   const { api, client, run } = await startCliUser();
   const files = new Map(Array.from({ length: 60 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
   await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
@@ -64,7 +64,7 @@ describe("Commands that bring many small files here", async () => {
         .map((name) => [name, readFileSync(join(folder, name), "utf8")]),
     );
 
-  test("get has them by few requests, and asks by itself for one that does not come with the others", async (t) => {
+  test("get downloads them in a few requests, and requests a file that is missing from the batch separately", async (t) => {
     const folder = temporaryFolder(t);
     asked = [];
     const retrieve = api.service.retrieve.bind(api.service);
@@ -78,7 +78,7 @@ describe("Commands that bring many small files here", async () => {
     assert.deepEqual(singly(), ["/v1/files/small/120"]);
   });
 
-  test("get asks for none that is here with the bytes that were listed, and has the others", async (t) => {
+  test("get skips local files that match the listed digest, and downloads the others", async (t) => {
     const folder = temporaryFolder(t);
     const get = () => run(["get", "small/", "--output", folder, "--json"]);
     assert.equal((await get()).code, 0);
@@ -98,7 +98,7 @@ describe("Commands that bring many small files here", async () => {
     assert.deepEqual([contentOf(join(folder, "small")), singly()], [files, []]);
   });
 
-  test("sync has them by few requests, and replaces what is here with other bytes", async (t) => {
+  test("sync downloads them in a few requests, and replaces local files that differ", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "101"), "other bytes");
     asked = [];

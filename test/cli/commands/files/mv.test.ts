@@ -13,7 +13,7 @@ test("Command line: mv of a file to a folder's name moves it into the folder, un
   assert.match((await run(["mv", "dog.jpg", "photos"])).stdout, /dog\.jpg → photos\n/);
 });
 
-test("Command line: mv gives files and folders other names, with the same bytes, and replaces only what it may", async () => {
+test("Command line: mv renames files and folders, keeps their content, and replaces nothing with --new", async () => {
   const { client: files, environment } = await startCliUser();
   const run = async (...args: string[]) => {
     const { code, stdout, stderr } = await runDeposito(["mv", ...args], environment);
@@ -38,11 +38,15 @@ test("Command line: mv gives files and folders other names, with the same bytes,
   assert.match(String((await run("kept", "other"))[2]), /kept is a folder\nhint: deposito mv kept\/ other\/ moves/);
 });
 
-test("Command line: mv of a folder to the one above it loses no file of a folder in it that has the same name", async () => {
+test("Command line: mv of a folder into its parent loses no file of a subfolder with the same name", async () => {
   const { client: files, run } = await startCliUser();
   for (const name of ["a/b/b/f", "a/b/f"]) await files.put(name, `bytes of ${name}`);
   const { code, stderr } = await run(["mv", "a/b/", "a/"]);
-  assert.deepEqual([code, /hint: deposito mv a\/b\/b\/ a\/b\/b-2\/ /.test(stderr)], [5, true], stderr);
+  assert.deepEqual(
+    [code, /hint: rename the subfolder first: deposito mv a\/b\/b\/ a\/b\/b-2\/\n/.test(stderr)],
+    [5, true],
+    stderr,
+  );
   for (const [from, to] of [
     ["a/b/b/", "a/b/b-2/"],
     ["a/b/", "a/"],
@@ -56,7 +60,7 @@ test("Command line: mv of a folder to the one above it loses no file of a folder
   ]);
 });
 
-test("Command line: mv says when it replaced a file", async () => {
+test("Command line: mv reports a file that it replaced", async () => {
   const { client, run } = await startCliUser();
   for (const name of ["a", "b", "c"]) await client.put(name, name);
   assert.equal((await run(["mv", "a", "b"])).stdout, "moved  a → b\nreplaced  b\n");
@@ -65,21 +69,21 @@ test("Command line: mv says when it replaced a file", async () => {
   assert.deepEqual([await replaced("b", "c"), await replaced("c", "d")], [true, false]);
 });
 
-test("Command line: mv of a folder stops after one timeout where the cluster takes no move", async () => {
+test("Command line: mv of a folder stops after one timeout if the cluster accepts no moves", async () => {
   const { api, client, run } = await startCliUser();
   const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
   await Array.fromAsync(client.putMany(files));
   const tried = new Set<string>();
   api.service.changeBatch = async (_asked, changes) => {
     for (const { name } of changes) tried.add(name);
-    throw new DepositoError("no-quorum", "the group is being upgraded, and does not take this yet: ask again");
+    throw new DepositoError("no-quorum", "the cluster is being upgraded; retry the request later");
   };
   const { code, stderr } = await run(["mv", "old/", "new/", "--patience", "0"]);
   assert.deepEqual([code, stderr.match(/^error: .*being upgraded/gm)?.length], [6, 1]);
   assert.ok(tried.size > 0 && tried.size < files.length, "only the files that were in flight are tried");
 });
 
-test("Command line: mv of a folder moves its files in few entries of the log, and reports each", async () => {
+test("Command line: mv of a folder moves its files in a few log entries, and reports each file", async () => {
   const { client, run } = await startCliUser();
   const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
   await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
@@ -92,7 +96,7 @@ test("Command line: mv of a folder moves its files in few entries of the log, an
   assert.match(refused.stderr, /old\/7/);
   const { version } = await client.stat("new/0");
   assert.deepEqual(results[0], { name: "old/0", outcome: "moved", to: "new/0", version, replaced: false });
-  assert.ok(new Set(results.map((each) => each.version)).size < 5, "a version is an entry of the log");
+  assert.ok(new Set(results.map((each) => each.version)).size < 5, "each version number is one log entry");
   assert.equal((await run(["mv", "old/", "new/"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
 });
 
@@ -103,5 +107,5 @@ test("Command line: mv of a folder names each locked file, and moves the others"
   for (const name of ["old/a", "old/c"]) await setLegalHold(person, name);
   const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
   assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
-  assert.match(stderr, /old\/a stays, under legal hold\n.*old\/c stays/);
+  assert.match(stderr, /old\/a was not removed: it is under legal hold\n.*old\/c was not removed/);
 });

@@ -4,12 +4,12 @@ import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: a folder is published with its pages, listed, and private again", async () => {
+test("Command line: a folder is published with its index and error pages, listed, and unpublished", async () => {
   const { client, run } = await startCliUser();
   const options = ["--as", "site", "--list", "--index", "index.html", "--error", "404.html"];
   const { code, stdout, stderr } = await run(["publish", "pages", ...options]);
   assert.deepEqual([code, stdout], [0, "site\n"], stderr);
-  assert.match(stderr, /No node speaks S3/);
+  assert.match(stderr, /No node has S3 enabled/);
   const pages = { indexPage: "index.html", errorPage: "404.html" };
   assert.deepEqual(await client.publicFolders(), [
     { folder: "pages/", name: "site", url: null, files: "all", list: true, ...pages },
@@ -20,16 +20,16 @@ test("Command line: a folder is published with its pages, listed, and private ag
   assert.equal((await run(["publish", "/"])).code, 2);
 });
 
-test("Command line: a public folder is at a host of its own where S3 has a domain, since pages need one", async () => {
+test("Command line: a public folder gets its own host name if S3 has a domain, because web pages need one", async () => {
   const s3 = { url: "https://s3.example.org:8443", domains: ["pages.example.org"] };
   const { port, client: owner } = await startApi({ s3 });
   const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...owner });
   assert.equal((await client.publish("site/")).url, "https://site.pages.example.org:8443/");
   const dotted = await client.publish("docs/", { name: "docs.v2" });
-  assert.equal(dotted.url, "https://s3.example.org:8443/docs.v2/", "no certificate is for two levels");
+  assert.equal(dotted.url, "https://s3.example.org:8443/docs.v2/", "a wildcard certificate covers only one label");
 });
 
-test("Command line: unpublish names the public folder above that is in its way, and those below that it ends", async () => {
+test("Command line: unpublish names the public parent folder that blocks it, and the subfolders that it also unpublishes", async () => {
   const { client, run } = await startCliUser();
   for (const folder of ["site/", "site/docs/", "site2/"])
     await client.publish(folder, { name: `${folder.replaceAll("/", "-")}x` });
@@ -44,7 +44,7 @@ test("Command line: unpublish names the public folder above that is in its way, 
   );
 });
 
-test("Command line: unpublish of a folder with nothing public says so, and names what is public", async () => {
+test("Command line: unpublish of a private folder reports that, and lists the public folders", async () => {
   const { client, run } = await startCliUser();
   assert.equal((await run(["unpublish", "pbu/"])).stdout, "nothing in pbu/ was public\n");
   await client.publish("pub/");
@@ -52,7 +52,7 @@ test("Command line: unpublish of a folder with nothing public says so, and names
   assert.deepEqual([code, stdout], [0, "nothing in pbu/ was public\npub/ is still public\n"]);
 });
 
-test("Command line: publish asks for --as where the folder's name cannot be its public name", async () => {
+test("Command line: publish suggests --as if the folder's name is not a valid public name", async () => {
   const { run } = await startCliUser();
   const { code, stderr } = await run(["publish", "site/a/"]);
   assert.equal(code, 1);

@@ -47,7 +47,7 @@ test("revert: --dry-run of a file names the version, and changes nothing", async
   assert.equal((await run(["revert", "a", "--dry-run", "--to", "99999"])).code, 3);
 });
 
-test("revert: --as-of of a file reverts it, and no file whose name only begins with its name", async () => {
+test("revert: --as-of of a file does not touch other files whose names start with its name", async () => {
   const { client, run, mark, contents } = await startWithVersions();
   for (const name of ["a", "a.txt", "gone"]) await client.put(name, "old");
   const then = mark();
@@ -62,7 +62,7 @@ test("revert: --as-of of a file reverts it, and no file whose name only begins w
   assert.deepEqual(await contents(), { a: "old", "a.txt": "new", gone: "old" });
 });
 
-test("revert: --as-of fails where it finds nothing, or the content of that time is not kept", async () => {
+test("revert: --as-of fails if it finds no file, or if the content from that time is not kept", async () => {
   const { client, run, mark } = await startWithVersions();
   await client.rules.set({ folder: "unkept/", keepVersionsDays: 0 });
   await client.put("unkept/a", "old");
@@ -72,7 +72,7 @@ test("revert: --as-of fails where it finds nothing, or the content of that time 
     assert.equal((await run(["revert", name, "--as-of", then])).code, 3, name);
 });
 
-test("revert: the undo command that it prints restores what it deleted, by the nodes' clock", async () => {
+test("revert: the printed undo command uses the nodes' clock and restores the deleted files", async () => {
   const { client, run, mark, contents } = await startWithVersions();
   await client.put("photos/a", "old");
   const then = mark();
@@ -103,7 +103,7 @@ test("revert: on a terminal it asks before it deletes files", async (t) => {
   }
 });
 
-test("revert: --as-of of a file names the way out where the node does not know it", async () => {
+test("revert: --as-of of a file suggests an alternative if the node is too old to support it", async () => {
   const { api, client, run } = await startWithVersions();
   await client.put("a", "bytes");
   const revertFolder = () => Promise.reject(new DepositoError("invalid-body", 'Unrecognized key: "exact"'));
@@ -121,9 +121,9 @@ test("revert: --as-of undoes renames, and names the files without calling a rena
   mark();
   const { code, stdout } = await run(["revert", "d/", "--as-of", then]);
   assert.deepEqual([code, await contents()], [0, { "d/plan": "plan" }]);
-  assert.match(stdout, /^reverted to .+:\n1 file is what it was\n {2}d\/plan\n/);
-  assert.match(stdout, /1 later name is gone \(a file renamed within the folder has its name back;/);
-  assert.doesNotMatch(stdout, /later file is deleted/);
+  assert.match(stdout, /^reverted to .+:\n1 file was reverted\n {2}d\/plan\n/);
+  assert.match(stdout, /1 later name was removed \(a file renamed within the folder has its old name back;/);
+  assert.doesNotMatch(stdout, /later file was deleted/);
 });
 
 test("revert: --as-of names the files that it cannot restore, and so does a dry run", async () => {
@@ -134,7 +134,7 @@ test("revert: --as-of names the files that it cannot restore, and so does a dry 
   await client.versions.remove("d/purged");
   const dry = await run(["revert", "d/", "--as-of", then, "--dry-run"]);
   assert.equal(dry.code, 3);
-  assert.match(dry.stdout, /1 file stays as it is: .*\n {2}d\/purged\n$/);
+  assert.match(dry.stdout, /1 file was not reverted: .*\n {2}d\/purged\n$/);
   const { code, stdout } = await run(["revert", "d/", "--as-of", then, "--json"]);
   assert.equal(code, 3);
   assert.partialDeepStrictEqual(JSON.parse(stdout), {
@@ -144,7 +144,7 @@ test("revert: --as-of names the files that it cannot restore, and so does a dry 
   });
 });
 
-test("revert: --as-of a time before the history begins fails for a folder, but not for a file that is unchanged", async () => {
+test("revert: --as-of a time before the history starts fails for a folder, but not for an unchanged file", async () => {
   const { clock, client, run, mark } = await startWithVersions();
   await client.put("d/a", "old");
   const then = mark();
@@ -158,7 +158,7 @@ test("revert: --as-of a time before the history begins fails for a folder, but n
   assert.equal((await run(["revert", "d/a", "--as-of", then])).code, 0);
 });
 
-test("revert: without a version it takes what the name had last, also after a move or a revert", async () => {
+test("revert: without a version it restores the name's previous content, also after a move or a revert", async () => {
   const { client, run, contents } = await startWithVersions();
   for (const text of ["older", "last"]) await client.put("log", text);
   await client.move("log", "log.1");
@@ -171,14 +171,14 @@ test("revert: without a version it takes what the name had last, also after a mo
   }
 });
 
-test("revert: it takes no older version in place of one that was moved and is gone", async () => {
+test("revert: it does not fall back to an older version if the last one was moved and purged", async () => {
   const { client, run, contents } = await startWithVersions();
   for (const text of ["older", "last"]) await client.put("a", text);
   await client.move("a", "b");
   await run(["rm", "--forever", "b"]);
   const { code, stderr } = await run(["revert", "a"]);
   assert.deepEqual([code, await contents()], [3, {}]);
-  assert.match(stderr, /of a was moved, and is not kept any more/);
+  assert.match(stderr, /of a was moved, and is either no longer kept under its new name/);
 });
 
 test("history: shows moves and deletions between the versions, and with --json only the versions", async () => {
@@ -218,7 +218,7 @@ test("revert: of a file without versions it suggests no rule that would shorten 
   assert.match(stderr, /hint: .*deposito rule ls/);
 });
 
-test("revert: --as-of says that a file which was moved in from outside is deleted", async () => {
+test("revert: --as-of reports that a file moved in from outside the folder is deleted", async () => {
   const { client, run, mark, contents } = await startWithVersions();
   for (const name of ["d/a", "outside/b"]) await client.put(name, "old");
   const then = mark();
@@ -227,7 +227,7 @@ test("revert: --as-of says that a file which was moved in from outside is delete
   mark();
   for (const more of [["--dry-run"], []]) {
     const { stdout } = await run(["revert", "d/", "--as-of", then, ...more]);
-    assert.match(stdout, /moved in from outside (is|would be) deleted.*\n {2}d\/b\n/);
+    assert.match(stdout, /moved in (was|would be) deleted.*\n {2}d\/b\n/);
   }
   assert.deepEqual(await contents(), { "d/a": "old" });
   mark();

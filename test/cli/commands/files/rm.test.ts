@@ -27,7 +27,7 @@ test("rm: -r --forever deletes the versions of files that were deleted or moved 
   );
 });
 
-test("rm: -r --forever of a folder that has only versions needs a confirmation, which counts them", async () => {
+test("rm: -r --forever of a folder that has only noncurrent versions requires a confirmation, which counts them", async () => {
   const { run, versions } = await startWithDeleted("docs/a", "docs/b");
   for (const name of ["docs", "docs/"]) {
     const { code, stderr } = await run(["rm", "-r", "--forever", name]);
@@ -46,7 +46,7 @@ test("rm: --forever --if-match keeps the versions of a file that does not match"
 });
 
 for (const hasPurges of [true, false])
-  test(`rm: -r --forever names the locked versions that stay, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
+  test(`rm: -r --forever names the locked versions that it keeps, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
     const person = await startWithDeleted("docs/gone");
     const { api, client, run, versions } = person;
     for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
@@ -55,11 +55,11 @@ for (const hasPurges of [true, false])
     api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
     const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
     assert.deepEqual([code, await versions()], [4, ["docs/held"]], stderr);
-    assert.match(stderr, /^error: version \d+ of docs\/held stays, under legal hold\n$/);
+    assert.match(stderr, /^error: version \d+ of docs\/held was not removed: it is under legal hold\n$/);
     assert.deepEqual(stdout.match(/docs\/\w+/g), ["docs/held", "docs/here", "docs/gone"]);
   });
 
-test("rm: -r --forever keeps the history of a file that was replaced meanwhile", async () => {
+test("rm: -r --forever keeps the history of a file that was replaced concurrently", async () => {
   const { api, client, run, versions } = await startWithDeleted("docs/gone");
   for (const name of ["docs/busy", "docs/here"]) await client.put(name, "one");
   const changeMany = api.service.changeBatch.bind(api.service);

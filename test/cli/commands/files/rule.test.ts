@@ -26,11 +26,11 @@ test("rule: a dry run counts the versions that a change would delete, now or soo
   for (const line of ["set docs --versions 1s", "set docs --versions 0", "remove docs", "remove docs versions"])
     assert.equal(await planned(line), "would permanently delete 2 versions, 8 B\n", line);
   assert.equal(await planned("set docs --versions 6m"), "2 versions would expire sooner than they do now\n");
-  assert.equal(await planned("set docs --versions 30d"), "of 2 files, none would change now\n");
+  assert.equal(await planned("set docs --versions 30d"), "none of the 2 files would change now\n");
   assert.deepEqual(await days(), [7, 7]);
 });
 
-test("rule: a time in m is shown as minutes", async () => {
+test("rule: a duration in m is shown as minutes", async () => {
   const { run } = await startCliUser();
   const { code, stdout, stderr } = await run(["rule", "set", "docs", "--versions", "6m", "--uploads", "90s"]);
   assert.equal(code, 0);
@@ -38,7 +38,7 @@ test("rule: a time in m is shown as minutes", async () => {
   assert.match(stderr, /^6m is 6 minutes; for 6 months write 180d\n$/);
 });
 
-test("rule: on a terminal it asks before a change that deletes data, or has a time in m", async (t) => {
+test("rule: on a terminal it asks before a change that deletes data or has a duration in m", async (t) => {
   const { environment, days, client } = await startWithVersions();
   const answer = async (line: string, warning: string, typed: string) => {
     const terminal = Terminal.open(t, ["rule", ...line.split(" ")], { environment, folder: temporaryFolder(t) });
@@ -54,7 +54,7 @@ test("rule: on a terminal it asks before a change that deletes data, or has a ti
   assert.deepEqual(await days(), [0, 7]);
 });
 
-test("rule: an --after that would be dropped, or has no valid time, is refused", async () => {
+test("rule: an --after that would be ignored or has an invalid value is refused", async () => {
   const { run, client } = await startCliUser();
   for (const after of [
     "30d replicas=2 --after 90d replicas=1",
@@ -66,7 +66,7 @@ test("rule: an --after that would be dropped, or has no valid time, is refused",
   assert.deepEqual(await client.rules.list(), []);
 });
 
-test("rule: one for a lifecycle prefix that is no file name can be removed", async () => {
+test("rule: a rule for a lifecycle prefix that is not a valid file name can be removed", async () => {
   const { api, run, client } = await startCliUser();
   await api.service.rules.set(api.cluster.grant, "photos/tmp/.", { removeAfterMs: 86_400_000 });
   const { code, stderr } = await run(["rule", "remove", "photos/tmp/."]);

@@ -4,15 +4,18 @@ import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Command line: where no node speaks S3, share says so, and what an operator can do", async () => {
+test("Command line: if no node has S3 enabled, share fails with a hint for the operator", async () => {
   const { client, run } = await startCliUser();
   await client.put("a.txt", "a");
   const { code, stdout, stderr } = await run(["share", "a.txt"]);
   assert.deepEqual([code, stdout], [1, ""]);
-  assert.match(stderr, /^error: the node does not speak S3: .*\nhint: .* s3 in the configuration file\n$/);
+  assert.match(
+    stderr,
+    /^error: the node does not speak S3: .*\nhint: .* s3 for each node in the configuration file\n$/,
+  );
 });
 
-test("Command line: a link leads to the address that the operators have given S3, as behind a proxy", async () => {
+test("Command line: a link uses the configured S3 URL, such as that of a proxy", async () => {
   const { port, client: owner } = await startApi({ s3: { url: "https://s3.example.org" } });
   const client = new DepositoClient({ endpoints: [`http://127.0.0.1:${port}`], ...owner });
   await client.put("a.txt", "a");

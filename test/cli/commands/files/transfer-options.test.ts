@@ -25,7 +25,7 @@ test("Command line: transfers refuse options that they could not honour", async 
   assert.deepEqual([accepted, contentOf(folder)], [[], { "here/a": "mine" }]);
 });
 
-test("Command line: get honours --keep for a range, and --preserve for bytes that are here", async (t) => {
+test("Command line: get honours --keep for a range, and --preserve for an unchanged local file", async (t) => {
   const { folder, deposito, client } = await startInFolder(t);
   await client.put("tool", "0123", { sourceMode: "0750" });
   write(folder, { mine: "mine", tool: "0123" });

@@ -9,18 +9,18 @@ describe("Command line: names as people type them", async () => {
   const { api, client, run } = await startCliUser();
   const names = async () => (await client.page()).records.map(({ name }) => name);
 
-  test("a folder is removed without a slash, and only with --recursive", async () => {
+  test("a folder can be named without a slash, and is removed only with --recursive", async () => {
     for (const name of ["photos-old", "photos/1", "photos/2"]) await client.put(name, name);
     const { code, stderr } = await run(["rm", "-f", "photos"]);
     assert.deepEqual([code, await names()], [2, ["photos-old", "photos/1", "photos/2"]]);
     assert.match(stderr, /hint: deposito rm --recursive photos\//);
     assert.equal((await run(["rm", "-rf", "photos"])).code, 0);
     assert.deepEqual(await names(), ["photos-old"]);
-    assert.equal((await run(["rm", "-rf", "photos"])).code, 0, "what is not there need not be removed");
+    assert.equal((await run(["rm", "-rf", "photos"])).code, 0, "--force ignores a missing file");
     assert.equal((await run(["rm", "-r", "photos"])).code, 3);
   });
 
-  test("of a folder only what was listed is removed, and not what has taken its place since", async () => {
+  test("rm of a folder removes only the listed files, not those that replaced them since", async () => {
     for (const name of ["year/1", "year/2"]) await client.put(name, name);
     const { changeBatch } = api.service;
     api.service.changeBatch = async (...asked) => {
@@ -31,21 +31,21 @@ describe("Command line: names as people type them", async () => {
     };
     const { code, stderr } = await run(["rm", "-rf", "year/"]);
     assert.equal(code, 5, stderr);
-    assert.match(stderr, /year\/1 was replaced meanwhile, and stays\nhint: /);
+    assert.match(stderr, /year\/1 was replaced concurrently and was not removed\nhint: /);
     assert.equal((await run(["cat", "year/1"])).stdout, "newer");
     assert.equal((await run(["rm", "-rf", "year/"])).code, 0);
-    assert.equal((await run(["rm", "-rf", "year/"])).code, 0, "what is not there need not be removed");
+    assert.equal((await run(["rm", "-rf", "year/"])).code, 0, "--force ignores a missing file");
   });
 
-  test("a name that macOS writes in another way is found; rm names it, and removes no other than was typed", async () => {
+  test("cat finds a name in another Unicode normalization; rm suggests it but removes only the exact name", async () => {
     const [one, other] = ["café".normalize("NFC"), "café".normalize("NFD")];
     for (const name of [one, other]) await client.put(name, name);
     for (const code of [0, 3]) {
       const ran = await run(["rm", one]);
       assert.equal(ran.code, code);
-      if (code !== 0) assert.match(ran.stderr, /looks the same\nhint: deposito rm \$'cafe\\u0301' /);
+      if (code !== 0) assert.match(ran.stderr, /looks the same does\nhint: deposito rm \$'cafe\\u0301' /);
     }
-    assert.equal((await run(["rm", "-f", one])).code, 0, "what is not there need not be removed");
+    assert.equal((await run(["rm", "-f", one])).code, 0, "--force ignores a missing file");
     assert.equal((await run(["cat", one])).stdout, other);
     assert.equal((await run(["rm", other])).code, 0);
     assert.deepEqual(await names(), ["photos-old"]);
@@ -57,12 +57,12 @@ describe("Command line: names as people type them", async () => {
     for (const name of ["photos/", "photos//cat.jpg"]) {
       const { code, stderr } = await run(["put", "cat.jpg", "--name", name], { folder });
       assert.equal(code, 1);
-      assert.match(stderr, /cannot be a file's name.*\nhint: --prefix photos\/ /);
+      assert.match(stderr, /is not a valid file name.*\nhint: use --prefix photos\/ /);
     }
     assert.deepEqual(await names(), ["photos-old"]);
   });
 
-  test("what a folder here has in common with the cluster costs one list and a few batches, however many files it is", async (t) => {
+  test("put of unchanged files costs one listing and a few batches, regardless of their number", async (t) => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "site"));
     for (let at = 0; at < 30; at++) writeFileSync(join(folder, "site", `${at}.txt`), `${at}`);
@@ -83,7 +83,7 @@ describe("Command line: names as people type them", async () => {
     assert.equal((await client.stat("site/7.txt")).contentType, "text/plain; charset=utf-8");
   });
 
-  test("a type is corrected at any size, and bytes that no node has any more are sent", async (t) => {
+  test("put updates the media type of a large file, and sends the bytes of a lost file again", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "large"), Buffer.alloc(300_000, "text"));
     await run(["put", "large"], { folder });
@@ -92,7 +92,7 @@ describe("Command line: names as people type them", async () => {
     assert.equal((await client.stat("large")).contentType, "text/csv");
     await api.cluster.loseReplicas(await api.cluster.record(0, "large"));
     const asked: string[] = [];
-    // A large body comes only once it is wanted.
+    // A large body is sent only after `100 Continue`.
     for (const event of ["request", "checkContinue"])
       api.server.on(event, ({ method }: { readonly method: string }) => asked.push(method));
     await run(["put", "large"], { folder });

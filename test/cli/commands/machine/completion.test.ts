@@ -7,7 +7,7 @@ import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
-test("Completion: commands, their options, and what the cluster has in the place of an argument", async (t) => {
+test("Completion: completes commands, options, and arguments that come from the cluster", async (t) => {
   const { client, environment } = await startCliUser();
   for (const name of ["photos/1", "plan.txt"]) await client.put(name, name);
   const complete = async (...words: string[]) => {

@@ -22,7 +22,7 @@ async function init(t: TestContext, starter: ServiceManager): Promise<string> {
   return folder;
 }
 
-test("init: writes a configuration that the nodes take without a remark, and the secrets where only their owner reads", async (t) => {
+test("init: writes a configuration that passes without warnings, and puts the secrets in an owner-only file", async (t) => {
   for (const starter of serviceManagers) {
     const folder = await init(t, starter);
     const [config, secrets] = ["cluster.json", "secrets.env"].map((name) => join(folder, name));
@@ -38,24 +38,24 @@ test("init: writes a configuration that the nodes take without a remark, and the
   }
 });
 
-test("init: replaces no file, and then writes none", async (t) => {
+test("init: writes nothing if one of its files already exists", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "secrets.env"), "of a cluster that runs");
   const ran = await runDeposito(["init", ...machines, "--start", "compose", "--out", folder], english);
   assert.equal(ran.code, 5);
-  assert.match(ran.stderr, /there already: .*secrets\.env\nhint: --out names another folder/);
+  assert.match(ran.stderr, /already exist: .*secrets\.env\nhint: choose another folder with --out/);
   assert.deepEqual(readdirSync(folder), ["secrets.env"]);
   assert.equal(readFileSync(join(folder, "secrets.env"), "utf8"), "of a cluster that runs");
 });
 
-test("init: machines that could not be a cluster are refused with the reason, and nothing is written", async (t) => {
+test("init: an invalid list of machines is refused with the reason, and nothing is written", async (t) => {
   const folder = join(temporaryFolder(t), "made");
   const reasons: readonly [readonly string[], RegExp][] = [
     [["10.0.0.1:4001", "b", "c"], /10\.0\.0\.1:4001 must be a host name or an IP address/],
-    [["a", "b"], /three machines/],
-    [["a", "b", "a"], /name it once/],
-    [["a", "b", "0.0.0.0"], /at which others reach/],
-    [[], /no terminal to ask on\nhint: deposito init 10\.0\.0\.1/],
+    [["a", "b"], /machines, at least three/],
+    [["a", "b", "a"], /list it only once/],
+    [["a", "b", "0.0.0.0"], /at which others can reach/],
+    [[], /no terminal to prompt on\nhint: deposito init 10\.0\.0\.1/],
   ];
   for (const [hosts, reason] of reasons) {
     const ran = await runDeposito(["init", ...hosts, "--start", "none", "--out", folder], english);
@@ -65,27 +65,27 @@ test("init: machines that could not be a cluster are refused with the reason, an
   assert.ok(!existsSync(folder));
 });
 
-test("init: asks on a terminal for what was left out", async (t) => {
+test("init: prompts on a terminal for missing arguments", async (t) => {
   const folder = temporaryFolder(t);
   const terminal = Terminal.open(t, ["init"], { folder, environment: english });
   await terminal.waitFor("? Addresses of the machines");
   terminal.enter("10.0.0.1, 10.0.0.2");
-  await terminal.waitFor("name three machines");
+  await terminal.waitFor("list an odd number of machines, at least three");
   terminal.enter(" 10.0.0.3");
-  await terminal.waitFor("? What starts the nodes?");
+  await terminal.waitFor("? How should the nodes be started?");
   terminal.press("enter");
   await terminal.waitFor("systemctl enable --now deposito@n3  # on 10.0.0.3");
   assert.equal(await terminal.exited, 0);
   assert.deepEqual(readdirSync(join(folder, "deposito-cluster")).toSorted(), ["cluster.json", unitName, "secrets.env"]);
 });
 
-test("init: speaks Portuguese, too", async (t) => {
+test("init: prints Portuguese in a Portuguese locale", async (t) => {
   const folder = join(temporaryFolder(t), "made");
   const ran = await runDeposito(["init", ...machines, "--start", "none", "--out", folder], { LC_ALL: "pt_BR.UTF-8" });
   assert.match(ran.stdout, /Copie a pasta para cada máquina[^]*--node n3 {2}# em fd00::3/);
 });
 
-test("init: systemd finds no mistake in the unit, and little that it leaves open", async (t) => {
+test("init: systemd-analyze accepts the unit and rates its exposure as low", async (t) => {
   const analyze = (...args: string[]) => spawnSync(analyzer, args, { encoding: "utf8" });
   if (analyze("--version").status !== 0) return t.skip(`NOT RUN: there is no ${analyzer}`);
   const made = join(await init(t, "systemd"), unitName);
@@ -95,12 +95,12 @@ test("init: systemd finds no mistake in the unit, and little that it leaves open
   writeFileSync(unit, readFileSync(made, "utf8").replace("ExecStart=deposito", `ExecStart=${process.execPath}`));
   const verified = analyze("verify", unit);
   assert.deepEqual([verified.status, verified.stderr], [0, ""]);
-  // Ten times the level from 0 to 10; systemd calls up to 1.9 "OK".
+  // The threshold is ten times the exposure level (0 to 10). systemd rates levels up to 1.9 as "OK".
   const judged = analyze("security", "--offline=true", "--threshold=19", unit);
   assert.equal(judged.status, 0, judged.stdout);
 });
 
-test("init: only operators register clients, and the next steps make the first one", async (t) => {
+test("init: only operators can register clients, and the printed login command registers the first one", async (t) => {
   const folder = temporaryFolder(t);
   const { stdout } = await runDeposito(["init", ...machines, "--start", "none", "--out", folder], english);
   const { registration } = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8"));
