@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import { type Clock, repeatEvery, systemClock } from "../../node/base/clock.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 
-test("Clock: what is to happen after a month, such as the end of an idle upload, does not happen at once", async () => {
+test("Clock: a timer for a month, such as the expiry of an idle upload, does not fire immediately", async () => {
   let hasHappened = false;
   const cancel = systemClock.after(30 * 86_400_000, () => {
     hasHappened = true;
@@ -14,7 +14,7 @@ test("Clock: what is to happen after a month, such as the end of an idle upload,
   assert.equal(hasHappened, false);
 });
 
-test("Clock: repeated work falls together, however far apart it was begun", () => {
+test("Clock: periodic tasks are aligned, even if they start at different times", () => {
   let nowMs = 1017;
   const due: number[] = [];
   const clock: Clock = {
@@ -33,7 +33,7 @@ test("Clock: repeated work falls together, however far apart it was begun", () =
   assert.deepEqual(due, [2000, 2000, 1193]);
 });
 
-test("Clock: work that repeats each second moves to whole seconds after its first time", () => {
+test("Clock: a task that repeats every second moves to whole seconds after its first run", () => {
   const clock = Object.assign(new ManualClock(), { alignMs: 250 });
   const ranAt: number[] = [];
   clock.advance(260);
@@ -42,7 +42,7 @@ test("Clock: work that repeats each second moves to whole seconds after its firs
   assert.deepEqual(ranAt, [1250, 2000, 3000]);
 });
 
-test("Clock: timers on one beat run in order, but not one that was cancelled, also by an earlier one", async () => {
+test("Clock: aligned timers fire in order, except cancelled ones, even if an earlier timer cancels them", async () => {
   const ran: string[] = [];
   const { promise, resolve } = Promise.withResolvers<void>();
   const awake = setInterval(() => undefined, 1000);

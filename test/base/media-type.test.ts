@@ -8,7 +8,7 @@ function isText(bytes: Uint8Array, pieceBytes = bytes.length): boolean {
   return check.isText;
 }
 
-test("Media type: the name's ending says it, and the bytes whether it is text", () => {
+test("Media type: the extension determines the type, and the bytes determine whether it is text", () => {
   const types = [
     ["photos/cat.JPG", false, "image/jpeg"],
     ["notes.txt", true, "text/plain; charset=utf-8"],
@@ -30,17 +30,17 @@ test("Media type: the name's ending says it, and the bytes whether it is text", 
   assert.ok(!isDerivedType("notes.txt", "text/markdown"));
 });
 
-test("Media type: text in UTF-8 is known however its characters are cut", () => {
+test("Media type: UTF-8 text is detected even if chunks split its characters", () => {
   const text = Buffer.from("Ação 日本語 👩‍💻\n");
   for (let pieceBytes = 1; pieceBytes <= text.length; pieceBytes++)
     assert.ok(isText(text, pieceBytes), `${pieceBytes}`);
   assert.ok(!isText(Buffer.from("Ação", "latin1"), 1));
-  assert.ok(!isText(text.subarray(0, -2)), "it ends in the middle of a character");
+  assert.ok(!isText(text.subarray(0, -2)), "the text ends in the middle of a character");
   assert.ok(!isText(Buffer.from("a\0b")));
   assert.ok(!isText(Buffer.alloc(0)));
 });
 
-test("Media type: a range gives no type", () => {
+test("Media type: a wildcard range is not an explicit type", () => {
   for (const range of ["*/*", "image/*", "*/*; charset=utf-8", "text/* ", ""])
     assert.equal(explicitMediaType(range), undefined);
   for (const type of ["image/jpeg", "text/x*", "text/plain; note=a/*"]) assert.equal(explicitMediaType(type), type);

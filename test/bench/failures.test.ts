@@ -7,7 +7,7 @@ import { run } from "../../bench/load/run.ts";
 import { requestOf } from "../../bench/systems/system.ts";
 import { tableOf } from "../../bench/table.ts";
 
-test("Load generator: errors and broken connections are counted and shown, and the load goes on", async (t) => {
+test("Load generator: errors and broken connections are counted and reported, and the run continues", async (t) => {
   const server = createServer((request, response) => {
     if (request.url === "/2") request.socket.destroy();
     else response.writeHead(request.url === "/4" ? 500 : 200, { "content-length": 0 }).end();

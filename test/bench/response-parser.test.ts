@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ResponseParser } from "../../bench/load/response-parser.ts";
 
-/** Feeds an answer in packets of so many bytes; the statuses after those packets that completed it. */
+/** Feeds a response in packets of `packetBytes`. Returns a status for each packet that completes it, NaN if early. */
 function feed(parser: ResponseParser, answer: string, packetBytes: number): readonly number[] {
   const bytes = Buffer.from(answer);
   const packets = Math.ceil(bytes.length / packetBytes);
@@ -11,7 +11,7 @@ function feed(parser: ResponseParser, answer: string, packetBytes: number): read
   );
 }
 
-test("Load generator: an answer ends with its last byte, however it is cut into packets", () => {
+test("Load generator: a response is complete at its last byte, however it is split into packets", () => {
   const answers = [
     ["HTTP/1.1 201 Created\r\nContent-Length: 5\r\n\r\nhello", 201],
     ["HTTP/1.1 204 No Content\r\nX: y\r\n\r\n", 204],
@@ -24,6 +24,6 @@ test("Load generator: an answer ends with its last byte, however it is cut into 
   }
 });
 
-test("Load generator: an answer that is longer than it said is an error", () => {
+test("Load generator: a response that is longer than its Content-Length is an error", () => {
   assert.throws(() => feed(new ResponseParser(), "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhello", 1000), /longer/);
 });

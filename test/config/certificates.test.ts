@@ -28,7 +28,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
   const authority = lacksOpenssl === false ? new TestAuthority(folder) : undefined;
   const issue = (days?: number) => authority?.issue({ days }) as CertificateFiles;
 
-  /** A port of a node that starts, which answers every request over TLS; its files are replaced by tests. */
+  /** Opens the TLS port of a starting node, which answers every request. Tests replace its certificate files. */
   async function serving(t: TestContext, first = issue()) {
     const place = mkdtempSync(join(folder, "node-"));
     const files = { certificate: join(place, "fullchain.pem"), key: join(place, "privkey.pem") };
@@ -54,7 +54,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     };
     const close = await systemNetwork.openStartupServer({ host: "127.0.0.1", port }, options);
     t.after(() => close(0));
-    /** The serial number of the certificate that a request met, which the node answered. */
+    /** Sends a request that must succeed, and returns the serial number of the server's certificate. */
     const ask = async (more: RequestOptions = {}): Promise<string> => {
       const ca = readFileSync(authority?.caFile ?? "");
       const sent = request({ host: "localhost", port, path: "/livez", ca, agent: false, ...more }).end();
@@ -67,12 +67,12 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     return { files, certificate, said: messages, port, close, ask, clock };
   }
 
-  test("a client that knows the root alone is served, because the chain is sent", async (t) => {
+  test("a client that trusts only the root CA can connect, because the chain is sent", async (t) => {
     const { ask } = await serving(t);
     assert.match(await ask(), /^[0-9A-F]+$/);
   });
 
-  test("renewed files take effect, however they came, and connections go on with what they began with", async (t) => {
+  test("renewed files take effect whether overwritten, renamed or symlinked, and open connections keep their certificate", async (t) => {
     const { files, certificate, ask, said } = await serving(t);
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     t.after(() => agent.destroy());
@@ -100,7 +100,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     assert.deepEqual(said, []);
   });
 
-  test("a pair that is half written or does not match changes nothing, and the log says so once", async (t) => {
+  test("a half-written or mismatched pair is ignored, and logged once", async (t) => {
     const { files, certificate, ask, said } = await serving(t);
     const first = await ask();
     const next = issue();
@@ -145,7 +145,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     assert.equal(met.size, 3);
   });
 
-  test("the node looks at its files by itself", async (t) => {
+  test("the node polls its certificate files", async (t) => {
     const { files, clock, certificate } = await serving(t);
     const before = certificate.current;
     const next = issue();
@@ -160,7 +160,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     [90, 75, 77],
     [6, 4, 5],
   ] as const)
-    test(`the log warns of a certificate of ${days} days after ${lateDays}, not after ${quietDays}, and once a day`, async (t) => {
+    test(`a ${days}-day certificate logs a warning after ${lateDays} days but not after ${quietDays}, once a day`, async (t) => {
       const { said, clock, certificate } = await serving(t, issue(days));
       const lookAfter = (passedDays: number): number => {
         clock.wallMs = () => Date.now() + passedDays * 86_400_000;
@@ -190,7 +190,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     }
   });
 
-  test("an expired certificate, and one for other names, are refused by clients with the cause", async (t) => {
+  test("clients reject an expired certificate, and one for other names, with the cause", async (t) => {
     const expired = await serving(t, issue(-1));
     await assert.rejects(expired.ask(), { code: "CERT_HAS_EXPIRED" });
     assert.match(expired.said[0] ?? "", /expired at .*, so clients refuse this node/);
@@ -198,16 +198,16 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     await assert.rejects(other.ask(), { code: "ERR_TLS_CERT_ALTNAME_INVALID" });
   });
 
-  test("a request without TLS is told how to ask", async (t) => {
+  test("a plain HTTP request is told to use HTTPS", async (t) => {
     const { port } = await serving(t);
     for (const method of ["GET", "PUT", "DELETE"]) {
       const socket = connect(port, "127.0.0.1");
       socket.write(`${method} /livez HTTP/1.1\r\nHost: n1\r\n\r\n`);
-      assert.match(await text(socket), /^HTTP\/1\.1 400 .*begin its address with https:\/\//s);
+      assert.match(await text(socket), /^HTTP\/1\.1 400 .*use a URL that starts with https:\/\//s);
     }
   });
 
-  test("a connection that never begins its handshake does not keep the node from ending", async (t) => {
+  test("a connection that never starts its handshake does not block the shutdown", async (t) => {
     const { port, close } = await serving(t);
     const socket = connect(port, "127.0.0.1");
     t.after(() => socket.destroy());
@@ -215,7 +215,7 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     await close(0);
   });
 
-  test("what cannot be used is refused with what to do", async () => {
+  test("unusable certificate and key files are refused with advice", async () => {
     const good = issue();
     const other = issue();
     const path = (name: string, content: string | Buffer): string => {

@@ -43,7 +43,7 @@ function problemsOf(content: unknown, environment: NodeJS.ProcessEnv = {}): stri
 }
 
 describe("configuration", () => {
-  test("only cluster, secret, adminToken and nodes are required; the rest has the contract's defaults", () => {
+  test("only cluster, secret, adminToken and nodes are required; the rest has the documented defaults", () => {
     const config = load(valid);
     assert.deepEqual(config.raft, { heartbeatMs: 50, electionTimeoutMs: 500 });
     assert.deepEqual(config.repair, { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 64 });
@@ -76,22 +76,22 @@ describe("configuration", () => {
     );
   });
 
-  test("a variable that overrides a good secret with a bad one, or with nothing, is named", () => {
+  test("a variable that overrides a valid secret with an invalid or empty one is named in the error", () => {
     assert.match(problemsOf(valid, { DEPOSITO_SECRET: "" }), /secret, which DEPOSITO_SECRET sets: must have/);
     assert.match(problemsOf({ ...valid, secret: "short" }), /: secret: must have/);
   });
 
-  test("an operators' token may be a phrase", () => {
+  test("the admin token may be a phrase", () => {
     const adminToken = "at least 16 characters: for operators";
     assert.equal(load({ ...valid, adminToken }).adminToken, adminToken);
   });
 
-  test("an operators' token that no request could carry is refused", () => {
+  test("an admin token that cannot be sent in a header is refused", () => {
     for (const token of [" fedcba9876543210", "fedcba9876543210 ", "fedcba9876543210\r", "fedcba987654321\u00fc"])
       assert.match(problemsOf({ ...valid, adminToken: token }), /adminToken: must be printable ASCII/);
   });
 
-  test("a second secret and token may be given while they are being changed, in the file or by the environment", () => {
+  test("a second secret and token may be set during a rotation, in the file or in the environment", () => {
     const others = { otherSecret: "s".repeat(16), otherAdminToken: "t".repeat(16) };
     const environment = {
       DEPOSITO_OTHER_SECRET: others.otherSecret,
@@ -105,12 +105,12 @@ describe("configuration", () => {
       problemsOf(valid, { DEPOSITO_OTHER_SECRET: "short" }),
       /otherSecret, which DEPOSITO_OTHER_SECRET sets/,
     );
-    // Some files of variables can empty one, and not leave it out.
+    // Some environment files can set a variable to empty, but cannot omit it.
     const last = load({ ...valid, ...others }, { DEPOSITO_OTHER_SECRET: "", DEPOSITO_OTHER_ADMIN_TOKEN: "" });
     assert.deepEqual([last.otherSecret, last.otherAdminToken], [undefined, undefined]);
   });
 
-  test("origins are taken as browsers send them", () => {
+  test("origins must have the form in which browsers send them", () => {
     for (const origin of ["https://app.example.org", "http://localhost:5173", "chrome-extension://abcdef", "*"])
       assert.deepEqual(load({ ...valid, corsOrigins: [origin] }).corsOrigins, [origin]);
     for (const origin of [
@@ -124,7 +124,7 @@ describe("configuration", () => {
       assert.match(problemsOf({ ...valid, corsOrigins: [origin] }), /corsOrigins\[0\]: must be an origin/, origin);
   });
 
-  test("trusted proxies are addresses, subnets, or the names that Express has for some", () => {
+  test("trusted proxies are addresses, subnets, or the subnet names that Express defines", () => {
     const proxies = ["10.1.2.3", "10.0.0.0/8", "::1", "fd00::/8", "loopback", "linklocal", "uniquelocal"];
     assert.deepEqual(load({ ...valid, trustedProxies: proxies }).trustedProxies, proxies);
     assert.doesNotThrow(() => express().set("trust proxy", proxies));
@@ -154,7 +154,7 @@ describe("configuration", () => {
       assert.ok(problems.includes(path), `${path} in ${problems}`);
   });
 
-  test("a key in other letters is refused with the right ones, and one in a wrong place without", () => {
+  test("a key with the wrong case or separators gets a suggestion, and a key in the wrong section does not", () => {
     const problems = problemsOf({ ...valid, Repair: {}, repair: { grace_ms: 1, secret: "" } });
     for (const problem of [
       "Repair: unknown key; did you mean repair?",
@@ -170,7 +170,7 @@ describe("configuration", () => {
       assert.ok(problems.includes(path), `${path} in ${problems}`);
   });
 
-  test("settings that contradict each other are reported beside others that are wrong in themselves", () => {
+  test("conflicting settings are reported together with invalid ones", () => {
     const [node] = valid.nodes;
     const problems = problemsOf({
       ...valid,
@@ -185,7 +185,7 @@ describe("configuration", () => {
       "nodes[2].id: n1 is already used by nodes[0].id",
     ])
       assert.ok(problems.includes(path), `${path} in ${problems}`);
-    assert.ok(!problems.includes("nodes[1].id"), "what cannot be read is compared with nothing");
+    assert.ok(!problems.includes("nodes[1].id"), "an invalid node is not checked for conflicts");
   });
 
   test("nodes of different machines may have directories of the same name", () => {
@@ -196,7 +196,7 @@ describe("configuration", () => {
     assert.equal(load({ ...valid, nodes: ["n1", "n2"].map(onMachine) }).nodes.length, 2);
   });
 
-  test("where a node listens may be another address than the one it is reached at", () => {
+  test("a node's listen address may differ from its advertised address", () => {
     const [node] = valid.nodes;
     const api = { host: "n1.example", port: 443, listen: { host: "::", port: 4001 } };
     const peer = { host: "n1.example", port: 4101, listen: { host: "0.0.0.0" } };
@@ -209,7 +209,7 @@ describe("configuration", () => {
     assert.deepEqual(wildcardAddressWarnings(own), []);
   });
 
-  test("nodes of different machines may listen at the same address, the ports of one node may not", () => {
+  test("nodes on different machines may share a listen address, but the ports of one node may not", () => {
     const onMachine = (id: string, port = 4101) => {
       const listen = { host: "0.0.0.0" };
       const [api, peer] = [4001, 4101].map((each) => ({ host: `${id}.example`, port: each, listen }));
@@ -222,7 +222,7 @@ describe("configuration", () => {
     );
   });
 
-  test("an address that means all of a machine is none to be reached at; alone, as it worked before, it is only advised against", () => {
+  test("an advertised wildcard address is refused together with `listen`, and only warned about without it, for compatibility", () => {
     const [node] = valid.nodes;
     for (const host of ["0.0.0.0", "::"]) {
       const api = { host, port: 4001 };
@@ -255,7 +255,7 @@ describe("configuration", () => {
     }
   });
 
-  test("a host has neither port nor brackets", () => {
+  test("a host may contain neither a port nor brackets", () => {
     const [node] = valid.nodes;
     for (const host of ["10.0.0.1:4001", "[::1]"])
       assert.match(
@@ -264,13 +264,13 @@ describe("configuration", () => {
       );
   });
 
-  test("the files of a certificate are relative to the configuration", () => {
+  test("certificate paths are relative to the configuration file", () => {
     const tls = { certificate: "fullchain.pem", key: "/etc/deposito/privkey.pem" };
     assert.deepEqual(load({ ...valid, tls }).tls, { ...tls, certificate: join(folder, "fullchain.pem") });
     assert.match(problemsOf({ ...valid, tls: { certificate: "fullchain.pem" } }), /tls\.key: missing/);
   });
 
-  test("a group without a voter is refused", () => {
+  test("a cluster without a voter is refused", () => {
     assert.match(problemsOf({ ...valid, nodes: [{ ...valid.nodes[0], role: "storage" }] }), /nodes: .*voter/);
   });
 
@@ -279,7 +279,7 @@ describe("configuration", () => {
     assert.match(problems, /raft\.electionTimeoutMs: must be at least three times/);
   });
 
-  test("what is not JSON, and a file that is not there, are each one clear line", () => {
+  test("invalid JSON and a missing file each produce one clear line", () => {
     assert.match(problemsOf("{"), /is not JSON/);
     assert.throws(() => loadConfig(join(folder, "absent.json"), {}), /cannot read .*absent\.json/);
   });

@@ -13,7 +13,7 @@ function saved(t: TestContext, bytes: string | Uint8Array): string {
 
 const marked = (bytes: Buffer, ...mark: number[]) => Buffer.concat([Buffer.from(mark), bytes]);
 
-test("Settings: a file means the same however an editor saved it", (t) => {
+test("Settings: a file is parsed the same in any encoding, with any line endings, and with comments", (t) => {
   const text = '{\r\n  "cluster": "São João // 2",\r\n  "nodes": ["a,]", "b"]\r\n}\r\n';
   const utf16 = Buffer.from(text, "utf16le");
   const forms = {
@@ -30,7 +30,7 @@ test("Settings: a file means the same however an editor saved it", (t) => {
     assert.deepEqual(readJsonFile(saved(t, bytes)), { cluster: "São João // 2", nodes: ["a,]", "b"] }, form);
 });
 
-test("Settings: what cannot be read as it was meant is refused, with the cause and its line", (t) => {
+test("Settings: an unparsable or wrongly encoded file is refused with the cause and the line", (t) => {
   const refused = (bytes: string | Uint8Array, message: RegExp) =>
     assert.throws(() => readJsonFile(saved(t, bytes)), { code: "config-invalid", message });
   refused(Buffer.from('{\n"cluster": "São João" }', "latin1"), /, line 2: .*Windows-1252; save the file as UTF-8$/);
@@ -38,13 +38,13 @@ test("Settings: what cannot be read as it was meant is refused, with the cause a
   refused('{\n  // a comment\n  "a" 1 }', /line 3 column 7/);
 });
 
-test("Settings: lines of names and values are read as Node reads them", (t) => {
+test("Settings: environment files are parsed as Node parses them", (t) => {
   const text = "# secrets\r\nexport A='one two' \r\n B = three\t# and why\r\n";
   const path = saved(t, marked(Buffer.from(text, "utf16le"), 0xff, 0xfe));
   assert.deepEqual({ ...readEnvironmentFile(path) }, { A: "one two", B: "three" });
 });
 
-test("Settings: a secret is never cut off at a #", (t) => {
+test("Settings: a secret is never truncated at a #", (t) => {
   const path = saved(t, "# ours\nA=of-two#parts\n");
   assert.throws(() => readEnvironmentFile(path), {
     code: "config-invalid",

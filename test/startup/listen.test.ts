@@ -13,7 +13,7 @@ import { recordingLogger } from "../support/recording-logger.ts";
 
 const hourMs = 3_600_000;
 
-/** A server whose answers a test gives, and a client that keeps its connection. */
+/** Starts a server whose responses the test sends, and a keep-alive client. */
 async function serving(t: TestContext) {
   const responses: ServerResponse[] = [];
   const server = createServer((_request, response) => {
@@ -36,10 +36,10 @@ async function serving(t: TestContext) {
   return { server, ask };
 }
 
-test("Closing a server: a request under way is finished, and its kept-alive connection does not hold the end up", async (t) => {
+test("Closing a server: an in-flight request finishes, and its keep-alive connection does not delay the shutdown", async (t) => {
   const { server, ask } = await serving(t);
   const { answer, response } = await ask();
-  const closed = closeServer(server, hourMs); // a connection that held it up would do so for an hour
+  const closed = closeServer(server, hourMs); // a lingering connection would block this for an hour
   response.end("done");
   const [reply] = await answer;
   reply.resume();
@@ -47,14 +47,14 @@ test("Closing a server: a request under way is finished, and its kept-alive conn
   await closed;
 });
 
-test("Closing a server: a request that does not end is cut off after its time", async (t) => {
+test("Closing a server: a request that does not finish is cut off at the timeout", async (t) => {
   const { server, ask } = await serving(t);
   const { answer } = await ask();
   await closeServer(server, 50);
   await assert.rejects(answer, { code: "ECONNRESET" });
 });
 
-test("Closing a server: an upload that asks before it sends ends its kept-alive connection as well", async (t) => {
+test("Closing a server: a request with Expect: 100-continue also closes its keep-alive connection", async (t) => {
   const server = createServer();
   server.on("checkContinue", (_request: IncomingMessage, response: ServerResponse) => {
     response.writeContinue();
@@ -76,17 +76,17 @@ test("Closing a server: an upload that asks before it sends ends its kept-alive 
   await closed;
 });
 
-test("Listening: a connection that the system could not hand over ends nothing, and is told", async (t) => {
+test("Listening: a failed accept is logged, and does not stop the server", async (t) => {
   const server = createServer();
   const { logger, messages } = recordingLogger("warn");
-  // The port is the system's choice, which no configuration may ask for.
+  // Port 0 lets the system choose. A configuration does not allow it.
   await listen(server, { host: "127.0.0.1", port: 0 }, "the API port", logger);
   t.after(() => server.close());
-  server.emit("error", new Error("accept ENOBUFS")); // as Node tells of it
-  assert.deepEqual(messages, ["the API port could not take a connection"]);
+  server.emit("error", new Error("accept ENOBUFS")); // as Node reports it
+  assert.deepEqual(messages, ["the API port could not accept a connection"]);
 });
 
-test("Listening: at another machine's address, as when a node is started on the wrong one, says what to do", async (t) => {
+test("Listening: another machine's address, as when a node is started on the wrong machine, fails with advice", async (t) => {
   const server = createServer();
   t.mock.method(server, "listen", () =>
     process.nextTick(() => server.emit("error", Object.assign(new Error("listen"), { code: "EADDRNOTAVAIL" }))),
@@ -99,12 +99,12 @@ test("Listening: at another machine's address, as when a node is started on the 
   });
 });
 
-test("Listening: where this machine's name means the machine itself, the log says that no other machine gets in", async (t) => {
+test("Listening: a host name that resolves to loopback logs a warning that other machines cannot connect", async (t) => {
   const { logger, messages } = recordingLogger("warn");
-  // As /etc/hosts has it on many machines.
+  // Many machines have such an entry in /etc/hosts.
   const found = [{ address: "127.0.0.1", family: 4 }];
-  t.mock.method(dns, "lookup", (_host: string, _options: unknown, answer: (...known: unknown[]) => void) =>
-    answer(null, found),
+  t.mock.method(dns, "lookup", (_host: string, _options: unknown, callback: (...known: unknown[]) => void) =>
+    callback(null, found),
   );
   for (const host of ["n1.test", "127.0.0.1", "localhost"]) {
     const server = createServer();
@@ -114,12 +114,12 @@ test("Listening: where this machine's name means the machine itself, the log say
   assert.equal(messages.length, 1);
   assert.match(
     messages[0] ?? "",
-    /^the peer port can be reached from this machine only: n1\.test is 127\.0\.0\.1 here/,
+    /^the peer port can be reached from this machine only: n1\.test resolves to 127\.0\.0\.1;/,
   );
 });
 
 const count = 1000;
-/** What the system keeps at most, whatever a server asks for. */
+/** The system's limit on the listen backlog, whatever a server requests. */
 const keptConnections = platform === "linux" ? Number(readFileSync("/proc/sys/net/core/somaxconn", "latin1")) : 0;
 
 const clients = `
@@ -133,7 +133,7 @@ const clients = `
     });
 `;
 
-test("Listening: a node that is busy for a while loses none of a thousand connections", {
+test("Listening: a briefly blocked node loses none of 1,000 connections", {
   skip: keptConnections < count,
 }, async () => {
   const server = createServer();
@@ -144,7 +144,7 @@ test("Listening: a node that is busy for a while loses none of a thousand connec
   const worker = new Worker(clients, { eval: true, workerData: { port, connected } });
   try {
     await once(worker, "online");
-    // This thread takes none meanwhile.
+    // Blocks this thread, so that it accepts no connections.
     Atomics.wait(connected, 1, 0, 30_000);
     assert.equal(connected[0], count);
   } finally {

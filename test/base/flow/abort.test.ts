@@ -3,8 +3,8 @@ import { describe, test } from "node:test";
 import { sleep, unlessAborted } from "../../../node/base/flow/abort.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-describe("waiting that can be called off", () => {
-  test("a pause ends when its time is over, at the abort, or at once when that was before", async () => {
+describe("abortable waits", () => {
+  test("sleep resolves after its delay, on abort, or immediately if already aborted", async () => {
     const clock = new ManualClock();
     const stop = new AbortController();
     const [short, long] = [sleep(clock, 10, stop.signal), sleep(clock, 1000, stop.signal)];
@@ -15,7 +15,7 @@ describe("waiting that can be called off", () => {
     await sleep(clock, 1000, stop.signal);
   });
 
-  test("a promise is waited for until the abort, whose reason is thrown; its late failure is dropped", async () => {
+  test("unlessAborted throws the abort reason, and ignores a later rejection of the promise", async () => {
     const stop = new AbortController();
     assert.equal(await unlessAborted(stop.signal, Promise.resolve(1)), 1);
     await assert.rejects(unlessAborted(stop.signal, Promise.reject(new Error("its own"))), /its own/);
@@ -25,6 +25,6 @@ describe("waiting that can be called off", () => {
     await assert.rejects(waiting, /enough/);
     await assert.rejects(unlessAborted(stop.signal, late.promise), /enough/);
     late.reject(new Error("late"));
-    await new Promise((resolve) => setImmediate(resolve)); // an unhandled rejection would end the test here
+    await new Promise((resolve) => setImmediate(resolve)); // an unhandled rejection would fail the test here
   });
 });

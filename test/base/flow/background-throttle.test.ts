@@ -5,7 +5,7 @@ import { ManualClock } from "../../support/manual-clock.ts";
 
 const never = new AbortController().signal;
 
-/** Spare time whose pieces last 4 ms each, and who worked in it, when. */
+/** Creates a throttle whose steps take 4 ms by default, and records which worker started a step at what time. */
 function spareTime() {
   const clock = new ManualClock();
   const startMs = clock.monotonicMs();
@@ -20,7 +20,7 @@ function spareTime() {
   return { clock, clients, pace, done, work };
 }
 
-/** Lets so many milliseconds pass one by one, and whatever is under way happen. */
+/** Advances the clock by `ms`, one millisecond at a time, and lets pending work run in between. */
 async function pass(clock: ManualClock, ms: number): Promise<void> {
   for (let step = 0; step <= ms; step += 1) {
     await new Promise((resolve) => setImmediate(resolve));
@@ -28,15 +28,15 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
   }
 }
 
-describe("Spare time", () => {
-  test("while no client wants anything, little of it is rest", async () => {
+describe("Background throttle", () => {
+  test("pauses only briefly while the node is idle", async () => {
     const { clock, done, work } = spareTime();
     void Promise.all([work("a"), work("a"), work("a")]);
     await pass(clock, 20);
     assert.deepEqual(done, ["a 0", "a 5", "a 10"]);
   });
 
-  test("beside clients a piece is followed by many times as long a rest", async () => {
+  test("pauses for a multiple of the step's duration while there are requests", async () => {
     const { clock, clients, done, work } = spareTime();
     clients.areQuiet = false;
     void Promise.all([work("a"), work("a"), work("a")]);
@@ -44,7 +44,7 @@ describe("Spare time", () => {
     assert.deepEqual(done, ["a 0", "a 44", "a 88"]);
   });
 
-  test("is shared: those who work in it do so in turn, however many they are", async () => {
+  test("alternates between any number of workers", async () => {
     const { clock, done, work } = spareTime();
     const twice = async (who: string) => {
       await work(who);
@@ -55,7 +55,7 @@ describe("Spare time", () => {
     assert.deepEqual(done, ["a 0", "b 5", "c 10", "a 15", "b 20", "c 25"]);
   });
 
-  test("starves nothing: a rest ends after a tenth of a second, however long the piece lasted", async () => {
+  test("caps a pause at 100 ms, however long the step took", async () => {
     const { clock, clients, done, work } = spareTime();
     clients.areQuiet = false;
     void Promise.all([work("a", never, 5000), work("b")]);
@@ -63,7 +63,7 @@ describe("Spare time", () => {
     assert.deepEqual(done, ["a 0", "b 5100"]);
   });
 
-  test("what stops is told at once, and holds up no other", async () => {
+  test("rejects an aborted step immediately, without delaying other steps", async () => {
     const { clock, clients, done, work } = spareTime();
     clients.areQuiet = false;
     const stopping = new AbortController();
@@ -83,7 +83,7 @@ describe("Spare time", () => {
     assert.deepEqual(done, ["a 0", "b 44"]);
   });
 
-  test("however quick the pieces are, others have their turn between two of them", async () => {
+  test("yields to the event loop between two steps, however fast they are", async () => {
     const { work } = spareTime();
     let turns = 0;
     let areOver = false;
@@ -94,10 +94,10 @@ describe("Spare time", () => {
     setImmediate(pass);
     for (let piece = 0; piece < 50; piece += 1) await work("a", never, 0);
     areOver = true;
-    assert.ok(turns >= 49, `${turns} turns`);
+    assert.ok(turns >= 49, `${turns} ticks`);
   });
 
-  test("a piece that fails is followed by the next", async () => {
+  test("runs the next step after a failed one", async () => {
     const { pace, done, work } = spareTime();
     const failure = new Error("no such page");
     const failed = assert.rejects(
@@ -112,7 +112,7 @@ describe("Spare time", () => {
     assert.deepEqual(done, ["a 0"]);
   });
 
-  test("pages are made one in a piece, none before it is asked for, and their source hears of the end", async () => {
+  test("throttlePages fetches one page per step, on demand, and closes its source at the end", async () => {
     const { clock, pace } = spareTime();
     const made: number[] = [];
     let isOver = false;

@@ -7,7 +7,7 @@ async function settled(): Promise<void> {
   for (let turns = 0; turns < 5; turns++) await Promise.resolve();
 }
 
-test("Room: who comes waits until there is room, first come, first served", async () => {
+test("Semaphore: callers wait for capacity in FIFO order", async () => {
   const room = new Semaphore(10, new ManualClock());
   const inside = new Map<string, () => void>();
   const come = async (name: string, bytes: number): Promise<void> => {
@@ -32,7 +32,7 @@ test("Room: who comes waits until there is room, first come, first served", asyn
   assert.deepEqual([[...inside.keys()], room.hasWaiters], [["small"], false]);
 });
 
-test("Room: of one owner's, those come first whose turns began first, however often they enter", async () => {
+test("Semaphore: one owner's waiters are served in ticket order, however often a ticket is used", async () => {
   const room = new Semaphore(1, new ManualClock());
   const order: string[] = [];
   const first = await room.acquire("a client");
@@ -48,7 +48,7 @@ test("Room: of one owner's, those come first whose turns began first, however of
   assert.deepEqual(order, ["early", "early again", "later", "new", "last"]);
 });
 
-test("Room: while others wait and nothing leaves, what is inside keeps no room", async () => {
+test("Semaphore: held permits are released for the waiters if none is released within the stall timeout", async () => {
   const clock = new ManualClock();
   const room = new Semaphore(2, clock);
   const [leaveFirst, leaveSecond] = [await room.acquire("a client"), await room.acquire("a client")];
@@ -63,18 +63,18 @@ test("Room: while others wait and nothing leaves, what is inside keeps no room",
   leaveFirst();
   clock.advance(4000);
   await settled();
-  assert.deepEqual(order, ["third"], "something has left");
+  assert.deepEqual(order, ["third"], "a release restarts the stall timeout");
   clock.advance(1000);
   await settled();
   assert.deepEqual(order, ["third", "fourth", "fifth"]);
   leaveSecond();
   await settled();
-  assert.equal(room.hasWaiters, true, "its room was given back before");
+  assert.equal(room.hasWaiters, true, "the permit was already released by the timeout");
   (await others[1])?.();
   await others[3];
 });
 
-test("Room: the owner that has least inside comes first, and of equal ones each in its turn", async () => {
+test("Semaphore: the owner with the lowest usage goes first, and equal owners alternate", async () => {
   const room = new Semaphore(1, new ManualClock());
   const order: string[] = [];
   const first = await room.acquire("a");
@@ -90,7 +90,7 @@ test("Room: the owner that has least inside comes first, and of equal ones each 
   assert.equal(order.length, 6);
 });
 
-test("Room: what takes no room, as an empty file, loses none that wait", async () => {
+test("Semaphore: a permit of size 0, as for an empty file, does not strand its owner's waiters", async () => {
   const room = new Semaphore(1, new ManualClock());
   const leaveEmpty = await room.acquire("a", 0);
   (await room.acquire("a"))();
@@ -103,7 +103,7 @@ test("Room: what takes no room, as an empty file, loses none that wait", async (
   (await waiting)();
 });
 
-test("Room: what is not wanted any more waits no longer, and takes no other's turn", async () => {
+test("Semaphore: an aborted waiter leaves the queue, and does not block others", async () => {
   const room = new Semaphore(10, new ManualClock());
   const leave = await room.acquire("a", 8);
   let leaves = (): void => undefined;

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { crc32 as zlibCrc32 } from "node:zlib";
 import { crc32 } from "../../../node/base/hash/crc32.ts";
 
-test("CRC-32: is that of zlib, for any size, offset and start, and in shared memory", () => {
+test("CRC-32: matches zlib for any size, offset and initial value, also in shared memory", () => {
   const bytes = randomBytes(70_000);
   const shared = new Uint8Array(new SharedArrayBuffer(bytes.length));
   shared.set(bytes);

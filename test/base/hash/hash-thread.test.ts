@@ -4,13 +4,13 @@ import { test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { type BodyHash, hashInline, hashInWorker } from "../../../node/base/hash/hash-thread.ts";
 
-test("Hash thread: many bodies at once, cut anyhow, get the same digests as on the event loop", async () => {
+test("Hash thread: concurrent bodies get the same digests as on the event loop, however they are chunked", async () => {
   const bodies = Array.from({ length: 40 }, (_, at) => randomBytes(at * 30_011));
   const cutAndHashed = async (body: Buffer, hashing: BodyHash, chunkBytes: number) => {
     for (let at = 0; at < body.length; at += chunkBytes) {
       const chunk = Buffer.from(body.subarray(at, at + chunkBytes));
       await hashing.add([chunk.subarray(0, 1000), chunk.subarray(1000)]);
-      chunk.fill(0); // its memory may be used again
+      chunk.fill(0); // the caller may reuse the buffer
     }
     return await hashing.digest().finally(() => hashing.drop());
   };
@@ -23,7 +23,7 @@ test("Hash thread: many bodies at once, cut anyhow, get the same digests as on t
   }
 });
 
-test("Hash thread: bodies that are given up in the middle take no room from others", async () => {
+test("Hash thread: bodies that are dropped midway release their capacity", async () => {
   const chunk = Buffer.alloc(256 * 1024);
   const abandoned = Array.from({ length: 50 }, hashInWorker);
   const adding = abandoned.map(async (hashing) => await hashing.add([chunk]));
@@ -38,7 +38,7 @@ test("Hash thread: bodies that are given up in the middle take no room from othe
   hashing.drop();
 });
 
-test("Hash thread: a failure ends the bodies that it has, and the next body gets another thread", async (t) => {
+test("Hash thread: a thread failure fails its current bodies, and the next body gets a new thread", async (t) => {
   const chunk = Buffer.alloc(10);
   const hashing = hashInWorker();
   await hashing.add([chunk]);

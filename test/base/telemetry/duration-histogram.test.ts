@@ -4,7 +4,7 @@ import { Histogram } from "prom-client";
 import { DurationHistogram } from "../../../node/base/telemetry/duration-histogram.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 
-test("Duration histogram: it shows what prom-client's own would show", async () => {
+test("Duration histogram: the output matches that of prom-client's histogram", async () => {
   const options = { name: "answer_seconds", help: "How long it took" };
   const bounds = [0.001, 0.5, 2];
   const [ours, theirs] = [createMetrics(), createMetrics()];

@@ -7,18 +7,18 @@ import { hasCode } from "../../../node/base/errors.ts";
 import { createLogger } from "../../../node/base/telemetry/logger.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-test("Logger: without a level, or with an empty one, it says what a node does", () => {
+test("Logger: a missing or empty level defaults to info", () => {
   for (const level of [undefined, ""]) assert.equal(createLogger({}, level).level, "info");
   assert.equal(createLogger({}, "DEBUG").level, "debug");
 });
 
-test("Logger: a level that there is not is a mistake in the configuration", () => {
+test("Logger: an unknown level is a configuration error", () => {
   const isClear = (error: unknown) =>
     hasCode(error, "config-invalid") && /DEPOSITO_LOG_LEVEL.*info/.test(error.message);
   assert.throws(() => createLogger({}, "verbose"), isClear);
 });
 
-test("Logger: what happens hundreds of times at once is said a few times, and then how often; errors are all said", () => {
+test("Logger: a burst of identical messages is logged a few times and then counted, but errors are always logged", () => {
   const folder = mkdtempSync(join(tmpdir(), "deposito-logger-"));
   const file = openSync(join(folder, "log"), "w+");
   const clock = new ManualClock();
@@ -45,7 +45,7 @@ test("Logger: what happens hundreds of times at once is said a few times, and th
   }
 });
 
-test("Logger: on a full disk lines are left out, and end nothing; they come again once there is room", (t) => {
+test("Logger: a full disk drops lines without crashing, and logging resumes once there is space", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "deposito-logger-"));
   const file = openSync(join(folder, "log"), "w+");
   try {

@@ -4,21 +4,21 @@ import { createMetrics, createProcessMetrics, meterOf } from "../../../node/base
 import { version } from "../../../node/base/version.ts";
 import { retainedBytes } from "../../support/retained-bytes.ts";
 
-test("Process metrics: they keep nothing of a node that has ended, and are there for the next one", async () => {
+test("Process metrics: a stopped node's registry is garbage-collected, and the next node gets the metrics too", async () => {
   const ended = new WeakRef(createProcessMetrics());
   await new Promise((resolve) => setImmediate(resolve));
-  retainedBytes(); // collects
+  retainedBytes(); // forces a garbage collection
   assert.equal(ended.deref(), undefined);
   assert.match(await createProcessMetrics().metrics(), /^process_resident_memory_bytes \d/m);
 });
 
-test("Process metrics: the release is a label, by which a graph tells upgraded nodes from the others", async () => {
+test("Process metrics: the release is a label, so that a graph can distinguish upgraded nodes", async () => {
   const shown = await createProcessMetrics().metrics();
   assert.ok(shown.includes(`\ndeposito_build_info{version="${version}"} 1\n`), shown);
 });
 
-test("Process metrics: a turn of the event loop that took long is shown, and others as short as they were", async () => {
-  await createProcessMetrics().metrics(); // what was before counts no more
+test("Process metrics: a slow event loop tick raises the maximum lag, and leaves the minimum low", async () => {
+  await createProcessMetrics().metrics(); // resets the lag statistics
   const busyMs = 50;
   const startMs = performance.now();
   while (performance.now() - startMs < busyMs);
@@ -30,7 +30,7 @@ test("Process metrics: a turn of the event loop that took long is shown, and oth
   assert.ok(secondsOf("min") < 0.005, shown);
 });
 
-test("Metrics: what a node has nothing to say of is described, and is not 0", async () => {
+test("Metrics: a gauge without values is declared, but not reported as 0", async () => {
   const registry = createMetrics();
   meterOf(registry).labeledGauge("a_certificate_ends_seconds", "When it ends", [], () => []);
   assert.doesNotMatch(await registry.metrics(), /^a_certificate/m);

@@ -12,7 +12,7 @@ import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 
-test("Clients: a new client is known on every node by its secret, and its counters begin at nothing", async () => {
+test("Clients: a new client authenticates on every node, and its counters start at zero", async () => {
   const { client, secret } = await cluster.node(0).service.registerClient("camera");
   assert.equal(client.label, "camera");
   assert.deepEqual([client.files, client.bytes, client.replicaBytes], [0, 0, 0]);
@@ -27,7 +27,7 @@ test("Clients: the secret has 256 bits, and only its sha256 is in the catalog", 
   assert.ok(!JSON.stringify(stored).includes(secret));
 });
 
-test("Clients: an unknown id, no id at all, a wrong secret and none get the same answer", async () => {
+test("Clients: an unknown id, a malformed id, a wrong secret and an empty secret get the same error", async () => {
   const { service } = cluster.node(0);
   const answers = [];
   const attempts = [
@@ -49,7 +49,7 @@ test("Clients: an unknown id, no id at all, a wrong secret and none get the same
   assert.equal(answers[0]?.code, "unauthenticated");
 });
 
-test("Clients: a rotated secret ends on every node with the answer, and the new one holds", async () => {
+test("Clients: once a rotation returns, every node rejects the old secret and accepts the new one", async () => {
   const { client, secret } = await cluster.node(0).service.registerClient(undefined);
   const grants: Grant[] = [];
   for (const { service } of cluster.nodes) {
@@ -68,7 +68,7 @@ test("Clients: a rotated secret ends on every node with the answer, and the new 
   }
 });
 
-test("Clients: a late repetition brings back neither a key that was removed nor a secret that was replaced", async () => {
+test("Clients: a late retry restores neither a removed key nor a replaced secret", async () => {
   const { service } = cluster.node(0);
   const { client, secret } = await service.registerClient(undefined);
   const grant = await service.authenticate({ clientId: client.clientId, secret });
@@ -86,7 +86,7 @@ test("Clients: a late repetition brings back neither a key that was removed nor 
   await service.authenticate({ clientId: client.clientId, secret: "second" });
 });
 
-test("Clients: one with a quota deposits no more than that, and one that is disabled nothing, until an operator says otherwise", async () => {
+test("Clients: a quota limits deposits and a disabled client cannot authenticate, until an operator lifts the restriction", async () => {
   const { service } = cluster.node(0);
   const { client, secret } = await service.registerClient("guest");
   const { clientId } = client;
@@ -98,7 +98,7 @@ test("Clients: one with a quota deposits no more than that, and one that is disa
   let isWanted = false;
   const large = { grant: grantTo(edited), declaredBytes: 1_000_000, requestBody: () => void (isWanted = true) };
   await assert.rejects(cluster.deposit(1, "c", new Uint8Array(), large), { code: "not-enough-space" });
-  assert.equal(isWanted, false, "what is too large is refused before it is sent");
+  assert.equal(isWanted, false, "an oversized body is refused before it is sent");
   await cluster.node(1).service.editClient(clientId, { quotaBytes: 0, isDisabled: true });
   for (const node of cluster.nodes)
     await assert.rejects(node.service.authenticate({ clientId, secret }), { code: "unauthenticated" });
@@ -112,7 +112,7 @@ test("Clients: one with a quota deposits no more than that, and one that is disa
   });
 });
 
-test("Clients: a node that cannot reach a majority authenticates no one, for the secret may be revoked", async () => {
+test("Clients: a node without a quorum authenticates no one, because the secret may have been revoked", async () => {
   cluster.node(2).replication.isPartitioned = true;
   await assert.rejects(cluster.node(2).service.authenticate({ clientId: cluster.client, secret: cluster.secret }), {
     code: "no-quorum",
@@ -120,7 +120,7 @@ test("Clients: a node that cannot reach a majority authenticates no one, for the
   cluster.node(2).replication.isPartitioned = false;
 });
 
-test("Clients: one request passes one barrier, in authenticate", async () => {
+test("Clients: a request passes only one read barrier, in authenticate", async () => {
   await cluster.deposit(0, "one-barrier", someBytes(10));
   const { service, replication } = cluster.node(0);
   const before = replication.barriers;
@@ -129,7 +129,7 @@ test("Clients: one request passes one barrier, in authenticate", async () => {
   assert.equal(replication.barriers, before + 1);
 });
 
-test("Clients: whom a node knows need not wait for the barrier, and is told when the secret does not hold any more", async () => {
+test("Clients: optimistic authentication does not wait for the read barrier, and confirm fails if the secret was replaced", async () => {
   const { client, secret } = await cluster.node(0).service.registerClient(undefined);
   const credentials = { clientId: client.clientId, secret };
   const { service, replication } = cluster.node(1);
@@ -145,11 +145,11 @@ test("Clients: whom a node knows need not wait for the barrier, and is told when
   await cluster.node(0).service.resetSecret(client.clientId);
   replication.isPartitioned = false;
   const rotated = service.authenticateOptimistically(credentials);
-  replication.catchUp(); // while the barrier is being passed
+  replication.catchUp(); // while the read barrier is pending
   await assert.rejects((await rotated).confirm(), { code: "unauthenticated" });
 });
 
-test("Clients: a node that is cut off lists none, rather than say what each was allowed before", async () => {
+test("Clients: a partitioned node refuses to list clients instead of returning stale settings", async () => {
   const { clientId } = (await cluster.node(0).service.registerClient("camera")).client;
   cluster.takeDown(2);
   await cluster.node(0).service.editClient(clientId, { label: undefined, quotaBytes: undefined, isDisabled: true });
@@ -160,7 +160,7 @@ test("Clients: a node that is cut off lists none, rather than say what each was 
   assert.equal(clients.find((client) => client.clientId === clientId)?.isDisabled, true);
 });
 
-test("Clients: an operator's repeated request is answered by what holds now, also at a node that lags", async () => {
+test("Clients: an operator's retry is answered from the current state, even by a lagging node", async () => {
   const { clientId } = (await cluster.node(0).service.registerClient(undefined)).client;
   const [now, lagging] = [cluster.node(0).service, cluster.node(1)];
   const unheard = async (change: () => Promise<unknown>) => {
@@ -179,7 +179,7 @@ test("Clients: an operator's repeated request is answered by what holds now, als
   await assert.rejects(lagging.service.resetSecret(clientId, given), { message: /replaced since/ });
 });
 
-test("Clients: the removal of a key that the log has refused is carried out when it comes again", async () => {
+test("Clients: a key removal that the log refused succeeds when it is retried", async () => {
   const { service } = cluster.node(0);
   const { client, secret: replaced } = await service.registerClient(undefined);
   const { clientId } = client;
@@ -202,7 +202,7 @@ test("Clients: the removal of a key that the log has refused is carried out when
   await remove(grant);
 });
 
-test("Clients: a repeated registration leaves the rules that were set since", async (t) => {
+test("Clients: a retried registration keeps the rules that were set in the meantime", async (t) => {
   const { service } = (await InProcessCluster.start({ nodes: 1, keepFormerMs: 1000 }, t)).node(0);
   const { client, secret } = await service.registerClient(undefined);
   const grant = grantTo(client);

@@ -7,7 +7,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
 
-test("Keys: their last use is known to the hour, and costs the log a command an hour at most, whatever is asked of whom", async () => {
+test("Keys: the last use is recorded to the hour, with at most one command per hour across all requests and nodes", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const { service, replication } = cluster.node(0);
   const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
@@ -25,7 +25,7 @@ test("Keys: their last use is known to the hour, and costs the log a command an 
       for (const node of cluster.nodes)
         node.service.recordUse(await node.service.authenticate({ clientId: key.keyId, secret }));
       cluster.clock.advance(minuteMs);
-      await cluster.until(async () => usedAt()[0] === hour, "the use is noted");
+      await cluster.until(async () => usedAt()[0] === hour, "the use is recorded");
     }
     assert.deepEqual(usedAt(), [hour, hour]);
     assert.equal(told().length, expected);
@@ -33,7 +33,7 @@ test("Keys: their last use is known to the hour, and costs the log a command an 
   }
 });
 
-test("Keys: uses are noted once the group knows the command", async () => {
+test("Keys: uses are recorded only once the cluster's level supports the command", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
   const { service, replication } = cluster.node(0);
   const use = () => {
@@ -44,10 +44,10 @@ test("Keys: uses are noted once the group knows the command", async () => {
   assert.ok(replication.proposed.every(({ type }) => type !== "note-uses"));
   await replication.propose({ type: "raise-level", level: currentLevel });
   use();
-  await cluster.until(async () => cluster.grant.client.usedAt !== undefined, "the use is noted");
+  await cluster.until(async () => cluster.grant.client.usedAt !== undefined, "the use is recorded");
 });
 
-test("Keys: a door that is closed notes no more uses", async () => {
+test("Keys: a closed service records no more uses", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   service.recordUse(cluster.grant);

@@ -8,7 +8,7 @@ const cluster = await InProcessCluster.start({ nodes: 2 });
 
 const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
 
-test("Clients: one is removed with its files, hidden ones too, and its keys, and no old secret opens anything again", async () => {
+test("Clients: removing a client deletes its files, hidden files and keys, and its secrets never work again", async () => {
   const [{ service }, other] = [cluster.node(0), cluster.node(1)];
   const credentials = { clientId: "0e0e0e0e-0000-4000-8000-000000000001", secret: "a secret" };
   const { client } = await service.registerClient("guest", { credentials });
@@ -29,10 +29,10 @@ test("Clients: one is removed with its files, hidden ones too, and its keys, and
   assert.deepEqual(await cluster.node(0).replication.catalog.range({ ...accessKeyRange(undefined), limit: 10 }), []);
   await assert.rejects(service.registerClient("another", { credentials }), { code: "invalid-header" });
   assert.equal((await cluster.record(1, "stays")).name, "stays");
-  assert.equal(await other.service.removeClient(client.clientId), undefined, "a repeated request is answered alike");
+  assert.equal(await other.service.removeClient(client.clientId), undefined, "a retry gets the same result");
 });
 
-test("Clients: a removal that takes long says what is left, and the next request goes on, at any node", async () => {
+test("Clients: a slow removal reports what is left, and the next request continues it on any node", async () => {
   const { service } = cluster.node(0);
   const { client, secret } = await service.registerClient("large");
   const grant = await service.authenticate({ clientId: client.clientId, secret });
@@ -48,7 +48,7 @@ test("Clients: a removal that takes long says what is left, and the next request
   assert.equal(await cluster.node(1).service.removeClient(client.clientId), undefined);
 });
 
-test("Clients: none is begun to be removed while the group cannot end that", async () => {
+test("Clients: a removal does not start if the cluster's level is too low to finish it", async () => {
   const older = await InProcessCluster.start({ nodes: 1, level: 2 });
   await assert.rejects(older.node(0).service.removeClient(older.client), { code: "no-quorum" });
   assert.equal((await older.node(0).service.client(older.client)).isDisabled, undefined);

@@ -19,7 +19,7 @@ function markNow(): SecretFingerprint {
   return secretFingerprint(client.secretHash);
 }
 
-/** The mark of the secret that is replaced when the next command is already on its way into the log. */
+/** Returns the current secret's fingerprint, and rotates that secret while the next command is being proposed. */
 function replacedOnTheWay(): SecretFingerprint {
   const mark = markNow();
   const { replication } = cluster.node(0);
@@ -36,10 +36,10 @@ function grantReplacedOnTheWay(): Grant {
 }
 
 const name = parseFileName("file");
-// As for wrong credentials: the client is registered, and must not be sent to register another one.
+// The same error as for wrong credentials: the client exists, and must not be advised to register again.
 const refused = { code: "unauthenticated", message: "give the id and the secret of a registered client" };
 
-test("Secrets: what was begun with a secret that is replaced before the order is refused by the log", async () => {
+test("Secrets: the log refuses a change whose secret was replaced before the change was committed", async () => {
   const { service } = cluster.node(0);
   await cluster.deposit(0, name, someBytes(10));
   const { blob } = await service.record(cluster.grant, name);
@@ -50,7 +50,7 @@ test("Secrets: what was begun with a secret that is replaced before the order is
   assert.deepEqual((await service.record(cluster.grant, name)).blob, blob);
 });
 
-test("Secrets: an upload whose last byte came with a replaced secret goes on with the new one, at any door", async () => {
+test("Secrets: an upload whose last byte was sent with a replaced secret resumes with the new secret, on any node", async () => {
   const bytes = someBytes(100);
   const uploads = cluster.uploadsAt(1);
   const facts = { clientId: cluster.client, name: parseFileName("parts"), sizeBytes: bytes.length, metadata: "" };

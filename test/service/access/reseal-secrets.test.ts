@@ -10,7 +10,7 @@ const former = "the former secret of the cluster";
 const next = "the secret of the cluster to come";
 const random = systemRandom;
 
-test("Secrets: who signs requests goes on once the cluster's former secret is forgotten", async () => {
+test("Secrets: a client's signing secret is resealed, so it survives dropping the previous cluster secret", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
   const { replication, service } = cluster.node(0);
   const { client, secret } = await service.registerClient("signs");
@@ -25,10 +25,13 @@ test("Secrets: who signs requests goes on once the cluster's former secret is fo
   const lastRound = new SealedSecrets({ secret: next, random });
   assert.equal(await lastRound.open(known()), undefined);
   service.start();
-  await cluster.until(async () => (await lastRound.open(known())) === secret, "it is sealed under the new secret");
+  await cluster.until(
+    async () => (await lastRound.open(known())) === secret,
+    "the secret is resealed with the new cluster secret",
+  );
 });
 
-test("Secrets: so does a further key", async () => {
+test("Secrets: the signing secret of an access key is resealed too", async () => {
   const secrets = { clusterSecret: next, otherClusterSecret: former };
   const cluster = await InProcessCluster.start({ nodes: 1, ...secrets });
   const { replication, service } = cluster.node(0);
@@ -44,10 +47,10 @@ test("Secrets: so does a further key", async () => {
   };
   assert.equal(await open(), undefined);
   service.start();
-  await cluster.until(async () => (await open()) === secret, "it is sealed under the new secret");
+  await cluster.until(async () => (await open()) === secret, "the secret is resealed with the new cluster secret");
 });
 
-test("Secrets: a node without a majority stops at once, though clients' secrets are still to be sealed anew", async () => {
+test("Secrets: a node without a quorum stops immediately, even if secrets still have to be resealed", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
   const { replication, service } = cluster.node(0);
   const asked = Promise.withResolvers<void>();

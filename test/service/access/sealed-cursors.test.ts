@@ -8,7 +8,7 @@ import { SealedCursors, type SealedCursorsOptions } from "../../../node/service/
 
 const adminToken = "the token of operators";
 const place = { clientId: newClientId(), name: parseFileName("taxes/2026 #1.pdf") };
-/** As the releases before this one made it. */
+/** The key as earlier releases derived it. */
 const formerKey = new Uint8Array(hkdfSync("sha256", adminToken, "", "places in lists of files", 32));
 
 function placesOf(more: Partial<SealedCursorsOptions> = {}): SealedCursors {
@@ -23,14 +23,14 @@ function sealedByFormerRelease(): string {
   return Buffer.concat([nonce, sealing.getAuthTag(), ...sealed]).toString("base64url");
 }
 
-test("Sealed places: the right guess of the operators' token opens none", async () => {
+test("Sealed cursors: the admin token alone does not decrypt a cursor", async () => {
   const bytes = Buffer.from(await placesOf().seal(place), "base64url");
   const opening = createDecipheriv("aes-256-gcm", formerKey, bytes.subarray(0, 12), { authTagLength: 16 });
   opening.setAuthTag(bytes.subarray(12, 28)).update(bytes.subarray(28));
   assert.throws(() => opening.final(), /unable to authenticate/);
 });
 
-test("Sealed places: each node of the group opens them, also while the cluster's secret is changed, and no other does", async () => {
+test("Sealed cursors: every node of the cluster opens a cursor, even during a secret rotation, and other clusters do not", async () => {
   const sealed = await placesOf().seal(place);
   assert.deepEqual(await placesOf({ adminToken: "another token" }).open(sealed), place);
   const next = { secret: "the next secret of the cluster", otherSecret: "the secret of the cluster" };
@@ -38,7 +38,7 @@ test("Sealed places: each node of the group opens them, also while the cluster's
   await assert.rejects(placesOf({ clusterId: "another group" }).open(sealed), { code: "invalid-query" });
 });
 
-test("Sealed places: a list that began at an older node goes on during an upgrade, and no guess can be tried after it", async () => {
+test("Sealed cursors: an older node's cursor works during an upgrade, and is rejected afterwards to prevent token guessing", async () => {
   const sealed = sealedByFormerRelease();
   assert.deepEqual(await placesOf({ level: () => 2 }).open(sealed), place);
   await assert.rejects(placesOf({ level: () => 3 }).open(sealed), { code: "invalid-query" });

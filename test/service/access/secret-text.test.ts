@@ -9,8 +9,8 @@ import {
   deriveRotatedCredentials,
 } from "../../../node/service/access/derived-credentials.ts";
 
-test("Secrets: none begins with a dash, which command lines take for an option", () => {
-  // 0xf8 is the first byte that base64url writes with a dash.
+test("Secrets: no secret starts with a dash, which command lines would parse as an option", () => {
+  // 0xf8 is the lowest first byte that base64url encodes as a leading dash.
   const secrets = [newSecret({ ...systemRandom, secret: (sizeBytes) => Buffer.alloc(sizeBytes, 0xf8) })];
   for (let count = 0; count < 500; count++) {
     const key = `00000000-0000-4000-8000-${String(count).padStart(12, "0")}`;

@@ -19,7 +19,7 @@ async function entriesOf(cluster: InProcessCluster, act: () => Promise<unknown>)
   return replication.applied - before;
 }
 
-test("Many files: they are one entry of the log, and in a group of an earlier level one each", async () => {
+test("Batch operations: a batch is one log entry, or one entry per file at level 2", async () => {
   for (const [level, entries] of [
     [3, 1],
     [2, 5],
@@ -34,7 +34,7 @@ test("Many files: they are one entry of the log, and in a group of an earlier le
   }
 });
 
-test("Many files: a request that is repeated in other parts finds what came of each file", async () => {
+test("Batch operations: a retry that is split differently finds the stored response of each file", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { grant } = cluster;
   const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
@@ -61,7 +61,7 @@ test("Many files: a request that is repeated in other parts finds what came of e
   );
 });
 
-test("Many files: changes of one file among them are made one after the other", async () => {
+test("Batch operations: several changes to one file are applied in order", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service } = cluster.node(0);
   const { grant } = cluster;
@@ -77,7 +77,7 @@ test("Many files: changes of one file among them are made one after the other", 
   await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
 });
 
-test("Many files: so they are in a group of an earlier level, where each is an entry", async () => {
+test("Batch operations: several changes to one file are also applied in order at level 2, where each is its own entry", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1, level: 2 });
   const { service } = cluster.node(0);
   const { grant } = cluster;
@@ -93,7 +93,7 @@ test("Many files: so they are in a group of an earlier level, where each is an e
   );
 });
 
-test("Many files: in a group of an earlier level a second change of one kind is not taken for the repetition of the first", async (t) => {
+test("Batch operations: at level 2, a second change of the same kind is not mistaken for a retry of the first", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 1, level: 2 }, t);
   const { service } = cluster.node(0);
   const { grant } = cluster;
@@ -107,7 +107,7 @@ test("Many files: in a group of an earlier level a second change of one kind is 
   assert.equal(await entriesOf(cluster, editTwice), 0);
 });
 
-test("Many files: a slow majority holds them up and refuses none, whether their entry was decided or not", async (t) => {
+test("Batch operations: a quorum timeout delays a batch but fails no file, whether or not the entry was committed", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   const { grant } = cluster;
@@ -144,7 +144,7 @@ test("Many files: a slow majority holds them up and refuses none, whether their 
   );
 });
 
-test("Many files: behind a batch that was given up none is proposed, so that a repeated request finds no gap", async () => {
+test("Batch operations: no batch is proposed after a failed one, so that a retry finds no gap", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const commands = new BatchIdempotency({ grant, key: "a key" });
@@ -159,7 +159,7 @@ test("Many files: behind a batch that was given up none is proposed, so that a r
   assert.deepEqual(proposed, ["first"]);
 });
 
-test("Many files: one that was moved before its lost answer was found keeps its replicas", async (t) => {
+test("Batch operations: a file that is moved before its lost response is recovered keeps its replicas", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { grant } = cluster;
   const { service, replication } = cluster.node(0);
@@ -182,7 +182,7 @@ test("Many files: one that was moved before its lost answer was found keeps its 
   assert.equal(String(await cluster.retrieve(2, "moved")), "a");
 });
 
-test("Many files: of two changes of one file, the second is carried out by a repeated request if only the first was before", async (t) => {
+test("Batch operations: if only the first of two changes to a file was applied, a retry applies the second", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service, replication } = cluster.node(0);
@@ -205,13 +205,13 @@ test("Many files: of two changes of one file, the second is carried out by a rep
     ["edited", "no-quorum"],
   );
   lost.mock.restore();
-  // As the library does: what was done is not asked for again.
+  // Like the client library, resend only the changes that failed.
   const [again] = await service.changeBatch(asked(), changes.slice(1));
   assert.ok(again !== undefined && "value" in again);
   await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
 });
 
-test("Many files: a change that was refused is not made behind later ones of the file when the request is repeated", async () => {
+test("Batch operations: a retry does not apply a refused change after later changes to the same file", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service } = cluster.node(0);
@@ -229,7 +229,7 @@ test("Many files: a change that was refused is not made behind later ones of the
   assert.equal(String(await cluster.retrieve(0, "old")), "new");
 });
 
-test("Many files: one that a request removes twice, and another program has made since, stays when it is repeated", async () => {
+test("Batch operations: retrying a request that removes a file twice keeps a file that was created in the meantime", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { grant } = cluster;
   const { service } = cluster.node(0);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
-test("Many files: those of one batch lie on the same nodes, those of many batches on all", async () => {
+test("Batch operations: the files of one batch share their nodes, and many batches spread over all nodes", async () => {
   const cluster = await InProcessCluster.start({ nodes: 5 });
   const used = new Set<string>();
   for (let batch = 0; used.size < 5; batch++) {

@@ -10,7 +10,7 @@ import { metricValue } from "../../support/metric-value.ts";
 import { idleFollower } from "../../support/node-status.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
-test("Cluster status: members, who is up, and replicas wanted, present and missing; also without a majority", async () => {
+test("Cluster status: reports node states and wanted, present and missing replicas, even without a quorum", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   cluster.takeDown(2);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
@@ -43,7 +43,7 @@ test("Cluster status: members, who is up, and replicas wanted, present and missi
   assert.deepEqual(nodes.get("n3" as NodeId), { present: 0, missing: 1, doomed: 0, bytes: 0, missingBytes: 100 });
 });
 
-test("Cluster status: replicas on nodes that are away count apart, holders and conditions say so, and gauges show it", async () => {
+test("Cluster status: replicas on away nodes are counted separately in placements, node conditions and gauges", async () => {
   const cluster = await InProcessCluster.start({ nodes: 4 });
   const { service, replication } = cluster.node(0);
   const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
@@ -89,7 +89,7 @@ test("Cluster status: replicas on nodes that are away count apart, holders and c
     assert.ok(text.includes(`${line}\n`), `${line} in ${text}`);
 });
 
-test("Cluster status: every door tells what the leader told of its followers, and who takes bytes; gauges show that", async () => {
+test("Cluster status: every node reports the leader's view of follower progress, and gauges show which nodes accept data", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const [leader, behind, onPar] = cluster.ids as [NodeId, NodeId, NodeId];
   for (const { replication } of cluster.nodes) replication.setLeader(leader);
@@ -124,7 +124,7 @@ test("Cluster status: every door tells what the leader told of its followers, an
   assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${onPar}"}`), 1);
 });
 
-test("Cluster status: former versions count apart from files, in all, in each account and in the gauges", async () => {
+test("Cluster status: noncurrent versions are counted separately from files in the totals, accounts and gauges", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const api = await HttpClient.open(cluster, 0);
   const { service, metrics } = cluster.node(0);

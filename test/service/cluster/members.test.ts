@@ -35,7 +35,7 @@ function refused(promise: Promise<unknown>, code: string, says: RegExp): Promise
 }
 
 describe("adding a node", () => {
-  test("a blank node that answers by its name is a learner, with the address it was found at", async () => {
+  test("a blank node with the expected id becomes a learner, with the address at which it was reached", async () => {
     const { self } = blank(n4);
     cluster.onHello = (address) => {
       assert.deepEqual(address, at);
@@ -50,7 +50,7 @@ describe("adding a node", () => {
     assert.equal(added?.member.incarnation, self.incarnation);
   });
 
-  test("no node there, another node there, a node of another group, one that is too old: each says what to do, and nothing is changed", async () => {
+  test("an unreachable node, a wrong id, a wrong cluster secret and an old release are refused with advice, and nothing changes", async () => {
     const { service } = cluster.node(0);
     await refused(service.addMember(n4, at), "node-unreachable", /10\.0\.0\.4:4104: start it first/);
     cluster.onHello = () => {
@@ -58,18 +58,18 @@ describe("adding a node", () => {
     };
     await refused(service.addMember(n4, at), "node-unreachable", /starting/);
     cluster.onHello = () => blank(n3);
-    await refused(service.addMember(n4, at), "node-mismatch", /answers node n3, not n4/);
+    await refused(service.addMember(n4, at), "node-mismatch", /the node at .* is n3, not n4/);
     cluster.onHello = () => {
       throw new DepositoError("not-a-member", "401: is the cluster secret the same on both nodes?");
     };
     await refused(service.addMember(n4, at), "node-mismatch", /cluster secret/);
     cluster.onHello = () => ({ ...blank(n4), level: firstLevel });
-    await refused(service.addMember(n4, at), "node-mismatch", /older deposito/);
-    await refused(service.addMember(n4, { ...at, host: "0.0.0.0" }), "node-mismatch", /leads each node to itself/);
+    await refused(service.addMember(n4, at), "node-mismatch", /release that is too old/);
+    await refused(service.addMember(n4, { ...at, host: "0.0.0.0" }), "node-mismatch", /is a wildcard address/);
     assert.equal((await service.clusterStatus()).nodes.length, 3);
   });
 
-  test("a node with the directory of a former membership is not added; a present member is told that it is one", async () => {
+  test("a node with the directory of a previous membership is refused, and a current member is reported as such", async () => {
     const { service, replication } = cluster.node(0);
     const members = replication.members();
     const roster = { clusterName: "x", applied: logIndex(1), members } as unknown as Roster;
@@ -83,7 +83,7 @@ describe("adding a node", () => {
     await refused(service.addMember(n3, at), "already-a-member", /remove it first/);
   });
 
-  test("a failure that is not the network's is not blamed on the node", async () => {
+  test("an error that is not a network error is rethrown unchanged", async () => {
     cluster.onHello = () => {
       throw new TypeError("a bug");
     };
@@ -92,7 +92,7 @@ describe("adding a node", () => {
 });
 
 describe("removing a node", () => {
-  test("it is leaving, and every other change is busy", async () => {
+  test("the node becomes `leaving`, and another removal is refused as busy", async () => {
     const { service } = cluster.node(0);
     assert.deepEqual(await service.removeMember(n3, { acceptLoss: false }), { node: n3, membership: "leaving" });
     await refused(service.removeMember(n2, { acceptLoss: false }), "node-busy", /n3 is being removed/);
@@ -100,22 +100,22 @@ describe("removing a node", () => {
     await refused(service.removeMember(n4, { acceptLoss: false }), "node-not-found", /no node n4/);
   });
 
-  test("where too few of the other voters can be reached it is not begun", async () => {
+  test("the removal does not start if too few other voters are reachable", async () => {
     cluster.takeDown(1);
     const { service } = cluster.node(0);
     await refused(service.removeMember(n3, { acceptLoss: false }), "node-unreachable", /bring n2 back/);
     assert.deepEqual(await service.removeMember(n2, { acceptLoss: true }), { node: n2, membership: "leaving" });
   });
 
-  test("locked files are not given up with a node that answers", async () => {
+  test("accepting data loss is refused for a reachable node if files may be locked", async () => {
     const { service } = cluster.node(0);
     await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
-    await refused(service.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 answers, and may have the only/);
+    await refused(service.removeMember(n3, { acceptLoss: true }), "node-busy", /n3 is up and may hold the only/);
     cluster.takeDown(2);
     assert.deepEqual(await service.removeMember(n3, { acceptLoss: true }), { node: n3, membership: "leaving" });
   });
 
-  test("a deposit whose node left while the bytes were on their way is made on another one", async () => {
+  test("a deposit whose holder is removed during the transfer uses another node", async () => {
     const { replication } = cluster.node(0);
     let left: NodeId | undefined;
     cluster.onCall = async ({ type, to }) => {
@@ -134,7 +134,7 @@ describe("removing a node", () => {
 });
 
 describe("draining a node", () => {
-  test("it stays a voter and takes no replicas, until that is cancelled", async () => {
+  test("the node stays a voter and accepts no replicas until the drain is cancelled", async () => {
     const { service } = cluster.node(0);
     assert.deepEqual(await service.drainMember(n3, { cancel: false }), { node: n3, membership: "voter" });
     assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "draining");
@@ -144,19 +144,19 @@ describe("draining a node", () => {
     assert.equal((await service.clusterStatus()).nodes[2]?.member.state, "member");
   });
 
-  test("an unknown one, one that is being removed, and the last that takes replicas are refused", async () => {
+  test("an unknown node, a leaving node and the last node that accepts replicas cannot be drained", async () => {
     const { service } = cluster.node(0);
     await refused(service.drainMember(n4, { cancel: false }), "node-not-found", /no node n4/);
     await service.drainMember(n1, { cancel: false });
     await service.drainMember(n2, { cancel: false });
-    await refused(service.drainMember(n3, { cancel: false }), "node-busy", /no other node than n3 takes replicas/);
+    await refused(service.drainMember(n3, { cancel: false }), "node-busy", /no node other than n3 accepts replicas/);
     await service.removeMember(n2, { acceptLoss: false });
     await refused(service.drainMember(n2, { cancel: true }), "node-busy", /n2 is being removed/);
   });
 });
 
 describe("a node that is away", () => {
-  test("takes copies when it lives and they are needed, and else the others do", async () => {
+  test("gets a replica only if it is reachable and the other nodes are not enough", async () => {
     await cluster.node(0).replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
     const holders = async (name: string, replicas: number) =>
       (await cluster.deposit(1, name, someBytes(100), { replicas })).record.holders
@@ -186,7 +186,7 @@ describe("files at risk", () => {
     assert.deepEqual([replicas.present + replicas.away, replicas.away >= 2], [4, true]);
   });
 
-  test("who asks once is told how it is, and not how it was when it was asked last", async () => {
+  test("a single status request returns current counts, not those of the previous request", async () => {
     const { service, replication } = cluster.node(0);
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
@@ -199,7 +199,7 @@ describe("files at risk", () => {
 });
 
 describe("a leaving node", () => {
-  test("is asked for bytes last of those that live", async () => {
+  test("is the last of the live nodes to be read from", async () => {
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     const { service, replication } = cluster.node(0);
     const gossip = { of: (node: NodeId) => ({ alive: node !== n3 }) } as unknown as Gossip;
@@ -211,8 +211,8 @@ describe("a leaving node", () => {
   });
 });
 
-describe("handing leadership over", () => {
-  test("resolves once this node sees the new leader, asking again where the request was lost", async () => {
+describe("leadership transfer", () => {
+  test("resolves once this node sees the new leader, and resends a lost request", async () => {
     const { service, replication } = cluster.node(0);
     const moving = service.moveLeadership(n2);
     assert.deepEqual(replication.transfers, [n2]);
@@ -222,18 +222,18 @@ describe("handing leadership over", () => {
     replication.setLeader(undefined);
     replication.setLeader(n2);
     assert.deepEqual(await moving, { term: 1 });
-    assert.deepEqual(await service.moveLeadership(n2), { term: 1 }, "it leads already");
+    assert.deepEqual(await service.moveLeadership(n2), { term: 1 }, "the node is already the leader");
     assert.equal(replication.transfers.length, 2);
   });
 
-  test("an unknown node, one that does not vote, one that is silent, and one that does not take over", async () => {
+  test("fails for an unknown node, a non-voter, an unreachable node, and a node that does not take over in time", async () => {
     const { service, replication } = cluster.node(0);
     await refused(service.moveLeadership(n4), "node-not-found", /no node n4/);
     cluster.onHello = () => blank(n4);
     await service.addMember(n4, at);
     await refused(service.moveLeadership(n4), "node-mismatch", /does not vote/);
     cluster.takeDown(2);
-    await refused(service.moveLeadership(n3), "node-unreachable", /cannot be reached/);
+    await refused(service.moveLeadership(n3), "node-unreachable", /n3 is unreachable/);
     assert.deepEqual(replication.transfers, []);
     const late = refused(service.moveLeadership(n2), "node-unreachable", /5000 ms/);
     for (let seconds = 0; seconds < 6; seconds++) {
@@ -245,7 +245,7 @@ describe("handing leadership over", () => {
 });
 
 describe("events", () => {
-  test("a listener is told how things stand, then what changes, and nothing once it ended", async () => {
+  test("a listener gets the current state, then the changes, and nothing after it unsubscribes", async () => {
     const { service, replication } = cluster.node(0);
     const told: ClusterEvent[] = [];
     const end = service.clusterEvents((event) => told.push(event));
@@ -274,7 +274,7 @@ describe("events", () => {
     assert.deepEqual(told, []);
   });
 
-  test("what is lacking is told of, and what a node that is drained still has", async () => {
+  test("events report missing replicas, and the replicas that a draining node still holds", async () => {
     const { service } = cluster.node(0);
     const told: ClusterEvent[] = [];
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
@@ -291,7 +291,7 @@ describe("events", () => {
     end();
   });
 
-  test("a node that is forgotten is told of as removed, and who comes later begins with what is", async () => {
+  test("a forgotten node is reported as removed, and is not reported to later listeners", async () => {
     const { service, replication } = cluster.node(0);
     const told: ClusterEvent[] = [];
     cluster.onHello = () => blank(n4);

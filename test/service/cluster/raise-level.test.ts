@@ -9,7 +9,7 @@ import { firstReleaseFounding } from "../../support/first-release-founding.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
-test("An operator raises the level as soon as every node can follow, and is told which cannot", async () => {
+test("Raising the level succeeds once every node supports it, and otherwise names the nodes that do not", async () => {
   const replication = new InProcessReplication(
     "n1" as NodeId,
     new InProcessLog(foundingOf("n1", "n2"), firstReleaseFounding),
@@ -20,8 +20,11 @@ test("An operator raises the level as soon as every node can follow, and is told
     return { status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: node !== "n2" };
   };
   const options = { replication, gossip: { of } } as unknown as ServiceOptions;
-  await assert.rejects(raiseLevel(options), /the group stays at level 1, because n2 can follow no other/);
+  await assert.rejects(
+    raiseLevel(options),
+    /the cluster stays at level 1, because n2 reported no support for a higher one/,
+  );
   last = currentLevel;
   assert.deepEqual(await raiseLevel(options), { level: currentLevel });
-  assert.deepEqual(await raiseLevel(options), { level: currentLevel }, "it has it already");
+  assert.deepEqual(await raiseLevel(options), { level: currentLevel }, "the level is already raised");
 });

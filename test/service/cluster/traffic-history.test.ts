@@ -9,7 +9,7 @@ import { nodeStatus } from "../../support/node-status.ts";
 
 const nodes = ["n1", "n2"] as NodeId[];
 
-/** Two doors that are heard of without delay, and the history that one of them keeps. */
+/** Creates two nodes whose gossip arrives without delay, and the traffic history that one of them keeps. */
 function twoDoors() {
   const clock = new ManualClock();
   const tallies = new Map(nodes.map((id) => [id, new RequestLatencies(clock)]));
@@ -43,7 +43,7 @@ function twoDoors() {
 }
 
 describe("traffic", () => {
-  test("what all doors answered between two samples is a rate, with the delays of all of them", () => {
+  test("a sample has the request rate and the latencies of all nodes since the previous sample", () => {
     const { clock, history, tally } = twoDoors();
     clock.advance(sampleEveryMs);
     for (let count = 0; count < 99; count += 1) tally("n1").recordDeposit(4);
@@ -60,7 +60,7 @@ describe("traffic", () => {
     assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0);
   });
 
-  test("a node that started anew counts from nothing, which is no negative rate", () => {
+  test("a restarted node's reset counters do not cause a negative rate", () => {
     const { clock, history, tallies, tally } = twoDoors();
     tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
@@ -75,7 +75,7 @@ describe("traffic", () => {
     assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0.5);
   });
 
-  test("neither is it where the node took longer to start than it had run before", () => {
+  test("the rate is not negative either if a node's restart took longer than its previous uptime", () => {
     const { clock, history, tallies, tally } = twoDoors();
     for (let count = 0; count < 9; count += 1) tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
@@ -85,7 +85,7 @@ describe("traffic", () => {
     assert.equal(history.after(undefined)[1]?.deposits.perSecond, 0);
   });
 
-  test("a quarter of an hour is kept, and who knows a part of it is told the rest", () => {
+  test("15 minutes are kept, and a caller can fetch only the samples after a given time", () => {
     const { clock, history, end } = twoDoors();
     clock.advance(20 * 60_000);
     const all = history.after(undefined);
@@ -96,7 +96,7 @@ describe("traffic", () => {
     assert.equal(history.after(undefined).at(-1), all.at(-1));
   });
 
-  test("a delay is told to a fifth of it, the shortest and the longest included", () => {
+  test("latencies are accurate to 20 %, and extreme values are counted too", () => {
     for (const ms of [0.3, 1, 7, 90, 2500, 30_000]) {
       const tally = new RequestLatencies(new ManualClock());
       for (let count = 0; count < 10; count += 1) tally.recordRetrieval(ms);

@@ -6,13 +6,13 @@ import { ManualClock } from "../../support/manual-clock.ts";
 
 const placeBytes = 512 * 1024;
 
-/** One place, and bodies of one client that want it. */
+/** Creates a semaphore with a single permit, and a factory for bodies of one client that compete for it. */
 function onePlace() {
   const clock = new ManualClock();
   const semaphore = new Semaphore(placeBytes, clock);
   const bodyThat = (hasUnreadBytes: () => boolean) =>
     new BodyPermit({ semaphore, clock, owner: "a client", hasUnreadBytes });
-  /** Moves the clock on, and lets some turns of the event loop go by. */
+  /** Advances the clock and lets a few event loop ticks pass. */
   const pass = async () => {
     clock.advance(100);
     for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -20,7 +20,7 @@ function onePlace() {
   return { places: semaphore, bodyThat, pass };
 }
 
-test("Body place: a body keeps its place while its client sends, and a slow one gives it to others and comes back first", async () => {
+test("Body permit: a body keeps its permit while its client sends; an idle body releases it and later reacquires it first", async () => {
   const { bodyThat, pass } = onePlace();
   let isThere = true;
   const order: string[] = [];
@@ -46,7 +46,7 @@ test("Body place: a body keeps its place while its client sends, and a slow one 
   assert.deepEqual(order, ["second", "first", "third"]);
 });
 
-test("Body place: what was still on its way when a body was given up takes no place any more", async () => {
+test("Body permit: a late idle check on a released body takes no permit", async () => {
   const { places, bodyThat, pass } = onePlace();
   const body = bodyThat(() => true);
   await body.acquire();
@@ -59,7 +59,7 @@ test("Body place: what was still on its way when a body was given up takes no pl
   assert.equal(places.hasWaiters, false);
 });
 
-test("Body place: a body that has had its turn goes behind the others, and one that is only to be synced does not", async () => {
+test("Body permit: a body that has used up its ticket queues again, unless it only has to commit", async () => {
   const { bodyThat } = onePlace();
   const order: string[] = [];
   const long = bodyThat(() => true);
@@ -77,7 +77,7 @@ test("Body place: a body that has had its turn goes behind the others, and one t
   assert.deepEqual(order, ["another", "long"]);
 });
 
-test("Body place: a client that has less inside gets a place between two pieces of another's body, which then goes on", async () => {
+test("Body permit: a client with less in flight gets a permit between two pieces of another client's body, which then resumes", async () => {
   const { places, bodyThat } = onePlace();
   const large = bodyThat(() => true);
   await large.acquire();

@@ -12,7 +12,7 @@ function deposit(name: string, body: AsyncIterable<Uint8Array>) {
   return cluster.deposit(0, name, someBytes(0), { body, declaredBytes: sizeBytes, replicas: 1 });
 }
 
-test("Deposit: of many large bodies that come at once few are in memory, and all get through", async () => {
+test("Deposit: only some of many concurrent large bodies are read at a time, and all succeed", async () => {
   const disk = Promise.withResolvers<void>();
   const full = Promise.withResolvers<void>();
   let writing = 0;
@@ -38,12 +38,12 @@ test("Deposit: of many large bodies that come at once few are in memory, and all
   assert.ok(answers.every(({ outcome }) => outcome === "created"));
 });
 
-test("Deposit: of many large bodies that come at once, the first are whole long before the last are read", async () => {
+test("Deposit: the first of many concurrent large bodies finish long before the last are read", async () => {
   const count = 200;
   const bytes = someBytes(sizeBytes);
   const [halfway, reads] = [Promise.withResolvers<void>(), new TickLimiter(systemClock)];
   let takenBytes = 0;
-  // All of it has come, and it is read in turn with that of the others.
+  // The whole body has arrived, and its chunks are read alternately with those of the other bodies.
   async function* paced() {
     for await (const chunk of chunksOf(bytes)) {
       await reads.acquire();
@@ -59,11 +59,11 @@ test("Deposit: of many large bodies that come at once, the first are whole long 
     ended += 1;
   });
   await halfway.promise;
-  assert.ok(ended > count / 10, `${ended} of ${count} were whole`);
+  assert.ok(ended > count / 10, `${ended} of ${count} had finished`);
   await Promise.all(deposits);
 });
 
-test("Deposit: however many clients say nothing for a while, others are not held up", async () => {
+test("Deposit: any number of stalled clients do not block other deposits", async () => {
   const more = Promise.withResolvers<void>();
   const bytes = someBytes(sizeBytes);
   async function* slow() {
@@ -83,7 +83,7 @@ for (const { kind, type, count, calls, bytesOfEach } of [
   // They fill the memory budget, in batches of 4 MiB.
   { kind: "small", type: "store", count: 512, calls: 8, bytesOfEach: 64 * 1024 },
 ])
-  test(`Deposit: disks that hang hold up the ${kind} bodies on their way to them, and no others`, async () => {
+  test(`Deposit: a hung disk blocks only the ${kind} bodies that are being written to it`, async () => {
     const disk = Promise.withResolvers<void>();
     const full = Promise.withResolvers<void>();
     let waiting = 0;
@@ -103,7 +103,7 @@ for (const { kind, type, count, calls, bytesOfEach } of [
     await Promise.all(hanging);
   });
 
-test("Deposit: a client with one large body does not wait behind hundreds of another", async () => {
+test("Deposit: a client with one large body does not wait behind hundreds of another client's bodies", async () => {
   cluster.onCall = () => new Promise((resolve) => setImmediate(resolve));
   let ended = 0;
   const others = Array.from({ length: 300 }, (_, at) =>
@@ -114,6 +114,6 @@ test("Deposit: a client with one large body does not wait behind hundreds of ano
   const { client } = await cluster.node(0).service.registerClient("alone");
   const bytes = someBytes(sizeBytes);
   await cluster.deposit(0, "alone", bytes, { grant: grantTo(client), replicas: 1 });
-  assert.ok(ended < 150, `${ended} of 300 came first`);
+  assert.ok(ended < 150, `${ended} of 300 finished first`);
   await Promise.all(others);
 });

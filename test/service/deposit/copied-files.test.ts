@@ -12,7 +12,7 @@ afterEach(() => {
   for (const at of [0, 1, 2, 3]) cluster.bringUp(at);
 });
 
-/** Deposits the bytes of `from` under another name, at the second node. */
+/** Copies the file `from` to `name`, with the second node as the coordinator. */
 async function copy(from: string, name: string, replicas: number): Promise<DepositResult> {
   const retrieval = await cluster.node(1).service.retrieve(cluster.grant, parseFileName(from));
   const { record } = retrieval;
@@ -29,7 +29,7 @@ async function copy(from: string, name: string, replicas: number): Promise<Depos
 const stepsBetweenNodes = () => new Set(cluster.calls.filter(({ from, to }) => from !== to).map(({ type }) => type));
 
 for (const sizeBytes of [0, 1000, megabyte, 3 * megabyte])
-  test(`Copies: ${sizeBytes} bytes cross no network, and stay when the source goes`, async () => {
+  test(`Copies: ${sizeBytes} bytes are copied without a network transfer, and outlive the source`, async () => {
     const [source, name] = [`source/${sizeBytes}`, `copy/${sizeBytes}`];
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, source, bytes, { replicas: 3 });
@@ -44,12 +44,13 @@ for (const sizeBytes of [0, 1000, megabyte, 3 * megabyte])
     for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, name)).equals(bytes), `node ${at}`);
   });
 
-test("Copies: a node without the source, or of an older release, gets the bytes from one that has made its copy", async () => {
+test("Copies: a node that lacks the source or runs an older release pulls the bytes from a node that has made its copy", async () => {
   const bytes = someBytes(megabyte);
   const { record } = await cluster.deposit(0, "two", bytes, { replicas: 2 });
   const [older] = record.holders;
   cluster.onCall = ({ type, to }) => {
-    if (type === "copy" && to === older?.node) throw new DepositoError("peer-refused", 'there is no call "copy" here');
+    if (type === "copy" && to === older?.node)
+      throw new DepositoError("peer-refused", 'the call "copy" is not supported on this connection');
   };
   const copied = await copy("two", "four", 4);
   assert.deepEqual([...stepsBetweenNodes()].sort(), ["copy", "pull", "read"]);
@@ -57,7 +58,7 @@ test("Copies: a node without the source, or of an older release, gets the bytes 
   for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, "four")).equals(bytes));
 });
 
-test("Copies: none of a large file waits for others that are pulled, since it could be collected meanwhile", async () => {
+test("Copies: local copies of a large file never wait for pulls, because they could be garbage-collected in the meantime", async () => {
   await cluster.deposit(0, "large", someBytes(17 * megabyte), { replicas: 2 });
   await copy("large", "large/2", 2);
   assert.deepEqual([...stepsBetweenNodes()], ["copy"]);
@@ -66,18 +67,18 @@ test("Copies: none of a large file waits for others that are pulled, since it co
   assert.deepEqual([stepsBetweenNodes().has("copy"), stepsBetweenNodes().has("pull")], [false, false]);
 });
 
-test("Copies: where no holder can copy its replica, the door sends the bytes", async () => {
+test("Copies: the coordinator sends the bytes if no holder can copy its replica", async () => {
   const bytes = someBytes(megabyte);
   await cluster.deposit(0, "old", bytes, { replicas: 3 });
   cluster.onCall = ({ type }) => {
-    if (type === "copy") throw new DepositoError("peer-refused", 'there is no call "copy" here');
+    if (type === "copy") throw new DepositoError("peer-refused", 'the call "copy" is not supported on this connection');
   };
   const { record } = await copy("old", "sent", 3);
   assert.equal(record.holders.filter(({ state }) => state === "present").length, 3);
   assert.ok((await cluster.retrieve(2, "sent")).equals(bytes));
 });
 
-test("Copies: bytes that a name has already are not written again", async () => {
+test("Copies: nothing is written if the target already has the same bytes", async () => {
   await cluster.deposit(0, "one", Buffer.from("the same"));
   await cluster.deposit(0, "other", Buffer.from("the same"));
   const { outcome } = await copy("one", "other", 2);

@@ -9,10 +9,10 @@ import { encodeFrame, frameTypes } from "../../../node/peers/transport/frames.ts
 import { CopyFanOut } from "../../../node/service/deposit/stream-copies.ts";
 import { pair, startFakePeer } from "../../peers/support/pair.ts";
 
-/** One frame, and more than the system keeps of what one side of a connection has sent and the other has not read. */
+/** Fits into one frame, but exceeds the operating system's socket buffers. */
 const longBytes = 15 * 1024 * 1024;
 
-test("Copies: what is on its way to a node that refuses in the middle is sent as it was", async () => {
+test("Copies: bytes in flight to a node that refuses mid-stream are still sent intact", async () => {
   const { cluster, coordinator, holder } = await pair();
   const began = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
   const arrived = Promise.withResolvers<Buffer>();

@@ -21,7 +21,7 @@ function resultsOf(deposits: readonly Promise<{ readonly outcome: string }>[]): 
   return Promise.all(deposits.map((deposit) => deposit.then(({ outcome }) => outcome, codeOf)));
 }
 
-test("Batches: deposits that wait together make one call to each holder, and keep their own counts and bytes", async (t) => {
+test("Batches: concurrent deposits share one call to each holder, and keep their own replica counts and bytes", async (t) => {
   const { cluster, stores } = await start(t, 3);
   const files = Array.from({ length: 30 }, (_, at) => ({
     name: `f${at}`,
@@ -40,7 +40,7 @@ test("Batches: deposits that wait together make one call to each holder, and kee
   for (const { name, bytes } of files) assert.deepEqual(await cluster.retrieve(2, name), Buffer.from(bytes));
 });
 
-test("Batches: a deposit that is refused, too large for the log or abandoned fails alone", async (t) => {
+test("Batches: a deposit that is refused, too large for the log or aborted does not fail the others", async (t) => {
   const { cluster } = await start(t, 1);
   const deposit = (name: string, more = {}) => cluster.deposit(0, name, someBytes(10), { replicas: 1, ...more });
   const longTag = { ifMatch: undefined, ifNoneMatch: { type: "tags", tags: ["x".repeat(2 << 20)] } };
@@ -54,7 +54,7 @@ test("Batches: a deposit that is refused, too large for the log or abandoned fai
   assert.deepEqual(results, ["created", "precondition-failed", "upload-aborted", "invalid-request", "created"]);
 });
 
-test("Batches: where a holder fails, each deposit that lacks copies gets them on a spare node", async (t) => {
+test("Batches: if a holder fails, each deposit that lacks copies gets them on a spare node", async (t) => {
   const { cluster } = await start(t, 3);
   let failed: string | undefined;
   cluster.onCall = ({ type, to }) => {
@@ -72,7 +72,7 @@ test("Batches: where a holder fails, each deposit that lacks copies gets them on
   assert.deepEqual(present, [[cluster.node(0).id], others, others]);
 });
 
-test("Batches: clients do not share one", async (t) => {
+test("Batches: different clients do not share a batch", async (t) => {
   const { cluster, stores } = await start(t, 1);
   const { client } = await cluster.node(0).service.registerClient("other");
   const grants = [cluster.grant, grantTo(client), cluster.grant, grantTo(client)];
@@ -80,7 +80,7 @@ test("Batches: clients do not share one", async (t) => {
   assert.equal(stores.length, 2);
 });
 
-test("Batches: what comes while copies are made shares the next call, and is not held up by a holder that hangs", async (t) => {
+test("Batches: deposits that arrive during a store call share the next call, and do not wait for a hung holder", async (t) => {
   const { cluster } = await start(t, 1);
   const [reached, disk] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let calls = 0;

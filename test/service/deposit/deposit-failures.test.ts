@@ -16,7 +16,9 @@ afterEach(() => {
   for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
 });
 
-/** Fails every call from `first` on to the node that `first` chooses. */
+/**
+ * Fails the first remote call that matches `first`, and all later calls to its node. Returns a getter for that node.
+ */
 function dieAt(first: (call: HolderCall) => boolean): () => NodeId | undefined {
   let dead: NodeId | undefined;
   cluster.onCall = (call) => {
@@ -27,7 +29,7 @@ function dieAt(first: (call: HolderCall) => boolean): () => NodeId | undefined {
 }
 
 for (let tenth = 0; tenth < 10; tenth++) {
-  test(`Deposit: a holder that dies at ${tenth} tenths of the body costs one replica, not the deposit`, async () => {
+  test(`Deposit: a holder that dies after ${tenth}/10 of the body costs one replica, not the deposit`, async () => {
     const bytes = someBytes(5 * megabyte);
     const name = `tenths/${tenth}`;
     const dead = dieAt(({ type, bytes: sent }) => type === "write" && sent >= (tenth * (bytes.length - megabyte)) / 10);
@@ -37,7 +39,7 @@ for (let tenth = 0; tenth < 10; tenth++) {
     assert.equal(record.holders.filter(({ state }) => state === "present").length, 2);
     const missing = record.holders.filter(({ state }) => state === "missing").map(({ node }) => node);
     assert.equal(missing.length, 1);
-    assert.ok(!missing.includes(died), "a live spare is named for the missing replica, not the dead node");
+    assert.ok(!missing.includes(died), "the missing replica is assigned to a live spare, not to the dead node");
     cluster.onCall = () => undefined;
     for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, name)).equals(bytes));
   });
@@ -45,14 +47,14 @@ for (let tenth = 0; tenth < 10; tenth++) {
 
 for (const sizeBytes of [1000, megabyte]) {
   const step = sizeBytes > 65_536 ? "commit" : "store";
-  test(`Deposit: ${sizeBytes} bytes with one of three copies failing at ${step} are deposited on two`, async () => {
+  test(`Deposit: ${sizeBytes} bytes are stored on two nodes if one of three copies fails at ${step}`, async () => {
     dieAt(({ type }) => type === step);
     const { record } = await cluster.deposit(0, `commit/${sizeBytes}`, someBytes(sizeBytes), { replicas: 3 });
     const states = record.holders.map(({ state }) => state).sort();
     assert.deepEqual(states, ["missing", "present", "present"]);
   });
 
-  test(`Deposit: ${sizeBytes} bytes with too few durable copies after ${step} are topped up by a spare node`, async () => {
+  test(`Deposit: ${sizeBytes} bytes with too few durable copies after ${step} get another copy on a spare node`, async () => {
     const failed = new Set<NodeId>();
     cluster.onCall = ({ type, to }) => {
       if (type !== step || (!failed.has(to) && failed.size >= 2)) return;
@@ -90,7 +92,7 @@ for (const sizeBytes of [1000, megabyte]) {
     assert.equal(await cluster.blobCount(), blobsBefore);
   });
 
-  test(`Deposit: ${sizeBytes} bytes whose command gets no answer keep their copies, for it may still happen`, async () => {
+  test(`Deposit: the copies of ${sizeBytes} bytes are kept if the proposal times out, because it may still be committed`, async () => {
     const blobsBefore = await cluster.blobCount();
     cluster.node(0).replication.intercept = (_, order) => {
       order();
@@ -103,7 +105,7 @@ for (const sizeBytes of [1000, megabyte]) {
     assert.ok((await cluster.retrieve(1, name)).equals(bytes));
   });
 
-  test(`Deposit: ${sizeBytes} bytes that a full holder refuses go to a spare one`, async () => {
+  test(`Deposit: ${sizeBytes} bytes that a full holder refuses go to a spare node`, async () => {
     const full = new Set<NodeId>();
     cluster.onCall = ({ type, to }) => {
       if (type !== "open" && type !== "store") return;
@@ -115,7 +117,7 @@ for (const sizeBytes of [1000, megabyte]) {
     assert.ok(record.holders.filter(({ state }) => state === "present").length >= 2);
   });
 
-  test(`Deposit: ${sizeBytes} bytes that every holder refuses for space are answered not-enough-space`, async () => {
+  test(`Deposit: ${sizeBytes} bytes fail with not-enough-space if every holder is full`, async () => {
     cluster.onCall = ({ type }) => {
       if (type === "open" || type === "store") throw new DepositoError("not-enough-space", "full");
     };
@@ -125,7 +127,7 @@ for (const sizeBytes of [1000, megabyte]) {
   });
 }
 
-test("Deposit: with every copy dead in the middle the body is read no further", async () => {
+test("Deposit: reading the body stops once all copies have failed", async () => {
   cluster.onCall = ({ type, bytes, to }) => {
     if (type === "write" && bytes >= megabyte) throw unreachable(to);
   };
@@ -141,7 +143,7 @@ test("Deposit: with every copy dead in the middle the body is read no further", 
   assert.ok(sent <= 4 * megabyte, `${sent} bytes were read`);
 });
 
-test("Deposit: a failed deposit is answered while its body is silent", async () => {
+test("Deposit: a failure is reported even while the client sends nothing", async () => {
   cluster.onCall = ({ type, to }) => {
     if (type === "write") throw unreachable(to);
   };
@@ -156,7 +158,7 @@ test("Deposit: a failed deposit is answered while its body is silent", async () 
   silence.resolve();
 });
 
-test("Deposit: the slowest holder governs how far the body is read", async () => {
+test("Deposit: the slowest holder applies backpressure to the body", async () => {
   const stall = Promise.withResolvers<void>();
   const stalled = Promise.withResolvers<void>();
   let sent = 0;
@@ -166,7 +168,7 @@ test("Deposit: the slowest holder governs how far the body is read", async () =>
     slow = to;
     stalled.resolve();
     await stall.promise;
-    throw unreachable(to); // the deadline of the peer client
+    throw unreachable(to); // simulates the peer client's timeout
   };
   async function* counted() {
     for await (const chunk of chunksOf(someBytes(8 * megabyte))) {
@@ -188,7 +190,7 @@ test("Deposit: the slowest holder governs how far the body is read", async () =>
   assert.equal(record.blob.sizeBytes, 8 * megabyte);
 });
 
-test("Deposit: 3 replicas on two live nodes of three are deposited, and the silent one is named as missing", async () => {
+test("Deposit: 3 replicas succeed with two of three nodes up, and the unreachable node's replica is missing", async () => {
   const three = await InProcessCluster.start({ nodes: 3 });
   three.takeDown(2);
   const { record } = await three.deposit(0, "two-of-three", someBytes(100), { replicas: 3 });
@@ -197,26 +199,26 @@ test("Deposit: 3 replicas on two live nodes of three are deposited, and the sile
     [three.ids[2]],
   );
   three.takeDown(1);
-  const requestBody = () => assert.fail("the body was asked for");
+  const requestBody = () => assert.fail("the body was requested");
   await assert.rejects(three.deposit(0, "one-of-three", someBytes(100), { replicas: 3, requestBody }), {
     code: "not-enough-nodes",
   });
   await three.deposit(0, "one-replica", someBytes(100), { replicas: 1 });
 });
 
-test("Deposit: full nodes take no new bytes, and too few others are answered not-enough-space unread", async () => {
+test("Deposit: full nodes get no new replicas, and too few other nodes mean not-enough-space before the body is read", async () => {
   const [n1, n2, n3, n4, n5] = cluster.ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
   for (const node of [n1, n2]) cluster.freeBytes.set(node, minFreeBytes + 500);
   const { record } = await cluster.deposit(0, "roomy", someBytes(1000), { replicas: 3 });
   assert.deepEqual(record.holders.map(({ node }) => node).sort(), [n3, n4, n5]);
   for (const node of [n3, n4]) cluster.freeBytes.set(node, 0);
-  const requestBody = () => assert.fail("the body was asked for");
+  const requestBody = () => assert.fail("the body was requested");
   await assert.rejects(cluster.deposit(0, "no-room", someBytes(1000), { replicas: 3, requestBody }), {
     code: "not-enough-space",
   });
 });
 
-test("Deposit: an entry behind the collection fence is not a deposit, and its copies are left to the garbage collection", async () => {
+test("Deposit: an entry behind the collection fence is refused, and its copies are left to garbage collection", async () => {
   const blobsBefore = await cluster.blobCount();
   cluster.node(0).replication.intercept = async (command, order) => {
     if (command.type !== "deposit") return order();
@@ -230,7 +232,7 @@ test("Deposit: an entry behind the collection fence is not a deposit, and its co
   assert.equal(await cluster.blobCount(), blobsBefore + 2);
 });
 
-test("Deposit: a large file passes through in flat memory", async () => {
+test("Deposit: a large file is streamed in constant memory", async () => {
   const sizeBytes = examples(80, 128) * megabyte;
   const chunk = someBytes(64 * 1024);
   let largest = 0;
@@ -245,7 +247,7 @@ test("Deposit: a large file passes through in flat memory", async () => {
   assert.ok(largest - before < 48 * megabyte, `${Math.round((largest - before) / megabyte)} MiB more at the peak`);
 });
 
-test("Deposit: of many whose clients leave together, a few are given up in each turn of the event loop", async () => {
+test("Deposit: when many clients disconnect at once, only a few deposits are aborted per event loop tick", async () => {
   const count = 20;
   const left = Promise.withResolvers<void>();
   let sent = 0;
@@ -275,10 +277,10 @@ test("Deposit: of many whose clients leave together, a few are given up in each 
   await ended;
   isOver = true;
   const aborts = [...abortsInTurn.values()];
-  // Each has three nodes.
+  // Each deposit is aborted on three nodes.
   assert.equal(
     aborts.reduce((sum, each) => sum + each),
     3 * count,
   );
-  assert.ok(Math.max(...aborts) <= 12, `${aborts.join(", ")} in each turn`);
+  assert.ok(Math.max(...aborts) <= 12, `${aborts.join(", ")} per tick`);
 });

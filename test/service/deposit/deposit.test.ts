@@ -31,7 +31,7 @@ for (const sizeBytes of sizes) {
 }
 
 for (const replicas of [1, 2, 3]) {
-  test(`Deposit: ${replicas} replicas are durable on exactly ${replicas} nodes when it is answered`, async () => {
+  test(`Deposit: ${replicas} replicas are durable on exactly ${replicas} nodes when the deposit returns`, async () => {
     const { record } = await cluster.deposit(0, `counts/${replicas}`, someBytes(100_000), { replicas });
     assert.equal(record.holders.length, replicas);
     for (const [at, id] of cluster.ids.entries()) {
@@ -42,7 +42,7 @@ for (const replicas of [1, 2, 3]) {
   });
 }
 
-test("Deposit: other bytes replace a file, keep its count and content type, and raise its version", async () => {
+test("Deposit: different bytes replace a file, keep its replica count and content type, and raise its version", async () => {
   const first = await cluster.deposit(0, "replaced", someBytes(10), { replicas: 3, contentType: "text/plain" });
   const second = await cluster.deposit(1, "replaced", someBytes(11));
   assert.equal(second.outcome, "replaced");
@@ -51,7 +51,7 @@ test("Deposit: other bytes replace a file, keep its count and content type, and 
   assert.ok(second.record.version > first.record.version);
 });
 
-test("Deposit: the same bytes again change nothing of a file; large ones that came all the same take the place of the former", async () => {
+test("Deposit: identical bytes leave a file unchanged, except that a large body that was received replaces the blob", async () => {
   for (const sizeBytes of [100, 100_000]) {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, `again/${sizeBytes}`, bytes, { replicas: 2 });
@@ -62,7 +62,7 @@ test("Deposit: the same bytes again change nothing of a file; large ones that ca
   }
 });
 
-test("Deposit: the same small bytes with another count change the count without storing them", async () => {
+test("Deposit: identical small bytes with a different replica count change the count and are not stored again", async () => {
   const bytes = someBytes(1000);
   await cluster.deposit(0, "recounted", bytes, { replicas: 1 });
   cluster.calls.length = 0;
@@ -75,11 +75,11 @@ test("Deposit: the same small bytes with another count change the count without 
   assert.deepEqual(
     [...new Set(cluster.calls.map(({ type }) => type))],
     ["read"],
-    "it is only looked whether they are there",
+    "the only calls check that the replicas exist",
   );
 });
 
-test("Deposit: identical bytes are answered before a waiting client sends them", async () => {
+test("Deposit: identical bytes are acknowledged before a client that expects 100-continue sends them", async () => {
   const bytes = someBytes(500_000);
   await cluster.deposit(0, "expected", bytes, { replicas: 1 });
   for (const declaredBytes of [bytes.length, undefined]) {
@@ -88,13 +88,13 @@ test("Deposit: identical bytes are answered before a waiting client sends them",
       declaredSha256: sha256Of(bytes),
       expectsContinue: true,
       body: unreadable(),
-      requestBody: () => assert.fail("the body was asked for"),
+      requestBody: () => assert.fail("the body was requested"),
     });
     assert.equal(outcome, "unchanged");
   }
 });
 
-test("Deposit: a waiting client is asked exactly once for bytes that do not stand there", async () => {
+test("Deposit: a client that expects 100-continue is asked exactly once for new bytes", async () => {
   const bytes = someBytes(500_000);
   let asked = 0;
   const { outcome } = await cluster.deposit(2, "asked", bytes, {
@@ -108,7 +108,7 @@ test("Deposit: a waiting client is asked exactly once for bytes that do not stan
   assert.equal(asked, 1);
 });
 
-test("Deposit: a digest that stands there does not cover up a body that has another", async () => {
+test("Deposit: a declared digest that matches the existing file is still checked against the body", async () => {
   const bytes = someBytes(1000);
   await cluster.deposit(0, "stale-digest", bytes);
   await assert.rejects(cluster.deposit(0, "stale-digest", someBytes(1000), { declaredSha256: sha256Of(bytes) }), {
@@ -116,7 +116,7 @@ test("Deposit: a digest that stands there does not cover up a body that has anot
   });
 });
 
-test("Deposit: a wrong digest or size keeps nothing, small or large", async () => {
+test("Deposit: a wrong digest or size stores nothing, for small and large bodies", async () => {
   for (const sizeBytes of [1000, 300_000]) {
     const bytes = someBytes(sizeBytes);
     const before = await cluster.blobCount();
@@ -129,14 +129,14 @@ test("Deposit: a wrong digest or size keeps nothing, small or large", async () =
   }
 });
 
-test("Deposit: a body above the limit is refused before it is asked for where its size is declared", async () => {
-  const requestBody = () => assert.fail("the body was asked for");
+test("Deposit: a declared size above the limit is refused before the body is requested", async () => {
+  const requestBody = () => assert.fail("the body was requested");
   await assert.rejects(cluster.deposit(0, "huge", someBytes(1), { declaredBytes: 10_000_001, requestBody }), {
     code: "file-too-large",
   });
 });
 
-test("Deposit: a chunked body is refused at the byte that passes the limit, and nothing is kept", async () => {
+test("Deposit: a chunked body is refused as soon as it exceeds the limit, and nothing is kept", async () => {
   const blobsBefore = await cluster.blobCount();
   let sent = 0;
   async function* endless() {
@@ -148,12 +148,12 @@ test("Deposit: a chunked body is refused at the byte that passes the limit, and 
   await assert.rejects(cluster.deposit(0, "endless", someBytes(0), { declaredBytes: undefined, body: endless() }), {
     code: "file-too-large",
   });
-  assert.ok(sent <= 10_000_000 + 2 * 65_536, `${sent} bytes were taken`);
+  assert.ok(sent <= 10_000_000 + 2 * 65_536, `${sent} bytes were read`);
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
 
-test("Deposit: replicas out of 1 to the number of nodes are refused with the range, and no body is asked for", async () => {
-  const requestBody = () => assert.fail("the body was asked for");
+test("Deposit: an invalid replica count is refused with the valid range, before the body is requested", async () => {
+  const requestBody = () => assert.fail("the body was requested");
   for (const replicas of [0, -1, 1.5, 4, 1e9, Number.NaN]) {
     await assert.rejects(cluster.deposit(0, "counted", someBytes(1), { replicas, requestBody }), {
       code: "replicas-out-of-range",
@@ -162,9 +162,9 @@ test("Deposit: replicas out of 1 to the number of nodes are refused with the ran
   }
 });
 
-test("Deposit: preconditions that do not hold are refused before the body is asked for", async () => {
+test("Deposit: a failed precondition is reported before the body is requested", async () => {
   const { record } = await cluster.deposit(0, "guarded", someBytes(10));
-  const requestBody = () => assert.fail("the body was asked for");
+  const requestBody = () => assert.fail("the body was requested");
   const ifNoneMatch = { type: "any" } as const;
   const ifMatch = { type: "tags", tags: ['"other"'] } as const;
   const guarded = (preconditions: object) => {
@@ -176,10 +176,10 @@ test("Deposit: preconditions that do not hold are refused before the body is ask
   assert.deepEqual(await cluster.record(0, "guarded"), record);
 });
 
-test("Deposit: of two that create only, one wins; the other is refused in the log and its copies are removed", async () => {
+test("Deposit: one of two create-only deposits wins; the log refuses the other, and its copies are removed", async () => {
   const preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } } as const;
   const blobsBefore = await cluster.blobCount();
-  // Both see no file before their bodies end; the log decides.
+  // Neither deposit sees a file before its body ends, so the log decides.
   const [started, go] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   async function* held() {
     started.resolve();
@@ -196,7 +196,7 @@ test("Deposit: of two that create only, one wins; the other is refused in the lo
 });
 
 for (const sizeBytes of [1000, 200_000]) {
-  test(`Deposit: where the count is raised while ${sizeBytes} bytes are on their way, the copies that lack are made`, async () => {
+  test(`Deposit: if the replica count is raised during the transfer of ${sizeBytes} bytes, the missing copies are made`, async () => {
     const name = `raised/${sizeBytes}`;
     const bytes = someBytes(sizeBytes);
     await cluster.deposit(0, name, someBytes(10), { replicas: 1 });
@@ -209,13 +209,13 @@ for (const sizeBytes of [1000, 200_000]) {
     };
     const { outcome, record } = await cluster.deposit(1, name, bytes);
     assert.deepEqual([outcome, record.replicas], ["replaced", 3]);
-    assert.equal(record.holders.filter(({ state }) => state === "present").length, 2, "more than half of them");
+    assert.equal(record.holders.filter(({ state }) => state === "present").length, 2, "a majority of the replicas");
     assert.equal(await cluster.blobCount(), blobsBefore + 2);
     for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, name)).equals(bytes));
   });
 }
 
-test("Deposit: a client that goes away in mid-upload leaves nothing", async () => {
+test("Deposit: a client that disconnects mid-upload leaves nothing behind", async () => {
   const blobsBefore = await cluster.blobCount();
   const gone = new Error("gone");
   async function* broken() {
@@ -226,7 +226,7 @@ test("Deposit: a client that goes away in mid-upload leaves nothing", async () =
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
 
-test("Deposit: what its client gave up before it is ordered is not deposited, and nothing is kept", async () => {
+test("Deposit: a request that is aborted before it is proposed deposits nothing and leaves no copies", async () => {
   const isAborted = () => true;
   const same = someBytes(10);
   await cluster.deposit(0, "given-up", same, { replicas: 1 });
@@ -236,15 +236,15 @@ test("Deposit: what its client gave up before it is ordered is not deposited, an
     .service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
   const ahead = { grant, confirm: async () => undefined };
   for (const bytes of [someBytes(1000), someBytes(200_000), same])
-    for (const asked of [{}, ahead])
-      await assert.rejects(cluster.deposit(0, "given-up", bytes, { replicas: 2, isAborted, ...asked }), {
+    for (const context of [{}, ahead])
+      await assert.rejects(cluster.deposit(0, "given-up", bytes, { replicas: 2, isAborted, ...context }), {
         code: "upload-aborted",
       });
   assert.equal(await cluster.blobCount(), blobsBefore);
   assert.ok((await cluster.retrieve(0, "given-up")).equals(same));
 });
 
-test("Deposit: a body in chunks of one byte arrives whole, in few writes", async () => {
+test("Deposit: a body in one-byte chunks is stored intact, in few writes", async () => {
   const bytes = someBytes(150_000);
   cluster.calls.length = 0;
   await cluster.deposit(0, "dribble", bytes, { body: chunksOf(bytes, 1), replicas: 1 });
@@ -253,7 +253,7 @@ test("Deposit: a body in chunks of one byte arrives whole, in few writes", async
   assert.ok(writes.length <= 5, `${writes.length} writes of 32 KiB or more each`);
 });
 
-/** What comes of each of four chunks that a client sends: how many bytes of it are still in memory. */
+/** Deposits four chunks, and returns how many bytes of each are still in memory afterwards. */
 async function leftOfChunks(name: string): Promise<readonly number[]> {
   const bytes = someBytes(400_000);
   const chunks = Array.from({ length: 4 }, (_, at) => {
@@ -269,11 +269,11 @@ async function leftOfChunks(name: string): Promise<readonly number[]> {
   return chunks.map(({ length }) => length);
 }
 
-test("Deposit: the memory of what passed through is given back at once", async () => {
+test("Deposit: the memory of a chunk is freed as soon as it has been written", async () => {
   assert.deepEqual(await leftOfChunks("passed"), [0, 0, 0, 0]);
 });
 
-test("Deposit: what a node may still be sent that was given up in the middle stays in memory", async () => {
+test("Deposit: a chunk that may still be in flight to a failed node is not freed", async () => {
   let isGivenUp = false;
   cluster.onCall = ({ type, from, to }) => {
     if (isGivenUp || type !== "write" || to === from) return;
@@ -283,7 +283,7 @@ test("Deposit: what a node may still be sent that was given up in the middle sta
   assert.deepEqual(await leftOfChunks("given up"), [100_000, 0, 0, 0]);
 });
 
-test("Deposit: of many large ones few are synced at once, so that none waits for long behind all the others", async () => {
+test("Deposit: concurrent syncs of large bodies are limited, so that no deposit waits behind all the others", async () => {
   const [synced, comeFirst] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let begun = 0;
   cluster.onCall = ({ type }) => {
@@ -303,7 +303,7 @@ test("Deposit: of many large ones few are synced at once, so that none waits for
   cluster.onCall = () => undefined;
 });
 
-test("Deposit: a client that is not registered is refused and leaves nothing", async () => {
+test("Deposit: an unregistered client is refused and leaves nothing behind", async () => {
   const blobsBefore = await cluster.blobCount();
   const unknownClient = "00000000-0000-4000-8000-000000000000" as typeof cluster.client;
   await assert.rejects(cluster.deposit(0, "x", someBytes(10), { grant: grantTo({ clientId: unknownClient }) }), {

@@ -8,7 +8,7 @@ afterEach(() => {
   cluster.onCall = () => undefined;
 });
 
-/** Deposits the bytes and reads them back. @returns the sizes of the pieces that the holder got, without the last. */
+/** Deposits the bytes and reads them back. Returns the sizes of the pieces that the holder got, except the last. */
 async function piecesOf(name: string, bytes: Buffer, chunkBytes?: number): Promise<readonly number[]> {
   const starts: number[] = [];
   cluster.onCall = ({ type, bytes: sentBytes }) => {
@@ -25,12 +25,12 @@ test("Deposit: the pieces of a large body grow to 1 MiB", async () => {
   assert.deepEqual(pieces.slice(-2), [mebibyte, mebibyte]);
 });
 
-test("Deposit: tiny chunks are passed on in small pieces, so that they are not joined again and again", async () => {
+test("Deposit: tiny chunks are forwarded in small pieces, to avoid concatenating them repeatedly", async () => {
   const pieces = await piecesOf("tiny chunks", someBytes(mebibyte), 200);
   assert.ok(Math.max(...pieces) < 64 * 1024, `${Math.max(...pieces)} bytes`);
 });
 
-test("Deposit: only a few bodies of a client have large pieces, and the next one has them when these have ended", async () => {
+test("Deposit: only a few of a client's bodies use large pieces at a time, and the next body does once they finish", async () => {
   const bytes = someBytes(4 * mebibyte);
   const resume = Promise.withResolvers<void>();
   const paused: Promise<unknown>[] = [];

@@ -9,13 +9,14 @@ import { sha256Of } from "../../support/sha256.ts";
 for (const sizeBytes of [1000, 400_000])
   for (const replicas of [1, 2])
     for (const expectsContinue of [false, true])
-      test(`Deposit: ${sizeBytes} B sent again after all ${replicas} holders died are kept before the answer${expectsContinue ? ", though only their digest came first" : ""}`, async () => {
+      test(`Deposit: ${sizeBytes} B resent after all ${replicas} holders died are stored before the response${expectsContinue ? ", even if only their digest is sent first" : ""}`, async () => {
         const cluster = await InProcessCluster.start({ nodes: 5 });
         const bytes = someBytes(sizeBytes);
         const { record } = await cluster.deposit(0, "again", bytes, { replicas });
         const dead = record.holders.map(({ node }) => cluster.ids.indexOf(node));
         for (const at of dead) cluster.takeDown(at);
-        const coordinator = [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no door");
+        const coordinator =
+          [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no node is left to coordinate");
         await assert.rejects(cluster.retrieve(coordinator, "again"), { code: "not-enough-nodes" });
         const declaredSha256 = sha256Of(bytes);
         const answer = await cluster.deposit(coordinator, "again", bytes, {
@@ -28,7 +29,7 @@ for (const sizeBytes of [1000, 400_000])
         assert.ok((await cluster.retrieve(coordinator, "again")).equals(bytes));
       });
 
-test("Deposit: bytes that came whole are kept where another request has deposited them meanwhile, and its holder died", async () => {
+test("Deposit: received bytes are kept if a concurrent request deposited the same bytes and its holder died", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(400_000);
   const [begun, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
@@ -49,7 +50,7 @@ test("Deposit: bytes that came whole are kept where another request has deposite
 });
 
 for (const replicas of [1, 3])
-  test(`Deposit: bytes that came whole stay readable where another request deposited them ${replicas} times at the last moment, and a holder died`, async () => {
+  test(`Deposit: received bytes stay readable if another request just deposited them with ${replicas} replicas and a holder died`, async () => {
     const bytes = someBytes(1000);
     for (const dead of [1, 2]) {
       const cluster = await InProcessCluster.start({ nodes: 3 });
@@ -67,14 +68,14 @@ for (const replicas of [1, 3])
     }
   });
 
-test("Deposit: identical bytes that a holder has are neither asked for nor stored again", async () => {
+test("Deposit: identical bytes that a holder has are neither requested nor stored again", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   for (const sizeBytes of [1000, 400_000]) {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, `f${sizeBytes}`, bytes, { replicas: 1 });
     const declaredSha256 = sha256Of(bytes);
     for (const at of [0, 1, 2]) {
-      const requestBody = () => assert.fail("the body was asked for");
+      const requestBody = () => assert.fail("the body was requested");
       const awaited = { expectsContinue: true, declaredSha256, requestBody };
       const answer = await cluster.deposit(at, `f${sizeBytes}`, bytes, awaited);
       assert.equal(answer.outcome, "unchanged");
@@ -83,13 +84,13 @@ test("Deposit: identical bytes that a holder has are neither asked for nor store
   }
 });
 
-test("Deposit: what is said of a file is asked for once, also where the deposit is ordered twice", async () => {
+test("Deposit: computed attributes are evaluated once, even if the deposit is proposed twice", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(1000);
   await cluster.deposit(0, "summed", bytes);
   const { replication } = cluster.node(0);
   let orders = 0;
-  // The first order is refused as if the stored bytes had just been lost.
+  // The first proposal is refused as if the stored bytes had just been lost.
   replication.intercept = (_, order) => (++orders === 1 ? { type: "bytes-needed" } : order());
   const sum = createHash("md5").update(bytes);
   const computedAttributes = () => ({ s3Tag: sum.digest("hex") });

@@ -5,7 +5,7 @@ import type { Holder } from "../../../node/catalog/model/types.ts";
 import { healthOf } from "../../../node/service/health/file-health.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-test("Placement: a holder was verified as far back as its own scrub tells, and a missing one never", async () => {
+test("Placement: a replica's verification time comes from its holder's scrub, and a missing replica has none", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { replication, service } = cluster.node(0);
   assert.equal(replication.epoch, logIndex(1));
@@ -28,7 +28,7 @@ test("Placement: a holder was verified as far back as its own scrub tells, and a
     );
     return placement.map(({ verifiedAt }) => verifiedAt);
   };
-  assert.deepEqual(verified(low), [2000, undefined], "this round has read it");
-  assert.deepEqual(verified(newBlobId()), [1000, undefined], "the last one had");
-  assert.deepEqual(verified(low, 2001), [undefined, undefined], "the file was not there when the round began");
+  assert.deepEqual(verified(low), [2000, undefined], "the current scrub pass has read the blob");
+  assert.deepEqual(verified(newBlobId()), [1000, undefined], "only the previous pass has read the blob");
+  assert.deepEqual(verified(low, 2001), [undefined, undefined], "the file was created after the pass started");
 });

@@ -1,4 +1,4 @@
-/** A file whose last replica is given up is lost for every verb, and the same bytes bring it back. */
+/** A file whose last replica is given up is reported as lost by every operation, and redepositing it restores it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ClientId, logIndex, type NodeId, newClientId } from "../../../node/base/ids.ts";
@@ -8,7 +8,7 @@ import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts
 import { sha256Of } from "../../support/sha256.ts";
 
 for (const sizeBytes of [1000, 400_000])
-  test(`Lost: a file of ${sizeBytes} B is out of reach with its node, lost once that is given up, and safe when deposited again`, async () => {
+  test(`Lost files: a file of ${sizeBytes} B is unreachable while its node is down, lost once the node is given up, and safe after a redeposit`, async () => {
     const cluster = await InProcessCluster.start({ nodes: 3 });
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "only", bytes, { replicas: 1 });
@@ -35,7 +35,7 @@ for (const sizeBytes of [1000, 400_000])
     assert.ok((await cluster.retrieve(coordinator, "only")).equals(bytes));
   });
 
-test("Unsafe files: each client's own, or all in pages that go on where the last one ended, and none of the safe ones", async () => {
+test("Unsafe files: the paginated list covers one client or all clients, and omits safe files", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service } = cluster.node(0);
   const names = Array.from({ length: 210 }, (_, at) => `f${String(at).padStart(3, "0")}`);
@@ -60,7 +60,7 @@ test("Unsafe files: each client's own, or all in pages that go on where the last
   };
   assert.deepEqual(await listed(cluster.client, 100), []);
   await service.drainMember(cluster.node(2).id, { cancel: false });
-  assert.deepEqual(await listed(undefined, 100), [], "a node that is drained still has what it has");
+  assert.deepEqual(await listed(undefined, 100), [], "a draining node still has its replicas");
   await cluster
     .node(0)
     .replication.propose({ type: "note-away", node: cluster.node(2).id, life: logIndex(1), away: true });
@@ -76,7 +76,7 @@ test("Unsafe files: each client's own, or all in pages that go on where the last
   assert.deepEqual(await listed(undefined, 100, "lost"), []);
 });
 
-test("Drain: with three replicas on three nodes it is told which files hold it up, and that a node is needed", async () => {
+test("Drain: with three replicas on three nodes, the blocking files are listed with the remedy add-node", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service } = cluster.node(0);
   const { id: node } = cluster.node(2);
@@ -96,7 +96,7 @@ test("Drain: with three replicas on three nodes it is told which files hold it u
   await assert.rejects(nowhere, { code: "node-not-found" });
 });
 
-test("Unsafe files: while a node is away, no record is read for a state that no file is in, nor behind the last one that is", async () => {
+test("Unsafe files: while a node is away, the scan reads no records for a state without files, and stops after the last match", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service, replication } = cluster.node(0);
   for (let at = 0; at < 250; at += 1)

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
-test("Reconcile: that a replica is lost is told at once, however much waits to be made: others' may not be given up for it", async () => {
+test("Reconcile: a lost replica is reported at once despite a repair backlog, so that intact replicas are not dropped instead", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 1 } });
   const bytes = someBytes(1000);
   const { record } = await cluster.deposit(0, "small", bytes, { replicas: 2 });
@@ -15,7 +15,7 @@ test("Reconcile: that a replica is lost is told at once, however much waits to b
   await lose(large.record.blob.blobId);
   await cluster.untilReplicated("large", 3);
   await lose(record.blob.blobId);
-  // Twenty seconds pass before the next replica may be made.
+  // The repair throttle delays the next replica by twenty seconds.
   for (let turn = 0; turn < 10; turn++) {
     cluster.clock.advance(100);
     await new Promise((resolve) => setTimeout(resolve, 5));

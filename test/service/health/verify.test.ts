@@ -5,7 +5,7 @@ import { headerBytes } from "../../support/encoded-replica.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
-test("Verify: a replica that has rotted counts no more, and one whose node does not answer is out of reach", async () => {
+test("Verify: a corrupted replica is reported as damaged, and a replica on an unreachable node as away", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "rot", someBytes(1000), { replicas: 3 });
   const { service } = cluster.node(0);
@@ -17,13 +17,13 @@ test("Verify: a replica that has rotted counts no more, and one whose node does 
   };
   assert.deepEqual(await look(), { state: "safe", [first]: "present", [second]: "present", [third]: "present" });
   flipReplicaByte(await locateBlob(cluster.node(1).dataDir, record.blob.blobId), headerBytes + 500);
-  assert.equal(service.health(record).state, "safe", "it was not read yet");
+  assert.equal(service.health(record).state, "safe", "the replica has not been read yet");
   assert.deepEqual(await look(), { state: "short", [first]: "present", [second]: "damaged", [third]: "present" });
   cluster.takeDown(2);
   assert.deepEqual(await look(), { state: "at-risk", [first]: "present", [second]: "damaged", [third]: "away" });
 });
 
-test("Verify: of a file that is replaced or moved meanwhile it is told how it stands now", async () => {
+test("Verify: reports the current state of a file that is replaced or relocated during the check", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "changing", someBytes(1000), { replicas: 3 });
   const { prove } = cluster;
@@ -35,10 +35,10 @@ test("Verify: of a file that is replaced or moved meanwhile it is told how it st
         if (holders.every(({ node }) => node !== id)) await holder.discard([blob.blobId]);
     },
   ];
-  cluster.prove = async (...asked) => {
+  cluster.prove = async (...args) => {
     await changes.shift()?.();
     for (const { holder } of cluster.nodes) await holder.discard([record.blob.blobId]);
-    return prove(...asked);
+    return prove(...args);
   };
   const verified = await cluster.advanceUntilSettled(
     cluster.node(0).service.verify(record, new AbortController().signal),
@@ -48,7 +48,7 @@ test("Verify: of a file that is replaced or moved meanwhile it is told how it st
   assert.deepEqual(new Set(verified.health.placement.map(({ state }) => state)), new Set(["present"]));
 });
 
-test("Verify: a replica that cannot be read now is not called damaged", async () => {
+test("Verify: a temporarily unreadable replica is not reported as damaged", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
   const [, second = ""] = cluster.ids;
@@ -61,7 +61,7 @@ test("Verify: a replica that cannot be read now is not called damaged", async ()
   assert.equal(health.placement.find(({ node }) => node === second)?.state, "away");
 });
 
-test("Verify: a file is called lost only where every member has said that it has nothing of it", async () => {
+test("Verify: a file is reported as lost only if every member confirms that it has no replica", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { record } = await cluster.deposit(0, "moved", someBytes(1000), { replicas: 1 });
   const { blob, holders } = record;
@@ -74,7 +74,7 @@ test("Verify: a file is called lost only where every member has said that it has
     const { health } = await cluster.advanceUntilSettled(asked.service.verify(record, new AbortController().signal));
     return [health.state, health.remedy];
   };
-  assert.deepEqual(await state(), ["at-risk", "wait"], "as after a restore, a node that no record names has it");
+  assert.deepEqual(await state(), ["at-risk", "wait"], "a node outside the placement has the blob, as after a restore");
   cluster.takeDown(hasAt);
   assert.deepEqual(await state(), ["unreachable", "return-node"]);
   cluster.bringUp(hasAt);

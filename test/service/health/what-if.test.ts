@@ -10,7 +10,7 @@ const cluster = await InProcessCluster.start({ nodes: 3 });
 const foresee = (nodes: readonly NodeId[], grant?: Grant) =>
   cluster.node(0).service.whatIf({ grant, nodes, isAborted: () => false });
 
-test("What if: files whose nodes would all be off are out of reach, those with one left at risk; each client hears of its own", async () => {
+test("What if: files with no holder left are unreadable, files with one left are at risk, and a client sees only its own", async () => {
   const [n1, n2, n3] = cluster.ids as [NodeId, NodeId, NodeId];
   const holdersOf = async (name: string, replicas: number) => {
     const { record } = await cluster.deposit(0, name, Buffer.from(name), { replicas });

@@ -28,7 +28,7 @@ function wait(record: FileRecord, signal = new AbortController().signal) {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-/** Whether `promise` is still pending after everything that is ready has happened. */
+/** Whether `promise` is still pending after all ready callbacks have run. */
 async function isPending(promise: Promise<unknown>): Promise<boolean> {
   const pending = Symbol("pending");
   await turn();
@@ -45,8 +45,8 @@ async function make(record: FileRecord): Promise<void> {
   }
 }
 
-describe("waiting for a file", () => {
-  test("it ends at once when the last replica is made, with the record as it is then", async () => {
+describe("waiting for replication", () => {
+  test("resolves with the current record as soon as the last replica is made", async () => {
     const record = await raised(3);
     const waited = wait(record);
     assert.ok(await isPending(waited));
@@ -55,10 +55,10 @@ describe("waiting for a file", () => {
       (await waited).holders.map(({ state }) => state),
       ["present", "present", "present"],
     );
-    assert.deepEqual(await wait(await waited), await waited, "whole already");
+    assert.deepEqual(await wait(await waited), await waited, "the file is already fully replicated");
   });
 
-  test("it ends after its time with what is there, and when the client is gone", async () => {
+  test("resolves with the incomplete record on timeout or abort", async () => {
     const record = await raised(2);
     const waited = wait(record);
     assert.ok(await isPending(waited));
@@ -71,7 +71,7 @@ describe("waiting for a file", () => {
     assert.deepEqual(await left, record);
   });
 
-  test("a later edit ends it; removal and other bytes end it with the record as it last stood", async () => {
+  test("a later edit ends the wait with the new record, and a replacement ends it with the last known record", async () => {
     const record = await raised(3);
     const waited = wait(record);
     const lowered = await edit(record, 2);
@@ -92,8 +92,8 @@ describe("waiting for a file", () => {
   });
 });
 
-describe("events of files", () => {
-  test("a client hears how far a change of its own file is, and nothing of others, nor after it has left", async () => {
+describe("file events", () => {
+  test("a client gets replication progress only for its own files, and nothing after it unsubscribes", async () => {
     const [told, foreign]: [FileEvent[], FileEvent[]] = [[], []];
     const { service } = cluster.node(0);
     const end = service.fileEvents(cluster.grant, (event) => told.push(event));

@@ -15,7 +15,7 @@ function edit(name: string, terms: FileMetadata, coordinator = 1) {
   });
 }
 
-test("Edit: a raised count names live nodes with room before silent ones", async () => {
+test("Edit: a raised replica count prefers live nodes with free space to unreachable ones", async () => {
   const { record } = await cluster.deposit(0, "raised", someBytes(100), { replicas: 1 });
   const others = cluster.ids.filter((id) => id !== record.holders[0]?.node);
   const silent = others[0] ?? assert.fail("no other node");
@@ -28,7 +28,7 @@ test("Edit: a raised count names live nodes with room before silent ones", async
   assert.ok(edited.version > record.version);
 });
 
-test("Edit: the content type changes alone, and the bytes keep their blob", async () => {
+test("Edit: changing the content type keeps the blob and its holders", async () => {
   const { record } = await cluster.deposit(0, "typed", someBytes(100), { contentType: "text/plain" });
   const edited = await edit("typed", { contentType: "text/html" });
   assert.equal(edited.contentType, "text/html");
@@ -36,12 +36,12 @@ test("Edit: the content type changes alone, and the bytes keep their blob", asyn
   assert.deepEqual(edited.holders, record.holders);
 });
 
-test("Edit: an edit that changes nothing leaves the version as it is", async () => {
+test("Edit: an edit that changes nothing keeps the version", async () => {
   const { record } = await cluster.deposit(0, "same", someBytes(100), { replicas: 2 });
   assert.deepEqual(await edit("same", { replicas: 2 }), record);
 });
 
-test("Edit: a count out of range and a name without a file are refused", async () => {
+test("Edit: a replica count out of range and a missing file are refused", async () => {
   await cluster.deposit(0, "ranged", someBytes(100));
   for (const replicas of [0, 5, 1.5]) {
     await assert.rejects(edit("ranged", { replicas }), { code: "replicas-out-of-range", message: /1 to 4/ });
@@ -49,7 +49,7 @@ test("Edit: a count out of range and a name without a file are refused", async (
   await assert.rejects(edit("nothing", { replicas: 1 }), { code: "file-not-found" });
 });
 
-test("Edit: without a majority nothing is edited", async () => {
+test("Edit: nothing is edited without a quorum", async () => {
   await cluster.deposit(0, "cut", someBytes(100), { replicas: 1 });
   cluster.node(1).replication.isPartitioned = true;
   await assert.rejects(edit("cut", { replicas: 2 }), { code: "no-quorum" });

@@ -1,4 +1,4 @@
-/** Moves of S3 versions, which are copied. */
+/** Tests moves of S3 versions, which copy the bytes. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
@@ -28,7 +28,7 @@ async function start(t: TestContext) {
     put: async (name: string, bytes: Uint8Array) => (await cluster.deposit(0, name, bytes, { replicas: 3 })).record,
     move: (from: string, to: string, more: Partial<EditRequest> = {}, at = 0) =>
       cluster.node(at).service.edit({ grant, ...names(from, to), ...more }),
-    /** The blobs of a name's versions, the newest first. */
+    /** Returns the blob ids of a name's versions, newest first. */
     async blobsOf(name: string) {
       const of = { name: parseFileName(name) };
       const { versions } = await service.versions.list({ grant, of, onlyRemoved: false, after: undefined, limit: 100 });
@@ -45,7 +45,7 @@ async function start(t: TestContext) {
   };
 }
 
-test("Move of an S3 version: it stays with its name, the new name gets a copy, and a revert undoes both", async (t) => {
+test("Move of an S3 version: the version stays under the old name, the new name gets a copy, and a revert undoes both", async (t) => {
   const { cluster, service, grant, put, move, blobsOf } = await start(t);
   const bytes = someBytes(300_000);
   const source = await put("b/a", bytes);
@@ -74,7 +74,7 @@ test("Move of an S3 version: a file that is replaced during the copy moves with 
   assert.deepEqual([(await blobsOf("b/a")).length, await cluster.blobCount()], [2, 9]);
 });
 
-test("Move of an S3 version: conditions hold when it is decided, and a refusal leaves both names and no copy", async (t) => {
+test("Move of an S3 version: preconditions are checked at commit, and a refusal changes neither name and leaves no copy", async (t) => {
   const { cluster, put, move, duringCopy } = await start(t);
   const { version } = await put("b/a", Buffer.from("old"));
   duringCopy(() => put("b/a", Buffer.from("new")));
@@ -86,7 +86,7 @@ test("Move of an S3 version: conditions hold when it is decided, and a refusal l
   assert.deepEqual([texts, await cluster.blobCount()], [["new", "other"], 9]);
 });
 
-test("Move of an S3 version: a node that has not seen versioning enabled copies all the same", async (t) => {
+test("Move of an S3 version: a node that does not know yet that versioning is enabled still copies", async (t) => {
   const { cluster, service, grant, put, move, blobsOf } = await start(t);
   const source = await put("late/a", someBytes(10));
   const { replication } = cluster.node(1);
@@ -100,7 +100,7 @@ test("Move of an S3 version: a node that has not seen versioning enabled copies 
   assert.deepEqual([await blobsOf("late/a"), moved.s3Version], [[source.blob.blobId], "own"]);
 });
 
-test("Move of an S3 version: the coordinator sends the bytes where holders cannot copy them", async (t) => {
+test("Move of an S3 version: the coordinator sends the bytes if the holders cannot copy them", async (t) => {
   const { cluster, move } = await start(t);
   for (const size of [0, 200_000]) {
     const bytes = someBytes(size);
@@ -114,7 +114,7 @@ test("Move of an S3 version: the coordinator sends the bytes where holders canno
   }
 });
 
-test("Move of an S3 version: a repeated request counts once, alone and among many", async (t) => {
+test("Move of an S3 version: a retry is idempotent, alone and in a batch", async (t) => {
   const { cluster, service, grant, put, move, blobsOf } = await start(t);
   const commands = () => new RequestIdempotency({ grant, name: parseFileName("b/a"), operation: "edit", key: "k" });
   const many = () =>
@@ -130,7 +130,7 @@ test("Move of an S3 version: a repeated request counts once, alone and among man
   for (const name of ["b/c", "b/y"]) assert.equal((await blobsOf(name)).length, 1);
 });
 
-test("Move of an S3 version: quota and locks refuse it and its dry run before a byte is copied", async (t) => {
+test("Move of an S3 version: quota and locks refuse the move and its dry run before any byte is copied", async (t) => {
   const { cluster, service, grant, put, move } = await start(t);
   await put("b/a", someBytes(100));
   await cluster.deposit(0, "b/held", someBytes(1), { attributes: { isHeld: true } });
@@ -154,7 +154,7 @@ test("Move of an S3 version: quota and locks refuse it and its dry run before a 
   assert.ok(cluster.calls.every(({ type }) => type !== "copy"));
 });
 
-test("Move of S3 versions: many share an entry of the log, of a limited number of copies", async (t) => {
+test("Move of S3 versions: moves in a batch share a log entry, up to a limited number of copies", async (t) => {
   const { service, grant } = await start(t);
   const moves = Array.from({ length: 70 }, (_, at) => ({ type: "edit", ...names(`b/${at}`, `b/to/${at}`) }) as const);
   await service.depositBatch(

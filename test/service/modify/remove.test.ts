@@ -12,7 +12,7 @@ test("Remove: a removed file is gone on every node", async () => {
   for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "gone"), { code: "file-not-found" });
 });
 
-test("Remove: another client's file of that name stays", async () => {
+test("Remove: another client's file with the same name is kept", async () => {
   await cluster.deposit(0, "shared-name", someBytes(100));
   const { client } = await cluster.node(0).service.registerClient(undefined);
   const removal = cluster
@@ -22,7 +22,7 @@ test("Remove: another client's file of that name stays", async () => {
   await cluster.retrieve(0, "shared-name");
 });
 
-test("Remove: a name that the group cannot have yet is not there", async () => {
+test("Remove: a name that the cluster's level does not allow yet is reported as not found", async () => {
   const old = await InProcessCluster.start({ nodes: 1, level: 2 });
   const name = parseFileName("Icon\r");
   const removal = old.node(0).service.remove(name, { ...noPreconditions, grant: old.grant });

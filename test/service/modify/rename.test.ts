@@ -27,7 +27,7 @@ function rename(
   });
 }
 
-test("Rename: the same replicas are read under the new name, and those under way arrive there", async () => {
+test("Rename: the file keeps its replicas, and pending replicas are completed under the new name", async () => {
   const [bytes, others] = [someBytes(300_000), someBytes(1000)];
   const { record } = await cluster.deposit(0, "draft", bytes, { replicas: 2 });
   await cluster.deposit(0, "final", others, { replicas: 2 });
@@ -36,10 +36,10 @@ test("Rename: the same replicas are read under the new name, and those under way
   await cluster.untilReplicated("final", 4);
   for (const at of [0, 1, 2, 3]) assert.ok((await cluster.retrieve(at, "final")).equals(bytes));
   await assert.rejects(cluster.record(0, "draft"), { code: "file-not-found" });
-  await cluster.until(async () => (await cluster.blobCount()) === 4, "what stood there is deleted");
+  await cluster.until(async () => (await cluster.blobCount()) === 4, "the overwritten file's replicas are deleted");
 });
 
-test("Rename: replicas that are to go from a renamed file go, and the others stay", async () => {
+test("Rename: the surplus replicas of a renamed file are deleted, and the others are kept", async () => {
   const bytes = someBytes(1000);
   await cluster.deposit(0, "wide", bytes, { replicas: 4 });
   await Promise.all([cluster.setReplicas("wide", 2), rename("wide", "narrow")]).catch(() =>
@@ -49,7 +49,7 @@ test("Rename: replicas that are to go from a renamed file go, and the others sta
   assert.ok((await cluster.retrieve(3, "narrow")).equals(bytes));
 });
 
-test("Rename: a plan is refused like the rename itself where a file is in the way", async () => {
+test("Rename: a dry run is refused like the rename itself if the target must not be overwritten", async () => {
   for (const name of ["from", "taken"]) await cluster.deposit(0, name, someBytes(10), { replicas: 2 });
   const [name, newName] = [parseFileName("from"), parseFileName("taken")];
   const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
@@ -58,7 +58,7 @@ test("Rename: a plan is refused like the rename itself where a file is in the wa
   await assert.rejects(service.planEdit({ ...request, noOverwrite: true }), { code: "precondition-failed" });
 });
 
-test("Rename: a repeated request counts once, whatever stands under the names by then", async () => {
+test("Rename: a retry is idempotent, whatever files have the two names by then", async () => {
   await cluster.deposit(0, "one", someBytes(10), { replicas: 2 });
   const first = await rename("one", "two", { key: "k" });
   await cluster.deposit(0, "one", someBytes(20), { replicas: 2 });

@@ -17,7 +17,7 @@ function request(name: string, metadata: FileMetadata): EditRequest {
   return { grant: cluster.grant, name: parseFileName(name), metadata, preconditions: noPreconditions };
 }
 
-/** A file with one replica; every other node has room for `roomBytes`. Answers those others. */
+/** Deposits a file with one replica, leaves `roomBytes` available on every other node, and returns those nodes. */
 async function depositAlone(name: string, roomBytes: number): Promise<readonly NodeId[]> {
   const { record } = await cluster.deposit(0, name, someBytes(sizeBytes), { replicas: 1 });
   const others = cluster.ids.filter((id) => id !== record.holders[0]?.node);
@@ -25,7 +25,7 @@ async function depositAlone(name: string, roomBytes: number): Promise<readonly N
   return others;
 }
 
-test("Admission: a raised count without room is refused with the numbers, and nothing is proposed", async () => {
+test("Admission: a raised replica count that does not fit is refused with the sizes, and nothing is proposed", async () => {
   const others = await depositAlone("f", sizeBytes - 1);
   const { service, replication } = cluster.node(0);
   const before = replication.applied;
@@ -35,15 +35,15 @@ test("Admission: a raised count without room is refused with the numbers, and no
   ])
     await assert.rejects(refused, {
       code: "not-enough-space",
-      message: /1 more replicas of 1000 bytes.* room for 0$/,
+      message: /1 more replicas of 1000 bytes.* space for 0$/,
     });
   assert.equal(replication.applied, before);
   cluster.freeBytes.set(others[1] as NodeId, minFreeBytes + sizeBytes);
   const { holders } = await service.edit(request("f", { replicas: 2 }));
-  assert.deepEqual(holders.at(-1)?.node, others[1], "the one that has room");
+  assert.deepEqual(holders.at(-1)?.node, others[1], "the node that has space");
 });
 
-test("Admission: what a node is to make already has its room, in the catalog or on its way there", async () => {
+test("Admission: pending replicas reserve space, whether they are in the catalog or still being proposed", async () => {
   await depositAlone("f", 2 * sizeBytes - 1);
   await cluster.deposit(0, "g", someBytes(sizeBytes), { replicas: 1 });
   const [first, second] = cluster.ids.filter((id) => cluster.freeBytes.has(id)) as [NodeId, NodeId];
@@ -58,14 +58,14 @@ test("Admission: what a node is to make already has its room, in the catalog or 
   const raised = service.edit(request("f", { replicas: 3 }));
   const isOn = (id: NodeId) => holders.some(({ node }) => node === id);
   const more = isOn(first) || isOn(second) ? 2 : 3;
-  const refusal = { code: "not-enough-space", message: /has room for 0 besides what it is still to make/ };
+  const refusal = { code: "not-enough-space", message: /has space for 0 after its pending replicas/ };
   await assert.rejects(service.edit(request("g", { replicas: more })), refusal);
   ordered.resolve();
   await raised;
   await assert.rejects(service.edit(request("g", { replicas: more })), refusal);
 });
 
-test("Admission: what nodes are to make of a file that is lost takes no room from others", async () => {
+test("Admission: the pending replicas of a lost file reserve no space", async () => {
   await cluster.deposit(0, "f", someBytes(sizeBytes), { replicas: 2 });
   const { record } = await cluster.deposit(0, "lost", someBytes(10 * sizeBytes), { replicas: 4 });
   const { blobId } = record.blob;
@@ -83,22 +83,26 @@ test("Admission: what nodes are to make of a file that is lost takes no room fro
   );
   await service.edit(request("f", { replicas: 4 }));
   await cluster.deposit(0, "g", someBytes(sizeBytes), { replicas: 2 });
-  await assert.rejects(service.edit(request("g", { replicas: 4 })), { code: "not-enough-space" }, "f takes its room");
+  await assert.rejects(
+    service.edit(request("g", { replicas: 4 })),
+    { code: "not-enough-space" },
+    "f has reserved the space",
+  );
 });
 
-test("Admission: identical bytes deposited with a raised count are held to the same", async () => {
+test("Admission: redepositing identical bytes with a raised replica count is checked like an edit", async () => {
   const bytes = someBytes(sizeBytes);
   const { record } = await cluster.deposit(0, "f", bytes, { replicas: 1 });
   const full = cluster.ids.find((id) => id !== record.holders[0]?.node) ?? assert.fail();
   cluster.freeBytes.set(full, minFreeBytes + sizeBytes - 1);
-  // Three of four would be enough for other bytes: they would be acknowledged with one replica still to be made.
-  const refusal = { code: "not-enough-space", message: new RegExp(`${full} has room for 0$`) };
+  // For new bytes, three of four nodes would be enough: the deposit would succeed with one replica pending.
+  const refusal = { code: "not-enough-space", message: new RegExp(`${full} has space for 0$`) };
   await assert.rejects(cluster.deposit(0, "f", bytes, { replicas: 4 }), refusal);
   assert.deepEqual(await cluster.record(0, "f"), record);
   assert.equal((await cluster.deposit(0, "f", bytes, { replicas: 3 })).outcome, "replicas-changed");
 });
 
-test("Admission: a lowered count, another type and the same count need no room", async () => {
+test("Admission: a lower or unchanged replica count and a new content type need no space", async () => {
   await cluster.deposit(0, "f", someBytes(sizeBytes), { replicas: 3 });
   for (const id of cluster.ids) cluster.freeBytes.set(id, 0);
   const { service } = cluster.node(0);
@@ -107,7 +111,7 @@ test("Admission: a lowered count, another type and the same count need no room",
   assert.equal((await service.edit(request("f", { replicas: 1 }))).holders.length, 1);
 });
 
-test("Dry run: bytes to copy and to free, the nodes and their room after; it is what the change does, and changes nothing", async () => {
+test("Dry run: predicts the bytes to copy and to free, the nodes and their remaining space, and changes nothing", async () => {
   await depositAlone("f", 5 * sizeBytes);
   const { service, replication } = cluster.node(0);
   const before = replication.applied;
@@ -130,7 +134,7 @@ test("Dry run: bytes to copy and to free, the nodes and their room after; it is 
     missing,
   );
   const again = await service.planEdit(request("f", { replicas: 4 }));
-  assert.equal(again.bytesToCopy, sizeBytes, "what is to be made already is not copied for it");
+  assert.equal(again.bytesToCopy, sizeBytes, "replicas that are already pending are not counted");
 
   await cluster.deposit(0, "g", someBytes(sizeBytes), { replicas: 2 });
   const { holders: of } = await cluster.record(0, "g");
@@ -144,7 +148,7 @@ test("Dry run: bytes to copy and to free, the nodes and their room after; it is 
   );
 });
 
-test("Dry run: it is refused as the change itself would be", async () => {
+test("Dry run: is refused like the change itself", async () => {
   await depositAlone("f", sizeBytes);
   const { service } = cluster.node(0);
   const ifMatch = { type: "tags", tags: [`${recordTag((await cluster.record(0, "f")).version)}x`] } as const;
@@ -156,7 +160,7 @@ test("Dry run: it is refused as the change itself would be", async () => {
   await assert.rejects(service.planEdit(request("g", { replicas: 2 })), { code: "file-not-found" });
 });
 
-test("Edit: a later edit takes the place of one that is not finished, with nothing left of it", async () => {
+test("Edit: a later edit fully supersedes an unfinished one", async () => {
   await cluster.deposit(0, "f", someBytes(sizeBytes), { replicas: 1 });
   const { service } = cluster.node(0);
   const raised = await service.edit(request("f", { replicas: 4 }));

@@ -6,8 +6,8 @@ import { BlobCache, withBlobCache } from "../../../node/service/read/blob-cache.
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { sha256Of } from "../../support/sha256.ts";
 
-describe("Recent blobs", () => {
-  test("hands out what was kept, however the buffer it came in goes on to be used", () => {
+describe("Blob cache", () => {
+  test("returns the cached bytes even if the source buffer is reused", () => {
     const recent = new BlobCache(1 << 20);
     const [blobId, buffer] = [newBlobId(), someBytes(1000)];
     const bytes = Buffer.from(buffer);
@@ -17,18 +17,18 @@ describe("Recent blobs", () => {
     assert.equal(recent.get(newBlobId()), undefined);
   });
 
-  test("bytes that changed in memory are not handed out, and forgotten", () => {
+  test("drops bytes that were corrupted in memory instead of returning them", () => {
     const recent = new BlobCache(1 << 20);
     const blobId = newBlobId();
     recent.put(blobId, someBytes(1000));
-    const kept = recent.get(blobId) ?? assert.fail("not kept");
+    const kept = recent.get(blobId) ?? assert.fail("not cached");
     kept[500] = (kept[500] ?? 0) ^ 1;
     assert.equal(recent.get(blobId), undefined);
     recent.put(blobId, someBytes(1000));
     assert.notEqual(recent.get(blobId), undefined);
   });
 
-  test("holds no more than it may, and what is asked for again and again stays", () => {
+  test("stays within its capacity, and keeps frequently read blobs", () => {
     const recent = new BlobCache(100_000);
     const hot = newBlobId();
     recent.put(hot, someBytes(1000));
@@ -38,10 +38,10 @@ describe("Recent blobs", () => {
       assert.notEqual(recent.get(hot), undefined);
     }
     const kept = others.filter((blobId) => recent.get(blobId) !== undefined).length;
-    assert.ok(kept > 20 && kept * 1000 <= 100_000, `${kept} kept`);
+    assert.ok(kept > 20 && kept * 1000 <= 100_000, `${kept} cached`);
   });
 
-  test("large blobs are not kept, and with no memory given nothing is", () => {
+  test("does not cache large blobs, and caches nothing with a capacity of 0", () => {
     const blobId = newBlobId();
     const large = new BlobCache(1 << 30);
     large.put(blobId, Buffer.alloc(65_537));
@@ -51,7 +51,7 @@ describe("Recent blobs", () => {
   });
 });
 
-describe("A door with memory", () => {
+describe("A node with a blob cache", () => {
   let cluster: InProcessCluster;
   const start = async () => {
     cluster = await InProcessCluster.start({ nodes: 3, blobCacheBytes: 1 << 20 });
@@ -62,7 +62,7 @@ describe("A door with memory", () => {
     return cluster.calls.filter(({ type }) => type === "read").length - before;
   };
 
-  test("a small file is read from a disk once, and at the door it was deposited at never", async () => {
+  test("reads a small file from disk once, or never if it coordinated the deposit", async () => {
     await start();
     const bytes = someBytes(1000);
     await cluster.deposit(0, "small", bytes, { replicas: 3 });
@@ -73,7 +73,7 @@ describe("A door with memory", () => {
     assert.ok((await cluster.retrieve(1, "small", { start: 10, end: 20 })).equals(bytes.subarray(10, 20)));
   });
 
-  test("what a peer stores here is read from no disk either, unless it was refused", async () => {
+  test("caches the blobs that a peer stores on it, unless it refuses them", async () => {
     await start();
     const { service } = cluster.node(1);
     const [good, bad] = [someBytes(1000), someBytes(1000)];
@@ -88,7 +88,7 @@ describe("A door with memory", () => {
     assert.deepEqual(kept, [good, undefined]);
   });
 
-  test("other bytes under the name are seen at once at every door, and a removed file is gone", async () => {
+  test("sees a replacement or a removal immediately, whichever node made it", async () => {
     await start();
     const bytes = someBytes(1000);
     await cluster.deposit(0, "small", someBytes(1000), { replicas: 3 });
@@ -99,7 +99,7 @@ describe("A door with memory", () => {
     for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "small"), { code: "file-not-found" });
   });
 
-  test("a part of a file, or a file that broke off, is not taken for the whole", async () => {
+  test("does not mistake a partial read for the whole file", async () => {
     await start();
     const bytes = someBytes(50_000);
     await cluster.deposit(0, "small", bytes, { replicas: 3 });

@@ -24,12 +24,12 @@ type RequestContext = Partial<{
   isAborted: () => boolean;
 }>;
 
-test("List: names come in the order of their UTF-8 bytes, not of UTF-16", async () => {
+test("List: names are sorted by their UTF-8 bytes, not by UTF-16", async () => {
   const catalog = catalogOf(["a", "\u{1f600}", "\uff5e", "é", "Z"]);
   assert.deepEqual(namesOf(await ask(catalog, {})), ["Z", "a", "é", "\uff5e", "\u{1f600}"]);
 });
 
-test("List: names that share a delimiter are one group, in its place among the names", async () => {
+test("List: names with a common prefix up to the delimiter form one group, sorted among the names", async () => {
   const catalog = catalogOf(["a", "b/1", "b/2", "b/c/3", "b0", "c/1"]);
   const page = await ask(catalog, { delimiter: "/" });
   assert.deepEqual([namesOf(page), page.prefixes, page.next], [["a", "b0"], ["b/", "c/"], undefined]);
@@ -37,7 +37,7 @@ test("List: names that share a delimiter are one group, in its place among the n
   assert.deepEqual([namesOf(inside), inside.prefixes], [["b/1", "b/2"], ["b/c/"]]);
 });
 
-test("List: a page that ends with a group goes on after the whole group", async () => {
+test("List: a page that ends with a group continues after the whole group", async () => {
   const catalog = catalogOf(["a/1", "a/2", "b"]);
   const first = await ask(catalog, { delimiter: "/", limit: 1 });
   assert.deepEqual([first.prefixes, first.next], [["a/"], "a/"]);
@@ -45,18 +45,18 @@ test("List: a page that ends with a group goes on after the whole group", async 
   assert.deepEqual([namesOf(second), second.prefixes, second.next], [["b"], [], undefined]);
 });
 
-test("List: a page that ends with the last entry has no next", async () => {
+test("List: a page that ends with the last entry has no next cursor", async () => {
   const page = await ask(catalogOf(["a", "b"]), { limit: 2 });
   assert.equal(page.next, undefined);
 });
 
-test("List: another client's files are never seen", async () => {
+test("List: another client's files are never listed", async () => {
   const catalog = catalogOf(["mine"]);
   write(catalog, newClientId(), "theirs");
   assert.deepEqual(namesOf(await ask(catalog, {})), ["mine"]);
 });
 
-test("List: of many that are asked for at once, each turn of the event loop decodes a few", async () => {
+test("List: only a few of many concurrent lists are decoded per event loop tick", async () => {
   let due: (() => void)[] = [];
   const turns = new TickLimiter({ ...systemClock, defer: (task) => due.push(task) });
   const catalog = catalogOf(Array.from({ length: 300 }, (_, at) => `${at}`));
@@ -65,7 +65,7 @@ test("List: of many that are asked for at once, each turn of the event loop deco
   for (const each of lists) each.then(({ records }) => (listed += records.length)).catch(assert.fail);
   const partsEachTurn: number[] = [];
   while (listed < 300 * lists.length) {
-    await new Promise((resolve) => setImmediate(resolve)); // whatever can go on without a turn
+    await new Promise((resolve) => setImmediate(resolve)); // runs everything that needs no limiter slot
     const parts = due;
     due = [];
     for (const part of parts) part();
@@ -78,7 +78,7 @@ test("List: of many that are asked for at once, each turn of the event loop deco
   );
 });
 
-test("List: a list whose client has left is read no further", async () => {
+test("List: reading stops when the request is aborted", async () => {
   const catalog = catalogOf(Array.from({ length: 2000 }, (_, at) => `${at}`));
   let turns = 0;
   const isAborted = () => ++turns === 1;
@@ -93,7 +93,7 @@ test("List: a group of 20,000 files costs one seek, not 20,000 rows", async () =
   assert.ok(catalog.rowsRead < 500, `${catalog.rowsRead} rows were read`);
 });
 
-test("List: a page of folders reads some rows of each large one, and many small ones at once", async () => {
+test("List: a page of folders reads few rows of each large folder, and many small folders per read", async () => {
   const folders = Array.from({ length: 200 }, (_, at) => `${1000 + at}/`);
   const costOf = async (filesInEach: number) => {
     const inside = Array.from({ length: filesInEach }, (_, at) => at);
@@ -108,7 +108,7 @@ test("List: a page of folders reads some rows of each large one, and many small 
   assert.ok(large.rows < 10 * folders.length, `${large.rows} rows of large folders`);
 });
 
-test("List: plain files are read in large pieces with a delimiter too", async () => {
+test("List: plain files are read in large batches, even with a delimiter", async () => {
   const catalog = catalogOf(Array.from({ length: 3000 }, (_, at) => `${at}`));
   let reads = 0;
   const page = await ask(catalog, { delimiter: "/", limit: 3000, isAborted: () => (reads += 1) === 0 });
@@ -116,7 +116,7 @@ test("List: plain files are read in large pieces with a delimiter too", async ()
   assert.ok(reads < 10, `${reads} reads`);
 });
 
-test("List: a search finds files and folders by their own names, at any depth, in capitals or not, with accents or without", async () => {
+test("List: a search matches the names of files and folders at any depth, ignoring case and accents", async () => {
   const catalog = catalogOf([
     "Cats/1",
     "Cats/2",
@@ -139,7 +139,7 @@ test("List: a search finds files and folders by their own names, at any depth, i
   assert.deepEqual(namesOf(await ask(catalog, { search: "CATS" })), ["Cats/1", "Cats/2"]);
 });
 
-test("List: a search goes on where its page ended, however little was found in it", async () => {
+test("List: a search continues where its page ended, however few matches the page had", async () => {
   const names = Array.from({ length: 5000 }, (_, at) => `${1000 + at}${at % 1700 === 0 ? "/found/" : "/"}x`);
   const catalog = catalogOf(names);
   for (const limit of [1, 2, 1000]) {
@@ -155,19 +155,19 @@ test("List: a search goes on where its page ended, however little was found in i
   }
 });
 
-test("List: a search passes over what is in a folder that it has found", async () => {
+test("List: a search skips the contents of a matching folder", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
   const page = await ask(catalog, { delimiter: "/", search: "/" });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], []]);
   assert.ok(catalog.rowsRead < 3000, `${catalog.rowsRead} rows were read`);
 });
 
-// Few letters, so that prefixes, groups and cursors meet often; é and 😀 for the order of bytes.
+// A small alphabet makes prefixes, groups and cursors collide often. é and 😀 test the byte order.
 const segment = fc.stringMatching(/^[abcé😀-]{1,3}$/u);
 const name = fc.array(segment, { minLength: 1, maxLength: 4 }).map((segments) => segments.join("/"));
 const fragment = fc.stringMatching(/^[ab/é😀-]{0,4}$/u);
 
-test("List: every page is what sorting, grouping and cutting all names gives", async () => {
+test("List: every page matches a naive implementation that sorts, groups and slices all names", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.uniqueArray(name, { maxLength: 40 }),
@@ -210,7 +210,7 @@ test("List: following next visits every entry once, in order, whatever the page 
   );
 });
 
-/** The same list the slow way. */
+/** A slow reference implementation of `list`. */
 function naiveList(
   names: readonly string[],
   {

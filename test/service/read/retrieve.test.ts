@@ -9,7 +9,6 @@ import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 
 const sizeBytes = 2_500_000;
 const bytes = someBytes(sizeBytes);
-/** Where the file's holders stand in `cluster.nodes`, and one node that holds nothing of it. */
 
 const cluster = await InProcessCluster.start({ nodes: 4 });
 const record = (await cluster.deposit(0, "file", bytes, { replicas: 3 })).record;
@@ -37,7 +36,7 @@ for (const range of ranges) {
   });
 }
 
-test("Retrieve: a holder reads its own disk and asks no one", async () => {
+test("Retrieve: a holder reads from its own disk and calls no peer", async () => {
   cluster.calls.length = 0;
   const [at = -1] = holders;
   await cluster.retrieve(at, "file");
@@ -48,12 +47,12 @@ test("Retrieve: a holder reads its own disk and asks no one", async () => {
 });
 
 for (const breakAt of [0, 1, 65_536, 777_777, sizeBytes - 1]) {
-  test(`Retrieve: sources that break off at byte ${breakAt} are gone on from by the next, byte for byte`, async () => {
+  test(`Retrieve: if sources fail at byte ${breakAt}, the next source resumes at that byte`, async () => {
     const tried: string[] = [];
     cluster.onCall = ({ type, to }) => {
       if (type !== "read") return;
       tried.push(to);
-      // The first two break off, each where the other did or later.
+      // The first two sources fail, the second at the same offset as the first or later.
       if (tried.length <= 2)
         cluster.readFailureOffsets.set(to, Math.min(breakAt + (tried.length - 1) * 100_000, sizeBytes));
     };
@@ -63,7 +62,7 @@ for (const breakAt of [0, 1, 65_536, 777_777, sizeBytes - 1]) {
   });
 }
 
-test("Retrieve: a long download outlives more interruptions than it has sources", async () => {
+test("Retrieve: a long download survives more interruptions than it has sources", async () => {
   let reads = 0;
   cluster.onCall = ({ type, to }) => {
     if (type === "read") cluster.readFailureOffsets.set(to, ++reads * 200_000);
@@ -72,7 +71,7 @@ test("Retrieve: a long download outlives more interruptions than it has sources"
   assert.ok(reads > 10, `${reads} reads`);
 });
 
-test("Retrieve: a range whose source breaks off goes on from the exact offset", async () => {
+test("Retrieve: a range read whose source fails resumes at the exact offset", async () => {
   const range = { start: 300_001, end: 2_400_000 };
   let first = true;
   cluster.onCall = ({ type, to }) => {
@@ -82,7 +81,7 @@ test("Retrieve: a range whose source breaks off goes on from the exact offset", 
   assert.ok((await cluster.retrieve(outsider, "file", range)).equals(bytes.subarray(range.start, range.end)));
 });
 
-test("Retrieve: nodes that are known to be silent are asked last", async () => {
+test("Retrieve: nodes that are known to be down are tried last", async () => {
   const [a = -1, b = -1, c = -1] = holders;
   cluster.takeDown(a);
   cluster.takeDown(b);
@@ -94,17 +93,17 @@ test("Retrieve: nodes that are known to be silent are asked last", async () => {
   );
 });
 
-test("Retrieve: with every holder out of reach there is not one byte but not-enough-nodes, to be asked again when one is back", async () => {
+test("Retrieve: if every holder is unreachable, the read fails with not-enough-nodes and says when to retry", async () => {
   cluster.onCall = ({ to }) => {
     throw unreachable(to);
   };
   await assert.rejects(cluster.retrieve(outsider, "file"), {
     code: "not-enough-nodes",
-    message: /^no replica can be read now .*: ask again when (n\d or )+n\d can be read from$/,
+    message: /^no replica can be read now .*: retry the request when (n\d or )+n\d is readable again$/,
   });
 });
 
-test("Retrieve: with every holder breaking off the iteration fails after the bytes that were good", async () => {
+test("Retrieve: if every holder fails mid-stream, the iteration throws after yielding the valid bytes", async () => {
   for (const at of holders) cluster.readFailureOffsets.set(cluster.node(at).id, 1_000_000);
   const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
   const got: Uint8Array[] = [];
@@ -116,7 +115,7 @@ test("Retrieve: with every holder breaking off the iteration fails after the byt
   assert.ok(Buffer.concat(got).equals(bytes.subarray(0, 1_000_000)));
 });
 
-test("Retrieve: a reader who goes away ends the read, and no further source is tried", async () => {
+test("Retrieve: an abort stops the read, and no further source is tried", async () => {
   const stop = new AbortController();
   const retrieval = await cluster.node(outsider).service.retrieve(cluster.grant, parseFileName("file"));
   cluster.calls.length = 0;
@@ -128,14 +127,14 @@ test("Retrieve: a reader who goes away ends the read, and no further source is t
   assert.equal(cluster.calls.length, 1);
 });
 
-test("Retrieve: damaged bytes are never handed out: another replica's take their place", async () => {
+test("Retrieve: damaged bytes are never returned, and are read from another replica instead", async () => {
   const { record: damaged } = await cluster.deposit(0, "damaged", bytes, { replicas: 3 });
   const at = cluster.ids.indexOf(damaged.holders[0]?.node ?? assert.fail("no holder"));
   flipReplicaByte(await locateBlob(cluster.node(at).dataDir, damaged.blob.blobId), headerBytes + 1_200_000);
   assert.ok((await cluster.retrieve(at, "damaged")).equals(bytes));
 });
 
-test("Retrieve: with one holder silent and the others' replicas gone, the reader is told for whom to wait", async () => {
+test("Retrieve: if one holder is unreachable and the other replicas are gone, the error names the node to wait for", async () => {
   const { record: lost } = await cluster.deposit(0, "lost", someBytes(1000), { replicas: 3 });
   const [silent, ...others] = lost.holders.map(({ node }) => node);
   assert.ok(silent);
@@ -146,7 +145,7 @@ test("Retrieve: with one holder silent and the others' replicas gone, the reader
   const away = cluster.ids.findIndex((id) => id !== silent);
   await assert.rejects(cluster.retrieve(away, "lost"), {
     code: "not-enough-nodes",
-    message: new RegExp(`n\\d: gone.*: ask again when ${silent} can be read from$`),
+    message: new RegExp(`n\\d: gone.*: retry the request when ${silent} is readable again$`),
   });
   cluster.onCall = () => undefined;
   await cluster.holder(silent).discard([lost.blob.blobId]);
@@ -156,7 +155,7 @@ test("Retrieve: with one holder silent and the others' replicas gone, the reader
   });
 });
 
-test("Retrieve: a file is not called lost while a member that no record names cannot be asked", async () => {
+test("Retrieve: a file is not reported as lost while a member outside its placement is unreachable", async () => {
   const { record } = await cluster.deposit(0, "moved", someBytes(1000), { replicas: 1 });
   const [holder] = record.holders;
   const [silent, coordinator] = cluster.ids.filter((id) => id !== holder?.node);
@@ -167,11 +166,11 @@ test("Retrieve: a file is not called lost while a member that no record names ca
   };
   await assert.rejects(cluster.retrieve(cluster.ids.indexOf(coordinator), "moved"), {
     code: "not-enough-nodes",
-    message: new RegExp(`ask again when ${silent} can be read from$`),
+    message: new RegExp(`retry the request when ${silent} is readable again$`),
   });
 });
 
-test("Retrieve: a name of another client and one that is not there look the same", async () => {
+test("Retrieve: another client's file is indistinguishable from a missing file", async () => {
   const { client } = await cluster.node(0).service.registerClient("other");
   for (const at of [0, 1]) {
     const { service } = cluster.node(at);
@@ -182,20 +181,20 @@ test("Retrieve: a name of another client and one that is not there look the same
   }
 });
 
-test("Retrieve: a reader whose file was replaced and deleted before the first byte is told to ask again", async () => {
+test("Retrieve: if the file is replaced and its blob deleted before the first byte, the reader is told to retry", async () => {
   await cluster.deposit(0, "swept", bytes, { replicas: 2 });
   const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("swept"));
   await cluster.deposit(0, "swept", someBytes(10));
   for (const { holder } of cluster.nodes) await holder.discard([retrieval.record.blob.blobId]);
   await assert.rejects(collect(retrieval.read({ start: 0, end: sizeBytes }, new AbortController().signal)), {
     code: "not-enough-nodes",
-    message: /replaced or removed meanwhile/,
+    message: /replaced or removed during the read/,
   });
 });
 
 async function failure(promise: Promise<unknown>): Promise<Error & { code: string }> {
   return promise.then(
-    () => assert.fail("it did not fail"),
+    () => assert.fail("the call did not fail"),
     (error) => error,
   );
 }

@@ -26,7 +26,7 @@ interface Sized {
   readonly replicas: number;
 }
 
-test("Usage: each folder has the sums of all that is in it, however deep", async () => {
+test("Usage: a folder's totals include its files at any depth", async () => {
   const catalog = catalogOf([
     { name: "a", bytes: 1, replicas: 3 },
     { name: "b/1", bytes: 10, replicas: 1 },
@@ -49,7 +49,7 @@ test("Usage: each folder has the sums of all that is in it, however deep", async
   assert.deepEqual((await usage(optionsFor(catalog), { ...request, delimiter: undefined })).folders, []);
 });
 
-test("Usage: the pages together count each file once, wherever they end", async () => {
+test("Usage: each file is counted exactly once, wherever the pages end", async () => {
   const anyName = fc.array(fc.constantFrom("a", "b", "c0", "é"), { minLength: 1, maxLength: 3 });
   const anyFiles = fc.uniqueArray(
     anyName.map((parts) => parts.join("/")),
@@ -78,7 +78,7 @@ test("Usage: the pages together count each file once, wherever they end", async 
   );
 });
 
-test("Usage: a walk whose client has left ends", async () => {
+test("Usage: the scan stops when the request is aborted", async () => {
   const catalog = catalogOf(Array.from({ length: 2000 }, (_, at) => ({ name: `${at}`, bytes: 1, replicas: 1 })));
   const left = usage(optionsFor(catalog), { ...request, isAborted: () => true });
   await assert.rejects(left, { code: "upload-aborted" });

@@ -5,7 +5,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
-test("Repeated: a request counts once also where the group's level was raised in between", async () => {
+test("Retries: a request is idempotent even if the cluster's level was raised in between", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2, level: 2 });
   const ask = (at: number, fingerprint: string) => {
     const request = { grant: cluster.grant, name: parseFileName("a"), operation: "deposit", key: "the key" } as const;
@@ -21,7 +21,7 @@ test("Repeated: a request counts once also where the group's level was raised in
   assert.equal((await cluster.record(0, "a")).version, newer.record.version);
 });
 
-test("Repeated: a removal counts once also at a node that has heard neither of it nor of the raised level", async () => {
+test("Retries: a removal is idempotent even on a node that has seen neither the removal nor the raised level", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, level: 2 });
   const { grant } = cluster;
   const name = parseFileName("a");

@@ -6,7 +6,7 @@ import { RequestIdempotency } from "../../../node/service/request/idempotency.ts
 import { ann, deposit, ifMatch, n1, n2, refusal, TestCatalog } from "../../catalog/support/fixture.ts";
 import { grantTo } from "../../support/grants.ts";
 
-test("Repeated: a deposit that was carried out stays so, though its lost bytes could not be brought back", () => {
+test("Retries: a deposit keeps its stored response even if restoring its lost bytes is refused", () => {
   const catalog = new TestCatalog();
   const asked = () =>
     new RequestIdempotency({

@@ -17,8 +17,8 @@ import {
 } from "../../support/in-process-cluster.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
 
-// A change begins by what its node has applied. Here that is often out of date: the node learns what happened only with the
-// answer to its own command, or behind the read barrier.
+// An optimistic change starts from the state that its node has applied. In these tests that state is often stale: the
+// node catches up only with the result of its own command, or at the read barrier.
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 afterEach(() => {
@@ -27,7 +27,7 @@ afterEach(() => {
 
 const createOnly = { ...noPreconditions, ifNoneMatch: { type: "any" } } as const;
 
-/** How a door asks for a client that it knows; `barriers` counts how often the read barrier was passed for it. */
+/** Authenticates optimistically, as a coordinator does for a known client. `barriers` counts the read barriers. */
 async function provenAt(at: number) {
   const { service } = cluster.node(at);
   const ahead = await service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
@@ -42,7 +42,7 @@ async function provenAt(at: number) {
   return asked;
 }
 
-/** What comes of `act` at a node that has not heard of `meanwhile`, and how often it passed the barrier. */
+/** Runs `act` on a node that has missed the changes of `meanwhile`. Returns its result and the read barrier count. */
 async function unaware<T>(
   meanwhile: () => Promise<unknown>,
   act: (asked: Awaited<ReturnType<typeof provenAt>>) => Promise<T>,
@@ -72,13 +72,13 @@ async function depositUnaware(
 
 const statesOf = ({ record }: DepositResult) => record.holders.map(({ state }) => state);
 
-/** The key of a request, for each time that it comes. */
+/** Creates the idempotency state for one attempt of a request. */
 function keyed(name: string, key: string) {
   return new RequestIdempotency({ grant: cluster.grant, name: parseFileName(name), operation: "deposit", key });
 }
 
 for (const how of ["without a key", "with a key"])
-  test(`Ahead: small files are created and replaced ${how} without a read barrier`, async () => {
+  test(`Optimistic changes: small files are created and replaced ${how} without a read barrier`, async () => {
     const name = `plain ${how}`;
     for (const outcome of ["created", "replaced"]) {
       const bytes = someBytes(1000);
@@ -91,7 +91,7 @@ for (const how of ["without a key", "with a key"])
     }
   });
 
-test("Ahead: an edit and a removal need no read barrier", async () => {
+test("Optimistic changes: an edit and a removal need no read barrier", async () => {
   await cluster.deposit(0, "changed", someBytes(10));
   const [name, asked] = [parseFileName("changed"), await provenAt(1)];
   const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
@@ -101,7 +101,7 @@ test("Ahead: an edit and a removal need no read barrier", async () => {
   assert.equal(asked.barriers, 0);
 });
 
-test("Ahead: a repetition at a node that has not heard of the request counts once", async () => {
+test("Optimistic changes: a retry is idempotent on a node that missed the first attempt", async () => {
   const [name, key, bytes] = ["again", randomUUID(), someBytes(10)];
   const blobsBefore = await cluster.blobCount();
   let first: DepositResult | undefined;
@@ -110,10 +110,10 @@ test("Ahead: a repetition at a node that has not heard of the request counts onc
   };
   const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key) });
   assert.deepEqual([again.outcome, again.record], [first?.outcome, first?.record]);
-  assert.equal(await cluster.blobCount(), blobsBefore + 2, "its own copies are gone");
+  assert.equal(await cluster.blobCount(), blobsBefore + 2, "the retry's copies are deleted");
 });
 
-test("Ahead: the repetition of a large deposit is answered as the first time, without its bytes being stored", async () => {
+test("Optimistic changes: a retry of a large deposit gets the stored response, and its bytes are not stored", async () => {
   for (const preconditions of [createOnly, noPreconditions]) {
     const [name, key, bytes] = [randomUUID(), randomUUID(), someBytes(100_000)];
     const blobsBefore = await cluster.blobCount();
@@ -123,7 +123,7 @@ test("Ahead: the repetition of a large deposit is answered as the first time, wi
   }
 });
 
-test("Ahead: a repetition at a node that has not heard of the request brings back bytes whose only holder is down", async (t) => {
+test("Optimistic changes: a retry on a stale node restores bytes whose only holder is down", async (t) => {
   const [name, key, bytes] = ["only holder", randomUUID(), someBytes(10)];
   t.after(() => cluster.bringUp(0));
   const depositAndEnd = async () => {
@@ -136,32 +136,32 @@ test("Ahead: a repetition at a node that has not heard of the request brings bac
   assert.ok((await cluster.retrieve(2, name)).equals(bytes));
 });
 
-test("Ahead: a repetition at a node that has not heard of a refusal for a passing reason is decided anew", async () => {
+test("Optimistic changes: a retry is decided again on a node that missed a transient refusal", async () => {
   const [name, key, bytes] = [parseFileName("passing"), randomUUID(), someBytes(10)];
   await cluster.deposit(0, name, bytes);
   const refuse = async () => {
     const requester = { id: keyed(name, key).next() };
     const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
-    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, requester } as const;
-    assert.equal((await cluster.node(0).replication.propose(order)).type, "refused");
+    const command = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, requester } as const;
+    assert.equal((await cluster.node(0).replication.propose(command)).type, "refused");
   };
   const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "replaced");
 });
 
-test("Ahead: so is one whose node hears of that refusal while the bytes are on their way", async () => {
+test("Optimistic changes: a retry is also decided again if its node learns of a transient refusal during the transfer", async () => {
   const [name, key] = [parseFileName("heard of"), randomUUID()];
   const refuse = async () => {
     const tooMany = { clientId: cluster.client, name, replicas: 9 as ReplicaCount, contentType: undefined, at: 1 };
-    const order = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions } as const;
-    await cluster.node(0).replication.propose({ ...order, requester: { id: keyed(name, key).next() } });
+    const command = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions } as const;
+    await cluster.node(0).replication.propose({ ...command, requester: { id: keyed(name, key).next() } });
     cluster.onCall = () => cluster.node(1).replication.catchUp();
   };
   const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "created");
 });
 
-test("Ahead: what this node would refuse is looked at again behind the barrier", async () => {
+test("Optimistic changes: a refusal based on local state is rechecked after the read barrier", async () => {
   await cluster.deposit(0, "free again", someBytes(10));
   const remove = () =>
     cluster.node(0).service.remove(parseFileName("free again"), { ...noPreconditions, grant: cluster.grant });
@@ -179,7 +179,7 @@ test("Ahead: what this node would refuse is looked at again behind the barrier",
   assert.equal(answer.replicas, 3);
 });
 
-test("Ahead: a precondition that the node believed to hold is refused by the log, and the copies go", async () => {
+test("Optimistic changes: the log refuses a precondition that held only in stale state, and the copies are deleted", async () => {
   const blobsBefore = await cluster.blobCount();
   const standing = () => cluster.deposit(0, "taken", someBytes(10), { replicas: 2 });
   const refused = depositUnaware(standing, "taken", someBytes(11), { preconditions: createOnly });
@@ -187,7 +187,7 @@ test("Ahead: a precondition that the node believed to hold is refused by the log
   assert.equal(await cluster.blobCount(), blobsBefore + 2);
 });
 
-test("Ahead: where something stands under the name after all, the deposit is that of a door that knows it", async () => {
+test("Optimistic changes: a deposit over a file that the node has missed behaves as on an up-to-date node", async () => {
   const blobsBefore = await cluster.blobCount();
   const chosen = { contentType: "text/markdown", replicas: 3 };
   const bytes = someBytes(10);
@@ -201,10 +201,10 @@ test("Ahead: where something stands under the name after all, the deposit is tha
     assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
   }
   const replacedLater = 3;
-  assert.equal(await cluster.blobCount(), blobsBefore + 6 + replacedLater, "what was made in vain is gone");
+  assert.equal(await cluster.blobCount(), blobsBefore + 6 + replacedLater, "the unneeded copies are deleted");
 });
 
-test("Ahead: a type that was chosen stays, and goes with its file, also where the node has not heard of that", async () => {
+test("Optimistic changes: an explicit content type is kept until its file is removed, even on a stale node", async () => {
   const text = Buffer.from("text");
   const edited = { grant: cluster.grant, name: parseFileName("typed") };
   await cluster.deposit(0, "typed", text);
@@ -218,7 +218,7 @@ test("Ahead: a type that was chosen stays, and goes with its file, also where th
   assert.equal(record.contentType, "text/plain; charset=utf-8");
 });
 
-test("Ahead: bytes get their own type, whatever kind of bytes took the place of those that the node knows", async () => {
+test("Optimistic changes: the content type is detected from the new bytes, even if the node missed a replacement of another type", async () => {
   const text = "text/plain; charset=utf-8";
   for (const [name, preconditions] of [
     ["other kind", noPreconditions],
@@ -231,7 +231,7 @@ test("Ahead: bytes get their own type, whatever kind of bytes took the place of 
   }
 });
 
-test("Ahead: a request whose node fell silent after its wrong guess was refused is carried out when it comes again", async () => {
+test("Optimistic changes: a retry succeeds if the first node failed after its optimistic proposal was refused", async () => {
   const [name, key, bytes] = ["guessed", randomUUID(), someBytes(11)];
   const { replication } = cluster.node(1);
   replication.intercept = (_, order) => {
@@ -246,7 +246,7 @@ test("Ahead: a request whose node fell silent after its wrong guess was refused 
   assert.equal(again.outcome, "replaced");
 });
 
-test("Ahead: so is one whose other attempt has that guess refused only after this node has passed the barrier", async (t) => {
+test("Optimistic changes: a retry succeeds if the other attempt's optimistic proposal is refused after this node's read barrier", async (t) => {
   const [name, key, bytes] = [parseFileName("guessed late"), randomUUID(), someBytes(11)];
   await cluster.deposit(0, name, Buffer.from("text"));
   const { replication } = cluster.node(1);
@@ -260,7 +260,7 @@ test("Ahead: so is one whose other attempt has that guess refused only after thi
   assert.equal(again.outcome, "replaced");
 });
 
-test("Ahead: while nodes of an older release may answer a repetition, nothing is ordered that a wrong guess has refused", async (t) => {
+test("Optimistic changes: while an older release may serve a retry, no proposal is made that stale state could get refused", async (t) => {
   const { catalog, proposed } = cluster.node(1).replication;
   const newer = catalog.get(levelKey);
   t.after(() => catalog.write([{ key: levelKey, value: newer }]));
@@ -272,7 +272,7 @@ test("Ahead: while nodes of an older release may answer a repetition, nothing is
   assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
 });
 
-test("Ahead: too few copies for a count that stands there no more refuse nothing", async () => {
+test("Optimistic changes: too few copies for an outdated replica count do not fail the deposit", async () => {
   await cluster.deposit(0, "shrinks", someBytes(10), { replicas: 3 });
   cluster.onCall = ({ type, to }) => {
     if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
@@ -281,7 +281,7 @@ test("Ahead: too few copies for a count that stands there no more refuse nothing
   assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, 11]);
 });
 
-test("Ahead: a secret that was replaced unheard deposits nothing, and the door learns why", async () => {
+test("Optimistic changes: a secret whose replacement the node missed deposits nothing, and fails as unauthenticated", async () => {
   const blobsBefore = await cluster.blobCount();
   const { client, secret } = await cluster.node(0).service.registerClient(undefined);
   const { service, replication } = cluster.node(1);
@@ -300,15 +300,15 @@ test("Ahead: a secret that was replaced unheard deposits nothing, and the door l
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
 
-test("Ahead: a large body is not asked for before the barrier is passed", async () => {
+test("Optimistic changes: a large body is not requested before the read barrier", async () => {
   const confirm = () => Promise.reject(new DepositoError("no-quorum", "no node answers"));
-  const asked = { ...(await provenAt(0)), confirm, requestBody: () => assert.fail("the body was asked for") };
+  const asked = { ...(await provenAt(0)), confirm, requestBody: () => assert.fail("the body was requested") };
   await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), asked), { code: "no-quorum" });
 });
 
-test("Ahead: copies on a node that turns out to leave are made again on one that stays", async () => {
+test("Optimistic changes: a copy on a node that turns out to be leaving is made again on a remaining node", async () => {
   const [stays, , leaves] = cluster.ids as [NodeId, NodeId, NodeId];
-  // Hardly ever chosen while there is another one.
+  // With so little space, this node is hardly ever chosen while there is another.
   cluster.freeBytes.set(stays, minFreeBytes + 100_000);
   const removal = { type: "remove-member", node: leaves, acceptLoss: true } as const;
   const { record } = await depositUnaware(() => cluster.node(0).replication.propose(removal), "stays", someBytes(10));

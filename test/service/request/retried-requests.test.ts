@@ -10,13 +10,13 @@ import { grantTo } from "../../support/grants.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 
-// Each request is sent again as a client does whose answer was lost: with the same key, to another node.
+// Each request is retried as by a client that lost the response: with the same key, on another node.
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
-/** As the door makes them of `Idempotency-Key`, for each time that it comes. */
+/** Creates the idempotency state that the API derives from `Idempotency-Key` for each attempt. */
 function commands(name: string, operation: RequestIdentity["operation"], key: string, grant: Grant = cluster.grant) {
   return new RequestIdempotency({ grant, name: parseFileName(name), operation, key });
 }
@@ -47,14 +47,14 @@ function edit(at: number, name: string, key: string, replicas: number) {
 }
 
 for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
-  test(`Repeated: a ${size} deposit is answered as the first time, and changes nothing`, async () => {
+  test(`Retries: a ${size} deposit gets the stored response, and changes nothing`, async () => {
     const [name, key, bytes] = [`${size}/again`, randomUUID(), someBytes(sizeBytes)];
     const first = await deposit(0, name, bytes, key, createOnly);
     const again = await deposit(1, name, bytes, key, createOnly);
     assert.deepEqual([again.outcome, again.record], [first.outcome, first.record]);
   });
 
-  test(`Repeated: a ${size} deposit does not undo one that came in between`, async () => {
+  test(`Retries: a ${size} deposit does not undo a later deposit`, async () => {
     const [name, key, bytes] = [`${size}/undone`, randomUUID(), someBytes(sizeBytes)];
     const first = await deposit(0, name, bytes, key);
     const newer = await cluster.deposit(1, name, Buffer.from("newer"));
@@ -63,7 +63,7 @@ for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
     assert.equal((await cluster.record(0, name)).version, newer.record.version);
   });
 
-  test(`Repeated: other bytes than those of a ${size} deposit are refused, though neither size nor digest is declared`, async () => {
+  test(`Retries: a ${size} deposit with different bytes is refused, even if neither size nor digest is declared`, async () => {
     const [name, key] = [`${size}/undeclared`, randomUUID()];
     await deposit(0, name, someBytes(sizeBytes), key);
     const other = { declaredBytes: undefined, idempotency: commands(name, "deposit", key) };
@@ -71,7 +71,7 @@ for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
   });
 }
 
-test("Repeated: a changed count is answered as the first time, also where it was changed since", async () => {
+test("Retries: a replica count change gets the stored response, even if the count has changed again", async () => {
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   await cluster.deposit(0, "counted", bytes);
   const recount = (at: number) =>
@@ -83,7 +83,7 @@ test("Repeated: a changed count is answered as the first time, also where it was
   assert.equal((await cluster.record(0, "counted")).version, version);
 });
 
-test("Repeated: a removal does not remove what was deposited in between", async () => {
+test("Retries: a removal does not remove a file that was deposited in between", async () => {
   const key = randomUUID();
   await cluster.deposit(0, "removed", Buffer.from("old"));
   await remove(0, "removed", key);
@@ -95,7 +95,7 @@ test("Repeated: a removal does not remove what was deposited in between", async 
   await assert.rejects(cluster.record(0, "removed"), { code: "file-not-found" });
 });
 
-test("Repeated: a removal with a condition is answered as the first time, though the condition holds no more", async () => {
+test("Retries: a conditional removal gets the stored response, even if its condition has become false", async () => {
   const key = randomUUID();
   const { record } = await cluster.deposit(0, "conditional", Buffer.from("old"));
   const seen: Preconditions = { ifMatch: { type: "tags", tags: [`"${record.blob.sha256}"`] }, ifNoneMatch: undefined };
@@ -105,7 +105,7 @@ test("Repeated: a removal with a condition is answered as the first time, though
   assert.equal((await cluster.record(0, "conditional")).version, newer.record.version);
 });
 
-test("Repeated: an edit does not undo one that came in between", async () => {
+test("Retries: an edit does not undo a later edit", async () => {
   const [key, other] = [randomUUID(), randomUUID()];
   await cluster.deposit(0, "edited", Buffer.from("bytes"));
   const first = await edit(0, "edited", key, 3);
@@ -116,13 +116,13 @@ test("Repeated: an edit does not undo one that came in between", async () => {
   await assert.rejects(edit(2, "edited", key, 2), { code: "precondition-failed" });
 });
 
-test("Repeated: a request that comes to two nodes at once counts once", async () => {
+test("Retries: a request that reaches two nodes concurrently is applied once", async () => {
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   const [one, other] = await Promise.all([deposit(0, "twice", bytes, key), deposit(1, "twice", bytes, key)]);
   assert.equal(one.record.version, other.record.version);
 });
 
-test("Repeated: a key that comes with other bytes is refused, and is free for other names, verbs and clients", async () => {
+test("Retries: a key is refused with different bytes, but can be reused for other names, operations and clients", async () => {
   const key = randomUUID();
   await deposit(0, "keyed", Buffer.from("bytes"), key);
   await assert.rejects(deposit(1, "keyed", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
@@ -135,7 +135,7 @@ test("Repeated: a key that comes with other bytes is refused, and is free for ot
   await assert.rejects(cluster.record(0, "keyed"), { code: "file-not-found" });
 });
 
-test("Repeated: a key that comes with another count or type is refused, and one that leaves them out is answered", async () => {
+test("Retries: a key is refused with a different replica count or content type, but accepted if they are omitted", async () => {
   const [name, bytes] = ["terms", Buffer.from("bytes")];
   const chosen = { replicas: 2, contentType: "text/markdown" };
   const key = randomUUID();
@@ -143,12 +143,15 @@ test("Repeated: a key that comes with another count or type is refused, and one 
     cluster.deposit(at, name, bytes, { ...terms, idempotency: commands(name, "deposit", key) });
   const first = await send(0, chosen);
   for (const other of [{ replicas: 3 }, { contentType: "text/plain" }, { ...chosen, replicas: 1 }])
-    await assert.rejects(send(1, other), { code: "precondition-failed", message: /another count or type/ });
+    await assert.rejects(send(1, other), {
+      code: "precondition-failed",
+      message: /different replica count, content type/,
+    });
   for (const same of [chosen, {}]) assert.deepEqual((await send(2, same)).record, first.record);
   assert.deepEqual(await cluster.record(0, name), first.record);
 });
 
-test("Repeated: a removal that found nothing does not remove what was deposited since", async () => {
+test("Retries: a removal that found no file does not remove one that was deposited later", async () => {
   const key = randomUUID();
   await assert.rejects(remove(0, "later", key), { code: "file-not-found" });
   assert.equal((await deposit(0, "later", Buffer.from("x"), key)).outcome, "created");
@@ -156,7 +159,7 @@ test("Repeated: a removal that found nothing does not remove what was deposited 
   assert.equal((await cluster.record(0, "later")).blob.sizeBytes, 1);
 });
 
-test("Repeated: a deposit that was refused before it was ordered is decided anew", async () => {
+test("Retries: a deposit that was refused before it was proposed is decided again", async () => {
   const key = randomUUID();
   const never: Preconditions = { ...createOnly, ifMatch: { type: "any" } };
   await assert.rejects(deposit(0, "anew", Buffer.from("x"), key, never), { code: "precondition-failed" });
@@ -164,7 +167,7 @@ test("Repeated: a deposit that was refused before it was ordered is decided anew
 });
 
 for (const sizeBytes of [10, 200_000])
-  test(`Repeated: a deposit of ${sizeBytes} B whose bytes are lost brings them back, and changes nothing else`, async () => {
+  test(`Retries: a deposit of ${sizeBytes} B restores its lost bytes, and changes nothing else`, async () => {
     const own = await InProcessCluster.start({ nodes: 3 });
     const [key, bytes] = [randomUUID(), someBytes(sizeBytes)];
     const send = (at: number) => {
@@ -177,7 +180,7 @@ for (const sizeBytes of [10, 200_000])
     const holder = own.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     own.takeDown(holder);
     const coordinator = (holder + 1) % 3;
-    assert.equal((await send(coordinator)).outcome, "created", "as the first time");
+    assert.equal((await send(coordinator)).outcome, "created", "the stored response");
     assert.ok((await own.retrieve(coordinator, "lost")).equals(bytes));
     assert.equal((await own.record(coordinator, "lost")).contentType, "text/x-edited");
     const { version } = await own.record(coordinator, "lost");
@@ -186,7 +189,7 @@ for (const sizeBytes of [10, 200_000])
   });
 
 for (const sizeBytes of [10, 200_000])
-  test(`Repeated: other ${sizeBytes} B with the key of lost ones do not take their place`, async () => {
+  test(`Retries: ${sizeBytes} different bytes with the same key do not replace lost bytes`, async () => {
     const own = await InProcessCluster.start({ nodes: 3 });
     const key = randomUUID();
     const send = (at: number) =>
@@ -203,7 +206,7 @@ for (const sizeBytes of [10, 200_000])
     assert.equal(await own.blobCount(), blobsBefore);
   });
 
-test("Repeated: a deposit whose file is replaced while its lost bytes come back is answered as the first time", async () => {
+test("Retries: a deposit gets the stored response if its file is replaced while the lost bytes are resent", async () => {
   const own = await InProcessCluster.start({ nodes: 3 });
   const [key, bytes] = [randomUUID(), someBytes(200_000)];
   const asked = () => ({ replicas: 1, idempotency: commands("lost", "deposit", key, own.grant) });
@@ -217,7 +220,7 @@ test("Repeated: a deposit whose file is replaced while its lost bytes come back 
   assert.equal((await own.retrieve(1, "lost")).toString(), "newer");
 });
 
-test("Repeated: an answer tells where the replicas are now, and not where they were", async () => {
+test("Retries: the response shows the current placement, not the original one", async () => {
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   const { record } = await deposit(0, "held", bytes, key);
   const { replication } = cluster.node(0);
@@ -230,7 +233,7 @@ test("Repeated: an answer tells where the replicas are now, and not where they w
   assert.equal(again.record.holders[1]?.state, "missing");
 });
 
-test("Repeated: of two deposits that come with one key at once, the one with other bytes is refused", async () => {
+test("Retries: of two concurrent deposits with one key, the one with different bytes is refused", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
   replication.intercept = async () => {
     const { outcome: how, record } = await deposit(0, "two", Buffer.from("bytes"), key);
@@ -240,7 +243,7 @@ test("Repeated: of two deposits that come with one key at once, the one with oth
   replication.intercept = (_, order) => order();
 });
 
-test("Repeated: of two edits that come with one key at once, the one with another change is refused", async () => {
+test("Retries: of two concurrent edits with one key, the one with a different change is refused", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
   await cluster.deposit(0, "edits", Buffer.from("bytes"));
   replication.intercept = async () => ({ type: "edited", record: await edit(0, "edits", key, 3) });
@@ -248,7 +251,7 @@ test("Repeated: of two edits that come with one key at once, the one with anothe
   replication.intercept = (_, order) => order();
 });
 
-test("Repeated: a deposit that hears what another node was asked with its key is to be sent again", async () => {
+test("Retries: a deposit that gets the bytes-needed outcome of another node's attempt fails, and can be retried", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
   replication.intercept = () => ({ type: "bytes-needed" });
   await assert.rejects(deposit(1, "asked", Buffer.from("bytes"), key), { code: "no-quorum" });

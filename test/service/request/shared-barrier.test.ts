@@ -4,7 +4,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import { SharedBarrier } from "../../../node/service/request/shared-barrier.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-/** A barrier of which a test sees each question, and answers it. */
+/** Creates a shared barrier whose underlying barrier calls the test can observe and settle. */
 function asked() {
   const clock = new ManualClock();
   const questions: PromiseWithResolvers<void>[] = [];
@@ -13,7 +13,7 @@ function asked() {
     questions.push(question);
     return question.promise;
   };
-  /** The next question, once it was asked. */
+  /** Waits for the next barrier call. */
   const next = async () => {
     const count = questions.length;
     while (questions.length === count) await turn();
@@ -24,7 +24,7 @@ function asked() {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-test("Shared barrier: requests of one turn pass together, later ones ask anew", async () => {
+test("Shared barrier: requests of the same tick share a barrier, and later requests get a new one", async () => {
   const { next, shared } = asked();
   const passing = [shared.pass(), shared.pass()];
   const first = await next();
@@ -35,12 +35,12 @@ test("Shared barrier: requests of one turn pass together, later ones ask anew", 
   first.resolve();
   await Promise.all(passing);
   const second = await next();
-  assert.equal(hasPassed, false, "the first answer is older than the request");
+  assert.equal(hasPassed, false, "the first barrier started before the request");
   second.resolve();
   await late;
 });
 
-test("Shared barrier: where answers take long and others wait too, a question gathers for a millisecond", async () => {
+test("Shared barrier: after a slow barrier with several requests, the next one collects requests for 1 ms", async () => {
   const { clock, questions, next, shared } = asked();
   const answered = async (requests: number, tookMs: number) => {
     const passing = Array.from({ length: requests }, () => shared.pass());
@@ -50,7 +50,7 @@ test("Shared barrier: where answers take long and others wait too, a question ga
     await Promise.all(passing);
   };
   await answered(2, 0.5);
-  await answered(1, 5); // a client by itself is never held up
+  await answered(1, 5); // a lone client is never delayed
   await answered(2, 5);
   const passing = [shared.pass()];
   for (let turns = 0; turns < 5; turns++) await turn();
@@ -62,7 +62,7 @@ test("Shared barrier: where answers take long and others wait too, a question ga
   await Promise.all(passing);
 });
 
-test("Shared barrier: all who wait are told when no majority answers, and the next one asks anew", async () => {
+test("Shared barrier: all waiters fail without a quorum, and the next request gets a new barrier", async () => {
   const { next, shared } = asked();
   const passing = [shared.pass(), shared.pass()];
   (await next()).reject(new DepositoError("no-quorum", "no node answers"));

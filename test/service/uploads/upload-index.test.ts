@@ -17,7 +17,7 @@ function noteMany(known: UploadIndex, clientId: ClientId, end?: UploadRecord["en
   });
 }
 
-test("Known uploads: a client who has begun too many is refused, and no other", () => {
+test("Upload index: a client with too many unfinished uploads is refused, and other clients are not", () => {
   const known = new UploadIndex();
   const clientId = newClientId();
   const [first] = noteMany(known, clientId);
@@ -28,7 +28,7 @@ test("Known uploads: a client who has begun too many is refused, and no other", 
   assert.deepEqual(known.toEvict({ clientId }), []);
 });
 
-test("Known uploads: what ended first makes room for a new one", () => {
+test("Upload index: the oldest finished upload is evicted for a new one", () => {
   const known = new UploadIndex();
   const clientId = newClientId();
   const [first, second] = noteMany(known, clientId, { type: "refused", code: "digest-mismatch", detail: "" });
@@ -39,7 +39,7 @@ test("Known uploads: what ended first makes room for a new one", () => {
   );
 });
 
-test("Known uploads: one that goes on while others are being forgotten is idle no more", () => {
+test("Upload index: an upload that resumes during the expiry scan is skipped", () => {
   const known = new UploadIndex();
   const clientId = newClientId();
   const [first, second, third] = noteMany(known, clientId);
@@ -53,7 +53,7 @@ test("Known uploads: one that goes on while others are being forgotten is idle n
   assert.deepEqual(found, [first, third]);
 });
 
-test("Known uploads: what a record says of the time before counts, and is to be written anew as that grows", () => {
+test("Upload index: recorded idle time counts towards expiry, and is due to be recorded again as it grows", () => {
   const known = new UploadIndex();
   const clientId = newClientId();
   const uploadId = newUploadId(self!);

@@ -55,7 +55,7 @@ function append(at: number, upload: UploadState, offset: number, bytes: Uint8Arr
   return cluster.uploadsAt(at).append(keyOf(upload), part);
 }
 
-test("Upload: begun at one node, it goes on at any other, and ends as a deposit", async () => {
+test("Upload: starts on one node, continues on any other, and finishes as a deposit", async () => {
   const bytes = someBytes(500_000);
   const upload = await begin(0, "anywhere", bytes.length, { replicas: 3 });
   assert.equal(nodeOfUpload(keyOf(upload).uploadId), cluster.ids[0]);
@@ -71,7 +71,7 @@ test("Upload: begun at one node, it goes on at any other, and ends as a deposit"
   assert.ok(bytes.equals(await cluster.retrieve(1, "anywhere")));
 });
 
-test("Upload: the node that kept it links those bytes into its replica, and the others write theirs", async () => {
+test("Upload: the node that holds the upload hard-links it into its replica, and the other nodes write theirs", async () => {
   const bytes = someBytes(500_000);
   await append(0, await begin(0, "linked", bytes.length, { replicas: 3 }), 0, bytes);
   const { blobId } = (await cluster.record(0, "linked")).blob;
@@ -84,7 +84,7 @@ test("Upload: the node that kept it links those bytes into its replica, and the 
   );
 });
 
-test("Upload: one that begins again after damage leaves alone the file that an earlier attempt may have linked", async () => {
+test("Upload: a restart after damage does not modify a file that an earlier attempt may have hard-linked", async () => {
   const bytes = someBytes(1000);
   const upload = await begin(0, "begun-again", bytes.length);
   await append(0, upload, 0, bytes.subarray(0, 999));
@@ -99,7 +99,7 @@ test("Upload: one that begins again after damage leaves alone the file that an e
   assert.ok((await readFile(linked)).subarray(-998).equals(bytes.subarray(1, 999)));
 });
 
-test("Upload: while its node cannot be reached it waits, and once that is away it is gone", async () => {
+test("Upload: is unreachable while its node is down, and not found once the node is marked as away", async () => {
   const upload = await begin(1, "stranded", 10);
   cluster.takeDown(1);
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-unreachable" });
@@ -109,14 +109,14 @@ test("Upload: while its node cannot be reached it waits, and once that is away i
     cluster.node(0).replication.propose({ type: "note-away", node: member.id, life: member.life, away });
   await note(true);
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-not-found", message: /away/ });
-  // It is back, and the door has not heard of that yet.
+  // The node is back, but the coordinator still has it marked as away.
   cluster.bringUp(1);
   assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 0);
   await note(false);
   assert.equal((await append(0, upload, 0, Buffer.from("0123456789"))).end?.type, "deposited");
 });
 
-test("Upload: the unfinished ones of a client take no more than its quota, wherever they begin", async () => {
+test("Upload: a client's unfinished uploads stay within its quota, whichever nodes they start on", async () => {
   const { service } = cluster.node(0);
   const { client } = await service.registerClient("small");
   const { clientId } = client;
@@ -128,7 +128,7 @@ test("Upload: the unfinished ones of a client take no more than its quota, where
         { clientId, uploadId: upload.uploadId as UploadId },
         { offset, checksum: undefined, bytes: chunksOf(someBytes(bytes)) },
       );
-  const full = { code: "not-enough-space", message: /unfinished uploads take/ };
+  const full = { code: "not-enough-space", message: /unfinished uploads use/ };
   const [one, other] = [await begin(0, "one", 900, { clientId }), await begin(1, "other", 900, { clientId })];
   const parts = await Promise.allSettled([partOf(one, 0, 600), partOf(other, 0, 600)]);
   assert.deepEqual(parts.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
@@ -139,14 +139,14 @@ test("Upload: the unfinished ones of a client take no more than its quota, where
   assert.equal((await partOf(anew, 0, 900)).end?.type, "deposited");
 });
 
-test("Upload: what its deposit would be refused with is told before any byte is sent", async () => {
+test("Upload: a deposit that would be refused is reported before any byte is sent", async () => {
   await cluster.deposit(0, "taken", Buffer.from("taken"));
   await assert.rejects(begin(0, "taken", 10, { preconditions: createOnly }), { code: "precondition-failed" });
   await assert.rejects(begin(0, "many", 10, { replicas: 4 }), { code: "replicas-out-of-range" });
   await assert.rejects(begin(0, "large", 1024 ** 3 + 1), { code: "file-too-large" });
 });
 
-test("Upload: a node without room lets another one keep it; without room anywhere it is refused", async () => {
+test("Upload: a full node passes the upload to another node, and it is refused if all nodes are full", async () => {
   const [first] = cluster.ids;
   cluster.freeBytes.set(first!, minFreeBytes + 5);
   assert.notEqual(nodeOfUpload(keyOf(await begin(0, "elsewhere", 1000)).uploadId), first);
@@ -154,7 +154,7 @@ test("Upload: a node without room lets another one keep it; without room anywher
   await assert.rejects(begin(0, "nowhere", 1000), { code: "not-enough-space" });
 });
 
-test("Upload: where its node must take a copy, too, it is refused without room for both", async () => {
+test("Upload: is refused if its node must also store a replica and has no space for both", async () => {
   const [first, second, third] = cluster.ids;
   for (const id of [second, third]) cluster.freeBytes.set(id!, minFreeBytes + 5);
   cluster.freeBytes.set(first!, minFreeBytes + 15_000);
@@ -162,10 +162,10 @@ test("Upload: where its node must take a copy, too, it is refused without room f
   await assert.rejects(begin(0, "twice", 10_000, terms), { code: "not-enough-space", message: /in one request/ });
   assert.equal((await cluster.deposit(0, "twice", someBytes(10_000), terms)).outcome, "created");
   cluster.freeBytes.set(second!, minFreeBytes + 10_000);
-  assert.equal((await begin(0, "once", 10_000, terms)).offset, 0, "the other one can take the copy");
+  assert.equal((await begin(0, "once", 10_000, terms)).offset, 0, "the second node can store the replica");
 });
 
-test("Upload: one that was deposited though no answer said so is recognised, also where it was to create only", async () => {
+test("Upload: a deposit whose response was lost is recognised on retry, even if it was create-only", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "once", bytes.length, { preconditions: createOnly });
   cluster.node(0).replication.intercept = (_, order) => {
@@ -180,7 +180,7 @@ test("Upload: one that was deposited though no answer said so is recognised, als
   assert.deepEqual(end?.type === "deposited" && [end.outcome, end.version], ["created", version]);
 });
 
-test("Upload: one that was deposited though no answer said so makes no second file where the first was renamed", async () => {
+test("Upload: retrying a deposit whose response was lost creates no second file if the first was renamed", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "draft", bytes.length);
   cluster.node(0).replication.intercept = (_, order) => {
@@ -197,12 +197,12 @@ test("Upload: one that was deposited though no answer said so makes no second fi
 });
 
 for (const can of ["write", "add"] as const)
-  test(`Upload: one that was deposited though no answer said so, and is lost since, is deposited again, by a key for ${can}`, async () => {
+  test(`Upload: retrying a deposit whose response and replica were both lost stores the bytes again, with ${can} permission`, async () => {
     const bytes = Buffer.from("0123456789");
     const terms = { label: undefined, can, folder: "", endsAt: undefined };
     const { key } = await cluster.node(0).service.addKey(cluster.grant, terms);
     const name = `lost/${can}`;
-    // So the replica goes to another node than the upload.
+    // This makes the replica go to a different node than the upload.
     cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
     const facts = { clientId: key.keyId, owner: cluster.client, preconditions: createOnly, replicas: 1 };
     const { uploadId } = await begin(0, name, bytes.length, facts);
@@ -223,7 +223,7 @@ for (const can of ["write", "add"] as const)
     assert.ok((await cluster.retrieve(0, name)).equals(bytes));
   });
 
-test("Upload: one that was deposited though no answer said so, and deleted since, stays deleted", async () => {
+test("Upload: retrying a deposit whose response was lost does not restore a file that was deleted in the meantime", async () => {
   const { replication, service } = cluster.node(0);
   const { grant } = cluster;
   await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
@@ -247,14 +247,14 @@ test("Upload: one that was deposited though no answer said so, and deleted since
   assert.equal((await service.versions.list(request)).versions.length, 1);
 });
 
-test("Upload: another file that took the name meanwhile is not mistaken for it", async () => {
+test("Upload: another file that took the name in the meantime is not mistaken for the upload's own deposit", async () => {
   const upload = await begin(0, "raced", 4, { preconditions: createOnly });
   await cluster.deposit(1, "raced", Buffer.from("four"));
   const { end } = await append(0, upload, 0, Buffer.from("four"));
   assert.equal(end?.type === "refused" && end.code, "precondition-failed");
 });
 
-test("Upload: with the digest announced, bytes that are there already are not stored again", async () => {
+test("Upload: with a declared digest, identical bytes are not stored again", async () => {
   const bytes = someBytes(300_000);
   const sha256 = sha256Of(bytes);
   await cluster.deposit(0, "same", bytes);
@@ -264,12 +264,12 @@ test("Upload: with the digest announced, bytes that are there already are not st
   assert.equal(end?.type === "deposited" && end.outcome, "unchanged");
   assert.ok(
     cluster.calls.every(({ type }) => type === "read"),
-    "it is only looked whether they are there",
+    "the only calls check that the replicas exist",
   );
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
 
-test("Upload: a digest that stands there does not cover up bytes that have another", async () => {
+test("Upload: a declared digest that matches the existing file is still checked against the bytes", async () => {
   const bytes = someBytes(1000);
   const sha256 = sha256Of(bytes);
   await cluster.deposit(0, "covered", bytes);
@@ -277,7 +277,7 @@ test("Upload: a digest that stands there does not cover up bytes that have anoth
   assert.equal(end?.type === "refused" && end.code, "digest-mismatch");
 });
 
-test("Upload: damage on the disk is noticed before anything is deposited, and the client sends it again", async () => {
+test("Upload: disk damage is detected before anything is deposited, and the client resends the bytes", async () => {
   const bytes = someBytes(100_000);
   const upload = await begin(0, "damaged", bytes.length);
   await append(0, upload, 0, bytes.subarray(0, 50_000));
@@ -289,7 +289,7 @@ test("Upload: damage on the disk is noticed before anything is deposited, and th
   assert.ok(bytes.equals(await cluster.retrieve(0, "damaged")));
 });
 
-test("Upload: who asks ends a part that hangs, and what came of it is kept", async () => {
+test("Upload: a status request interrupts a stalled part, and the bytes received so far are kept", async () => {
   const upload = await begin(0, "hanging", 10);
   const uploads = cluster.uploadsAt(0);
   const arrived = Promise.withResolvers<void>();
@@ -302,13 +302,13 @@ test("Upload: who asks ends a part that hangs, and what came of it is kept", asy
   await arrived.promise;
   let told: UploadState | undefined;
   void uploads.status(keyOf(upload)).then((state) => (told = state));
-  await cluster.until(() => told !== undefined, "who asks is answered");
+  await cluster.until(() => told !== undefined, "the status request returns");
   assert.equal(told?.offset, 4);
   assert.equal((await part).offset, 4);
   assert.equal((await append(0, upload, 4, Buffer.from("456789"))).end?.type, "deposited");
 });
 
-test("Upload: a part with a checksum that is ended between its last byte and its end is not taken for whole", async () => {
+test("Upload: a checksummed part that is interrupted after its last byte but before its end is discarded", async () => {
   const upload = await begin(0, "checked", 10);
   await append(0, upload, 0, Buffer.from("01"));
   const uploads = cluster.uploadsAt(0);
@@ -324,7 +324,7 @@ test("Upload: a part with a checksum that is ended between its last byte and its
   await arrived.promise;
   let told: UploadState | undefined;
   void uploads.status(keyOf(upload)).then((state) => (told = state));
-  await cluster.until(() => told !== undefined, "who asks is answered");
+  await cluster.until(() => told !== undefined, "the status request returns");
   assert.deepEqual([told?.offset, told?.end], [2, undefined]);
   assert.equal((await part).offset, 2);
   assert.equal(
@@ -333,7 +333,7 @@ test("Upload: a part with a checksum that is ended between its last byte and its
   );
 });
 
-test("Upload: who asks while the file is being deposited is told at once that the last byte is awaited", async () => {
+test("Upload: a status request during the deposit returns immediately, with the last byte still outstanding", async () => {
   const upload = await begin(0, "slowly", 10);
   const asked = Promise.withResolvers<void>();
   const decided = Promise.withResolvers<void>();
@@ -351,7 +351,7 @@ test("Upload: who asks while the file is being deposited is told at once that th
   assert.equal((await again).end?.type, "deposited");
 });
 
-/** The last part of an upload, whose copies wait until `goOn` is called; resolves when they do. */
+/** Sends the last part, and resolves once its copies are blocked. They continue when `goOn` is called. */
 async function depositing(upload: UploadState, bytes: Uint8Array) {
   const left = new AbortController();
   const arrived = Promise.withResolvers<void>();
@@ -363,12 +363,12 @@ async function depositing(upload: UploadState, bytes: Uint8Array) {
   };
   const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), signal: left.signal };
   const ended = cluster.uploadsAt(1).append(keyOf(upload), part);
-  ended.catch(() => undefined); // looked at by the test
+  ended.catch(() => undefined); // the test checks the result
   await arrived.promise;
   return { ended, leave: () => left.abort(), goOn: () => goingOn.resolve() };
 }
 
-test("Upload: nothing is ordered for a client that left before its file was on its nodes; once it is back, it is", async () => {
+test("Upload: nothing is proposed if the client disconnects before the copies are stored, and a retry deposits the file", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "forsaken", bytes.length);
   const { ended, leave, goOn } = await depositing(upload, bytes);
@@ -379,23 +379,23 @@ test("Upload: nothing is ordered for a client that left before its file was on i
   assert.equal((await append(1, upload, 9, bytes.subarray(9))).end?.type, "deposited");
 });
 
-test("Upload: a client that comes back while its file is on the way to its nodes has left nothing", async () => {
+test("Upload: the deposit is not aborted if the client reconnects while the copies are being stored", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "back", bytes.length);
   const { ended, leave, goOn } = await depositing(upload, bytes);
   leave();
   const again = append(2, upload, 9, bytes.subarray(9));
-  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the other request has come, too
+  await cluster.uploadsAt(2).status(keyOf(upload)); // ensures that the retry has arrived
   goOn();
   assert.deepEqual([(await ended).end?.type, (await again).end?.type], ["deposited", "deposited"]);
 });
 
-test("Upload: one that is removed deposits nothing over what came later", async () => {
+test("Upload: a removed upload does not overwrite a later deposit", async () => {
   const bytes = Buffer.from("0123456789");
   const upload = await begin(0, "removed", bytes.length);
   const { ended, goOn } = await depositing(upload, bytes);
   const removed = cluster.uploadsAt(2).remove(keyOf(upload));
-  await cluster.uploadsAt(2).status(keyOf(upload)); // so that the removal has come, too
+  await cluster.uploadsAt(2).status(keyOf(upload)); // ensures that the removal has arrived
   goOn();
   await assert.rejects(ended, { code: "upload-not-found" });
   await removed;
@@ -404,7 +404,7 @@ test("Upload: one that is removed deposits nothing over what came later", async 
   await assert.rejects(append(0, upload, 9, bytes.subarray(9)), { code: "upload-not-found" });
 });
 
-test("Upload: an abandoned one is forgotten, one that goes on is not", async () => {
+test("Upload: an abandoned upload expires, and an active one does not", async () => {
   const [left, goesOn] = [await begin(0, "left", 10), await begin(0, "goes-on", 10)];
   const uploads = cluster.uploadsAt(0);
   assert.equal(left.expiresAt, cluster.clock.wallMs() + 3_600_000);
@@ -419,13 +419,13 @@ test("Upload: an abandoned one is forgotten, one that goes on is not", async () 
   await cluster.until(() => {
     cluster.clock.advance(10_000);
     return isGone();
-  }, "the upload that was left is forgotten");
+  }, "the abandoned upload expires");
   assert.equal((await uploads.status(keyOf(goesOn))).offset, 2);
   const names = await systemDisk.names(join(cluster.node(0).dataDir, "uploads"));
   assert.ok(!names.includes(left.uploadId) && names.includes(goesOn.uploadId));
 });
 
-test("Upload: those of a client or a key that is removed do not stay until they expire", async () => {
+test("Upload: the uploads of a removed client or key are deleted before they expire", async () => {
   const { service, dataDir } = cluster.node(0);
   const { client } = await service.registerClient(undefined);
   const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
@@ -446,7 +446,7 @@ test("Upload: those of a client or a key that is removed do not stay until they 
   assert.equal(await onDisk([stays]), 1);
 });
 
-test("Upload: a wall clock that jumps takes no part away; only time that passes does", async (t) => {
+test("Upload: expiry depends on elapsed time, and ignores jumps of the wall clock", async (t) => {
   const upload = await begin(0, "jumped", 10);
   await append(0, upload, 0, Buffer.from("01234567"));
   const wallMs = cluster.clock.wallMs.bind(cluster.clock);
@@ -472,5 +472,5 @@ test("Upload: a wall clock that jumps takes no part away; only time that passes 
   await cluster.until(() => {
     cluster.clock.advance(10_000);
     return isGone();
-  }, "an hour without a part ends it");
+  }, "the upload expires after an idle hour");
 });

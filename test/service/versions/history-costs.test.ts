@@ -19,7 +19,7 @@ const later = { afterMs: longMs, replicas: 1 as ReplicaCount };
 
 type Costs = Readonly<Record<string, string>>;
 
-/** One node with a few files, and as many former versions and deleted files of a folder as a test wants. */
+/** One node with a few files, and a folder with any number of noncurrent versions and deleted files. */
 class Past {
   readonly cluster: InProcessCluster;
   #blobs = 1000;
@@ -46,7 +46,7 @@ class Past {
     }
   }
 
-  /** What each request or round reads of the catalog: rows, and calls of `get`. */
+  /** Measures the catalog rows and `get` calls of each request and background pass. */
   async costs(): Promise<{ readonly ofFiles: Costs; readonly ofPast: Costs }> {
     const { service, replication } = this.cluster.node(0);
     const { grant, clock } = this.cluster;
@@ -81,20 +81,20 @@ class Past {
         "an account": () => service.account(grant),
         "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),
         "a removal": () => service.remove(name, { grant, ...noPreconditions }),
-        "a round of the rules": () => rounds(new LifecycleScanner(leader)),
+        "a lifecycle pass": () => rounds(new LifecycleScanner(leader)),
       }),
       ofPast: await measured({
         "a page of the history of a name": () =>
           service.versions.list({ ...page, of: { name: parseFileName(replaced) }, onlyRemoved: false }),
-        "a page of former versions": () =>
+        "a page of noncurrent versions": () =>
           service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: false }),
         "a page of deleted files": () => service.versions.list({ ...page, of: { prefix: folder }, onlyRemoved: true }),
-        "another content of a name": () => this.#put(replaced),
-        "a page of S3's versions": () => service.versions.s3.list({ ...page, prefix: bucket }),
-        "S3's versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
-        "a delete marker of S3": () => service.versions.s3.marker(grant, parseFileName(versioned)),
-        "another version of S3": () => this.#put(versioned),
-        "a round that ends no version": () => rounds(new VersionExpiry(leader)),
+        "a new version of a file": () => this.#put(replaced),
+        "a page of S3 versions": () => service.versions.s3.list({ ...page, prefix: bucket }),
+        "S3 versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
+        "an S3 delete marker": () => service.versions.s3.marker(grant, parseFileName(versioned)),
+        "a new S3 version": () => this.#put(versioned),
+        "an expiry pass that removes nothing": () => rounds(new VersionExpiry(leader)),
       }),
     };
   }
@@ -114,7 +114,7 @@ class Past {
   }
 }
 
-test("The past: lists, deposits and rounds read as much of the catalog, however many versions and deleted files there are", async () => {
+test("History costs: lists, deposits and background passes read the same amount, however many versions and deleted files exist", async () => {
   const past = await Past.start();
   const without = await past.costs();
   await past.grow({ versions: 300, deleted: 300 });

@@ -11,7 +11,7 @@ import { type S3Entry, s3EntriesOf, uniqueIdOf } from "../../../node/service/ver
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
 
-/** A cluster that keeps an undo history, and in which each change takes a second. */
+/** Starts a cluster that keeps an undo history. Each change advances the clock by one second. */
 async function start(t: TestContext, level?: number) {
   const cluster = await InProcessCluster.start({ nodes: 2, ...(level && { level }) }, t);
   const { service, replication } = cluster.node(0);
@@ -97,7 +97,7 @@ test("Revert: files that moved out are copied back, those that moved in are dele
   assert.deepEqual(await files(), { "d/leaves": "d/leaves", "other/comes": "other/comes" });
 });
 
-test("Revert: a key for a folder gets back nothing that was moved out of its reach, and is told the name", async (t) => {
+test("Revert: a key limited to a folder cannot restore a file that was moved out of it, and gets the name as lost", async (t) => {
   const { put, move, revert, files, now, keyFor, service } = await start(t);
   const { record } = await put("d/wages");
   const to = now();
@@ -108,7 +108,7 @@ test("Revert: a key for a folder gets back nothing that was moved out of its rea
   assert.deepEqual(await files("d/"), {});
 });
 
-test("Revert: it names what is not kept, and says from when on the history is complete", async (t) => {
+test("Revert: reports the files whose versions are gone, and since when the history is complete", async (t) => {
   const { put, revert, now, service, grant } = await start(t);
   await service.rules.set(grant, "d/short/", { keepFormerMs: 500 });
   const { record } = await put("d/purged", "one");
@@ -119,7 +119,7 @@ test("Revert: it names what is not kept, and says from when on the history is co
   assert.deepEqual([lost, now() - completeSince], [["d/purged"], 500]);
 });
 
-test("History: a name's versions, deletions and moves come in pages of any size, each once", async (t) => {
+test("History: pagination returns each version, deletion and move of a name exactly once", async (t) => {
   const { put, move, remove, list } = await start(t);
   await put("a", "one");
   await remove("a");
@@ -136,7 +136,7 @@ test("History: a name's versions, deletions and moves come in pages of any size,
   assert.deepEqual(kinds, ["current", "moved", "marker", "removed"]);
 });
 
-test("Trash: it has a file that was deleted, and none that was moved away", async (t) => {
+test("Trash: lists deleted files, but not moved ones", async (t) => {
   const { put, move, remove, list } = await start(t);
   for (const name of ["deleted", "moved"]) for (const text of ["one", "two"]) await put(name, text);
   await remove("deleted");
@@ -148,7 +148,7 @@ test("Trash: it has a file that was deleted, and none that was moved away", asyn
   );
 });
 
-test("Purge: a folder's history goes in a few entries; a locked version stays below its delete marker", async (t) => {
+test("Purge: a folder's history is deleted in a few log entries, and a locked version stays below its delete marker", async (t) => {
   const { put, move, remove, list, service, grant, cluster, s3Entries, files } = await start(t);
   await service.rules.set(grant, "d/", { s3Versions: "enabled" });
   for (const name of ["d/held", "d/gone", "d/moved", "d/stays", "other"])
@@ -171,7 +171,7 @@ test("Purge: a folder's history goes in a few entries; a locked version stays be
   assert.equal((await list({ prefix: "other" })).versions.length, 1);
 });
 
-test("Purge: a repeated request leaves what has become noncurrent since", async (t) => {
+test("Purge: a retry keeps the versions that became noncurrent in the meantime", async (t) => {
   const { put, list, service, grant } = await start(t);
   const purge = () =>
     service.versions.purgeFolder({
@@ -197,7 +197,7 @@ const idOf = (entry: S3Entry | undefined): VersionId =>
     : { type: "version", blobId: uniqueIdOf(entry ?? assert.fail()) };
 
 for (const isRaised of [false, true])
-  test(`S3's versions of level 3 are deleted by the ids that it gave, ${isRaised ? "before they are migrated" : "at level 3"}`, async (t) => {
+  test(`S3 versions from level 3 can be deleted by their original ids, ${isRaised ? "before they are migrated" : "at level 3"}`, async (t) => {
     const { put, remove, service, grant, cluster, s3Entries, files } = await start(t, 3);
     await service.rules.set(grant, "b/", { s3Versions: "enabled" });
     for (const text of ["one", "two", "three"]) {
@@ -220,7 +220,7 @@ for (const isRaised of [false, true])
     );
   });
 
-test("Revert: at level 3 a version comes back as it did in that release, but never over bytes that would not be kept", async (t) => {
+test("Revert: at level 3 a version is restored as in that release, but never over bytes that would not be kept", async (t) => {
   const { put, files, service, grant } = await start(t, 3);
   const { record } = await put("a", "one");
   const second = await put("a", "two");
@@ -231,7 +231,7 @@ test("Revert: at level 3 a version comes back as it did in that release, but nev
   await assert.rejects(back, { code: "precondition-failed" });
 });
 
-test("Folder revert: a longer rule does not claim the history that a shorter one had dropped", async (t) => {
+test("Folder revert: extending the retention does not report history as complete that a shorter rule had dropped", async (t) => {
   const { cluster, service, grant, now, put, remove, revert } = await start(t);
   const keep = (folder: string, keepFormerMs: number | null) => service.rules.set(grant, folder, { keepFormerMs });
   const isComplete = async (folder: string, to: number) => (await revert(folder, to)).completeSince <= to;

@@ -14,15 +14,15 @@ function put(name: string, content: string, attributes: FileAttributes = {}, gra
   return cluster.deposit(0, name, Buffer.from(content), { grant, attributes, isNewVersion: true });
 }
 
-test("Locks: a node whose clock is years ahead ends none", async (t) => {
+test("Locks: a node whose clock is years ahead does not expire a lock", async (t) => {
   const { statusOverrides, clock } = cluster;
-  // Statuses come, and are compared, as time passes.
+  // Advancing the clock makes the nodes exchange and compare their statuses.
   clock.advance(1000);
   t.after(() => {
     statusOverrides.clear();
     clock.advance(1000);
   });
-  // All nodes of the test have one clock, and the others say that it is ahead.
+  // All test nodes share one clock, so the other nodes report a time ten years earlier.
   const nowMs = clock.wallMs() - 10 * yearMs;
   for (const id of cluster.ids.slice(1)) statusOverrides.set(id, { wallMs: nowMs });
   statusOverrides.set("n1" as never, { wallMs: clock.wallMs() });
@@ -35,7 +35,7 @@ test("Locks: a node whose clock is years ahead ends none", async (t) => {
   await assert.rejects(service.versions.remove(removal), { code: "forbidden" });
 });
 
-test("Locks: all former versions of a file are removed but for those that are locked, which are counted", async () => {
+test("Locks: a purge removes all noncurrent versions except the locked ones, and reports their number", async () => {
   const until = cluster.clock.wallMs() + yearMs;
   await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: yearMs });
   for (const at of [1, 2, 3]) await put("some", `free ${at}`);
@@ -46,13 +46,13 @@ test("Locks: all former versions of a file are removed but for those that are lo
   const name = parseFileName("some");
   await assert.rejects(versions.remove({ grant: cluster.grant, name, version: undefined }), {
     code: "forbidden",
-    message: `2 locked versions stay, the last until ${new Date(until).toISOString()}, 1 of them until the client ends their legal hold: all others are removed`,
+    message: `2 locked versions stay, the last until ${new Date(until).toISOString()}, 1 of them until the client ends their legal hold: all other versions were removed`,
   });
   const asked = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
-  assert.equal((await versions.list(asked)).versions.length, 3, "with the file as it is now");
+  assert.equal((await versions.list(asked)).versions.length, 3, "including the current version");
 });
 
-test("Locks: the deletion of a locked version is refused again when it is repeated", async () => {
+test("Locks: a retried deletion of a locked version is refused again", async () => {
   const { grant } = cluster;
   const { record } = await put("again", "held", { isHeld: true });
   await put("again", "last");
@@ -63,7 +63,7 @@ test("Locks: the deletion of a locked version is refused again when it is repeat
   }
 });
 
-test("Clients: one with locked files loses the others, and stays disabled until the locks have ended", async () => {
+test("Clients: removing a client with locked files deletes its other files, and disables it until the locks expire", async () => {
   const { service, replication } = cluster.node(0);
   const { client } = await service.registerClient("keeper");
   const grant = grantOf(replication.catalog, client.clientId);
@@ -73,7 +73,7 @@ test("Clients: one with locked files loses the others, and stays disabled until 
   for (const _ of [1, 2])
     await assert.rejects(service.removeClient(client.clientId), {
       code: "forbidden",
-      message: `1 locked version stays, the last until ${new Date(until).toISOString()}: the client stays too, disabled, and can be removed then`,
+      message: `1 locked version stays, the last until ${new Date(until).toISOString()}: the client stays disabled and can be removed once the locks have ended`,
     });
   const { files, noncurrent, isDisabled } = await service.client(client.clientId);
   assert.deepEqual([files, noncurrent?.files, isDisabled], [0, 1, true]);

@@ -28,19 +28,19 @@ async function put(file: string, content: string) {
 async function switchTo(folder: string, s3Versions: S3Versions, keepFormerMs: number | null = 1e12): Promise<void> {
   await cluster.node(0).service.rules.set(cluster.grant, folder, { keepFormerMs, s3Versions });
 }
-/** Another client acts while the node reads the former versions of a file. */
+/** Runs `act`, as another client would, during the node's next read of a file's noncurrent versions. */
 function whileReading(act: () => Promise<unknown>): void {
   const { catalog } = cluster.node(0).replication;
   const range = catalog.range.bind(catalog);
-  catalog.range = async (...asked) => {
+  catalog.range = async (...args) => {
     catalog.range = range;
-    const rows = await range(...asked);
+    const rows = await range(...args);
     await act();
     return rows;
   };
 }
 
-test("S3's versions: a content without an id takes the place of the `null` version at every door, which can be had back", async (t) => {
+test("S3 versions: a write without a version id replaces the `null` version through any API, and a revert restores it", async (t) => {
   const { rules, versions, remove } = cluster.node(0).service;
   const { grant } = cluster;
   const file = name("off/a");
@@ -60,7 +60,7 @@ test("S3's versions: a content without an id takes the place of the `null` versi
   assert.equal((await cluster.retrieve(0, file)).toString(), "zero");
 });
 
-test("S3's versions: one that is deleted goes, also where another follows it meanwhile", async () => {
+test("S3 versions: a version is deleted even if a newer one is written concurrently", async () => {
   await put("on/a", "zero");
   await switchTo("on/", "enabled");
   const { s3 } = cluster.node(0).service.versions;
@@ -71,7 +71,7 @@ test("S3's versions: one that is deleted goes, also where another follows it mea
   assert.equal((await cluster.retrieve(0, "on/a")).toString(), "one");
 });
 
-test("S3's versions: a folder that goes back copies them, and keeps the current bytes while versioning is suspended", async () => {
+test("S3 versions: a folder revert copies versions, and keeps the current bytes while versioning is suspended", async () => {
   const { versions } = cluster.node(0).service;
   const { grant } = cluster;
   await switchTo("back/", "enabled");
@@ -86,12 +86,16 @@ test("S3's versions: a folder that goes back copies them, and keeps the current 
   assert.equal((await cluster.retrieve(0, "back/a")).toString(), "then");
   for (const { name: file, blob, updatedAt } of [then, ...later]) {
     const entry = await versions.s3.find(grant, file, { type: "version", blobId: blob.blobId });
-    assert.equal(entry?.type === "version" && entry.record.updatedAt, updatedAt, "it has its id and its time");
+    assert.equal(
+      entry?.type === "version" && entry.record.updatedAt,
+      updatedAt,
+      "the version keeps its id and its time",
+    );
   }
-  assert.deepEqual((await versions.revertFolder(asked)).reverted, [], "the copy is as good as its source");
+  assert.deepEqual((await versions.revertFolder(asked)).reverted, [], "the copy counts as identical to its source");
 });
 
-test("S3's versions: a folder that goes back destroys no `null` version by the files that it removes", async () => {
+test("S3 versions: a folder revert that removes a file does not destroy its `null` version", async () => {
   const { versions, remove } = cluster.node(0).service;
   const { grant } = cluster;
   await put("spared/a", "zero");
@@ -109,7 +113,7 @@ test("S3's versions: a folder that goes back destroys no `null` version by the f
   assert.deepEqual(kept, ["own", "own"]);
 });
 
-test("S3's versions: a delete marker goes alone where another content came and was deleted meanwhile", async () => {
+test("S3 versions: deleting a delete marker restores nothing if another version was concurrently written and deleted", async () => {
   await switchTo("between/", "enabled");
   await put("between/a", "one");
   const marker = await deleted("between/a");
@@ -122,7 +126,7 @@ test("S3's versions: a delete marker goes alone where another content came and w
   assert.equal(await cluster.node(0).service.versions.s3.find(cluster.grant, name("between/a"), marker), undefined);
 });
 
-test("S3's versions: many of one name go by one request, in any order, and the newest that is left is current", async () => {
+test("S3 versions: one request deletes many versions of a name in any order, and the newest remaining one becomes current", async () => {
   await switchTo("many/", "enabled");
   const ids: VersionId[] = [];
   for (const content of ["one", "two", "three"]) {
@@ -135,7 +139,7 @@ test("S3's versions: many of one name go by one request, in any order, and the n
   assert.equal(cluster.node(0).replication.applied - applied, 1);
 });
 
-test("S3's versions: a repeated deletion leaves what is `null` by now, and says again which version is locked", async () => {
+test("S3 versions: a retried deletion keeps a newer `null` version, and reports the locked version again", async () => {
   const { grant } = cluster;
   const { s3 } = cluster.node(0).service.versions;
   const file = name("some/a");

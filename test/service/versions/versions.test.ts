@@ -38,8 +38,8 @@ function listed(of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}, 
   const request = { grant, of, onlyRemoved: false, after: undefined, limit: 1000, ...more };
   return cluster.node(0).service.versions.list(request);
 }
-async function placesOf(...asked: Parameters<typeof listed>): Promise<readonly string[]> {
-  return (await listed(...asked)).versions.map(
+async function placesOf(...args: Parameters<typeof listed>): Promise<readonly string[]> {
+  return (await listed(...args)).versions.map(
     ({ record }) => `${versionRefOf(record).name} ${versionRefOf(record).version}`,
   );
 }
@@ -48,14 +48,14 @@ function counted({ reverted, removed, unchanged, lost, busy, next }: RevertFolde
   return { reverted: reverted.length, removed: removed.length, unchanged, lost: lost.length, busy: busy.length, next };
 }
 
-/** A further key of the client. */
+/** Adds an access key to the client, and returns its grant. */
 async function keyFor(can: "read" | "add" | "write", folder: string): Promise<Grant> {
   const { service, replication } = cluster.node(0);
   const { key } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
   return grantOf(replication.catalog, key.keyId);
 }
 
-test("Versions: each content of a file is read by the version that its deposit was answered with", async () => {
+test("Versions: each version is readable by the number that its deposit returned", async () => {
   const [one = 0, two = 0] = await put("read/a", "one", "two");
   await remove("read/a");
   const [three = 0] = await put("read/a", "three");
@@ -68,7 +68,7 @@ test("Versions: each content of a file is read by the version that its deposit w
   );
 });
 
-test("Versions: a list goes on where the page before ended", async () => {
+test("Versions: a list continues where the previous page ended", async () => {
   const [a1, a2, a3] = await put("pages/a", "1", "2", "3");
   const [b1] = await put("pages/b", "1", "2");
   const all = [`pages/a ${a2}`, `pages/a ${a1}`, `pages/b ${b1}`];
@@ -87,7 +87,7 @@ test("Versions: a list goes on where the page before ended", async () => {
   }
 });
 
-test("Versions: the trash has the last version of each file that was removed and is not there again", async () => {
+test("Versions: the trash lists the last version of each file that was removed and not recreated", async () => {
   await put("trash/there", "1", "2");
   const [, gone] = await put("trash/gone", "1", "2");
   const [back] = await put("trash/back", "1");
@@ -100,7 +100,7 @@ test("Versions: the trash has the last version of each file that was removed and
   assert.equal(String(await cluster.retrieve(0, "trash/back")), "1");
 });
 
-test("Versions: the trash has what S3 calls deleted, also where the content that came last is not kept", async () => {
+test("Versions: the trash lists a file behind an S3 delete marker, even if its latest version is not kept", async () => {
   const { rules } = cluster.node(0).service;
   await rules.set(cluster.grant, "bin/", { s3Versions: "enabled" });
   const [kept] = await put("bin/a", "kept");
@@ -113,22 +113,22 @@ test("Versions: the trash has what S3 calls deleted, also where the content that
   assert.deepEqual(await placesOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${kept}`]);
 });
 
-test("Versions: a file gets a former content again, and what it had is not lost", async () => {
+test("Versions: a revert restores a noncurrent version, and keeps the version that it replaces", async () => {
   const [one = 0, two = 0] = await put("undo/a", "one", "two");
   const { service } = cluster.node(2);
   const name = parseFileName("undo/a");
   const to = (at: number) => service.versions.revert({ grant: cluster.grant, name, version: version(at) });
   const record = await to(one);
   assert.equal(String(await cluster.retrieve(0, "undo/a")), "one");
-  assert.equal((await to(record.version)).version, record.version, "it is that already");
+  assert.equal((await to(record.version)).version, record.version, "the version is already current");
   await to(two);
   assert.equal(String(await cluster.retrieve(0, "undo/a")), "two");
   assert.deepEqual([await bytesOf("undo/a", one), await bytesOf("undo/a", record.version)], ["one", "one"]);
   await to(one);
-  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one", "its first number still names it");
+  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one", "the original version number still works");
 });
 
-test("Versions: a folder is again what it was at a time, as often as one likes", async () => {
+test("Versions: a folder can be reverted to any point in time, repeatedly", async () => {
   await put("day/kept", "old");
   await put("day/spoiled", "old");
   await put("day/deleted", "old");
@@ -170,7 +170,7 @@ test("Versions: a folder is again what it was at a time, as often as one likes",
   }
 });
 
-test("Versions: a folder revert finds the content of files whose count or tags were edited since", async () => {
+test("Versions: a folder revert finds the content of files whose replica count or tags were edited later", async () => {
   const { service } = cluster.node(0);
   const { grant } = cluster;
   await put("edited/deleted-once", "first");
@@ -190,7 +190,7 @@ test("Versions: a folder revert finds the content of files whose count or tags w
     assert.equal(String(await cluster.retrieve(0, `edited/${name}`)), "sound");
 });
 
-test("Versions: a file stays as it is where its former content is not kept, or nothing would be", async () => {
+test("Versions: a folder revert skips a file if its old version is gone or its current version would be lost", async () => {
   const { rules, versions } = cluster.node(0).service;
   await rules.set(cluster.grant, "short/", { keepFormerMs: 0 });
   const beforeMs = cluster.clock.wallMs();
@@ -207,7 +207,7 @@ test("Versions: a file stays as it is where its former content is not kept, or n
   assert.equal(String(await cluster.retrieve(0, "short/new")), "newer");
 });
 
-test("Versions: a folder that goes back keeps a file whose version of then the group has given up", async () => {
+test("Versions: a folder revert keeps a file whose version at the target time was evicted", async () => {
   await put("full/again", "old");
   await put("full/stays", "old");
   const thenMs = cluster.clock.wallMs();
@@ -221,11 +221,11 @@ test("Versions: a folder that goes back keeps a file whose version of then the g
   await put("full/later", "new");
   const request = { grant: cluster.grant, folder: "full/", isAborted: undefined, after: undefined, isDryRun: false };
   const { removed, lost, unchanged } = counted(await service.versions.revertFolder({ ...request, to: thenMs }));
-  assert.deepEqual([removed, lost, unchanged], [1, 1, 1], "its delete marker tells which of them was there");
+  assert.deepEqual([removed, lost, unchanged], [1, 1, 1], "the delete marker shows which file existed at that time");
   assert.equal(String(await cluster.retrieve(0, "full/again")), "new");
 });
 
-test("Versions: a key sees those of its folder, and only one that writes brings any back or ends them", async () => {
+test("Versions: a key sees only the versions in its folder, and needs write permission to revert or delete them", async () => {
   const [one = 0] = await put("a/x", "one", "two");
   await put("b/x", "one", "two");
   const [reading, adding, writing] = [await keyFor("read", "a/"), await keyFor("add", ""), await keyFor("write", "a/")];
@@ -245,7 +245,7 @@ test("Versions: a key sees those of its folder, and only one that writes brings 
   assert.deepEqual(await placesOf({ prefix: "a/" }), []);
 });
 
-test("Versions: a page that is said to go on before a folder begins with the folder", async () => {
+test("Versions: a cursor that points before the folder starts at the folder", async () => {
   const [away] = [await put("c/gone", "1"), await put("d/gone", "1"), await put("e/gone", "1")].map(([at]) => at);
   const beforeMs = cluster.clock.wallMs();
   for (const name of ["c/gone", "d/gone", "e/gone"]) await remove(name);
@@ -261,7 +261,7 @@ test("Versions: a page that is said to go on before a folder begins with the fol
   assert.deepEqual([reverted, await placesOf({ prefix: "c/" })], [1, [`c/gone ${away}`]]);
 });
 
-test("Versions: what is removed for good frees its room", async () => {
+test("Versions: purged versions free their disk space", async () => {
   await put("freed", "one", "two", "three");
   await remove("freed");
   const name = parseFileName("freed");
@@ -277,7 +277,7 @@ test("Versions: what is removed for good frees its room", async () => {
   await cluster.until(async () => (await isThere()).every((count) => count === 0), "their replicas are deleted");
 });
 
-test("Versions: a key that only adds pushes none out by filling the quota, in whatever way it deposits", async () => {
+test("Versions: an add-only key cannot evict versions by filling the quota, however it deposits", async () => {
   const own = await InProcessCluster.start({ nodes: 1 });
   const { service } = own.node(0);
   await service.rules.set(own.grant, "", { keepFormerMs: 7 * dayMs });
@@ -286,19 +286,19 @@ test("Versions: a key that only adds pushes none out by filling the quota, in wh
   const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
   const { key, secret } = await service.addKey(own.grant, terms);
   const grant = await service.authenticate({ clientId: key.keyId, secret });
-  const full = { code: "not-enough-space", message: /400 in noncurrent versions, which this key may not push out/ };
+  const full = { code: "not-enough-space", message: /400 in noncurrent versions, which this key may not evict/ };
   await assert.rejects(own.deposit(0, "b", Buffer.alloc(201), { grant }), full);
   const upload = { ...noPreconditions, preconditions: noPreconditions, name: parseFileName("b"), metadata: "" };
   const facts = { sizeBytes: 201, sha256: undefined, contentType: undefined, replicas: undefined };
   await assert.rejects(service.uploads.create(grant, { ...upload, ...facts }), full);
-  // Two at the same time: only the log sees both.
+  // Two concurrent deposits: only the log sees both.
   const both = ["c", "d"].map((name) => own.deposit(0, name, Buffer.alloc(150, name), { grant }));
   const settled = await Promise.allSettled(both);
   assert.deepEqual(settled.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
   await own.deposit(0, "e", Buffer.alloc(300), { grant: own.grant });
 });
 
-test("Versions: two nodes that carry the same request out bring each file back once", async (t) => {
+test("Versions: two nodes that run the same revert request restore each file once", async (t) => {
   for (const name of ["race/a", "race/b"]) await put(name, "old");
   const to = cluster.clock.wallMs();
   for (const name of ["race/a", "race/b"]) await put(name, "new");
@@ -310,7 +310,7 @@ test("Versions: two nodes that carry the same request out bring each file back o
   const other = cluster.node(1);
   const first = t.mock.method(replication, "propose", async () => {
     first.mock.restore();
-    // The other node knew only of one of the files, and its entry is the one that counts.
+    // The other node knows only one of the files, and its entry is committed first.
     const decided = t.mock.method(other.replication, "propose");
     await other.service.versions.revertFolder(asked("race/a"));
     return await decided.mock.calls[0]?.result;
