@@ -119,7 +119,7 @@ export class Connection {
     const watch: { idleTimer?: IdleTimer } = {};
     const onActivity = (graceMs?: number) => watch.idleTimer?.reset(graceMs);
     const opened = request.json === undefined ? request.body?.(onActivity) : JSON.stringify(request.json);
-    const body = opened instanceof Promise ? await orAborted(opened, request.signal) : opened;
+    const body = opened instanceof Promise ? await awaitBody(opened, request.signal) : opened;
     const endpoint = node ?? this.#endpoints.current;
     // A request that cannot be retried waits for the full idle timeout instead of failing over early.
     const maySwitch = () => request.mayRetry?.(true) ?? true;
@@ -278,5 +278,15 @@ async function readText({ response, onActivity }: OpenResponse): Promise<string>
     if (value === undefined) return text + decoder.decode();
     onActivity();
     text += decoder.decode(value, { stream: true });
+  }
+}
+
+/** Waits for a body to open. If the signal aborts first, closes the body once it has opened, to release its source. */
+async function awaitBody<T extends OutgoingRequest["body"]>(opening: Promise<T>, signal?: AbortSignal): Promise<T> {
+  try {
+    return await orAborted(opening, signal);
+  } catch (error) {
+    opening.then((body) => isStreamed(body) && body.close()).catch(() => undefined);
+    throw error;
   }
 }

@@ -120,3 +120,22 @@ test("Library: a resumable upload that is lost with its node succeeds if the fil
   await assert.rejects(put("others"), { slug: "precondition-failed" });
   await assert.rejects(put("bytes"), { slug: "precondition-failed" }, "no attempt was lost");
 });
+
+test("Library: an upload that is aborted while its source opens closes the source", { timeout: 10_000 }, async () => {
+  const controller = new AbortController();
+  const [aborted, closed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  async function* source() {
+    try {
+      controller.abort();
+      await aborted.promise;
+      for (;;) yield new Uint8Array(100_000);
+    } finally {
+      closed.resolve();
+    }
+  }
+  const fetch = () => assert.fail("the request was sent");
+  const client = new DepositoClient({ endpoints: ["http://127.0.0.1"], clientId: "id", secret: "secret", fetch });
+  await assert.rejects(client.put("a", source, { signal: controller.signal }), { name: "AbortError" });
+  aborted.resolve();
+  await closed.promise;
+});
