@@ -258,7 +258,7 @@ export class DepositoClient extends ClusterView {
     await this.stat(name, { signal });
     const { s3 } = await this.cluster({ signal });
     if (s3 === undefined || s3 === null)
-      throw new TypeError("the node does not speak S3: its configuration has no S3 address");
+      throw new TypeError("the node does not serve S3: its configuration has no S3 address");
     const { clientId, secret } = this.#options;
     const now = new Date();
     const endsAt = await this.#keyExpiry(signal);

@@ -34,6 +34,7 @@ import type { CatalogStore, OpenedStores } from "../../node/storage/types.ts";
 import { foundingOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";
 import { levelDbFolder } from "../support/disk-faults.ts";
 import { rowsOfFirstFormat } from "../support/first-format.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { bundled } from "../support/node-bundle.ts";
 import { backupOf, catalogWith, rowsOf } from "./support.ts";
@@ -173,7 +174,8 @@ describe("saving a backup", () => {
 
   test("suggests --offline if the node is not running", async (t) => {
     const options = await choosing(t, () => undefined);
-    const self = { ...options.self, api: { host: "::1", port: 1 } };
+    const [port = 0] = await freePorts(1);
+    const self = { ...options.self, api: { host: "::1", port } };
     await assert.rejects(saveBackup({ ...options, self }), fails("peer-unreachable", /is not running.*--offline/));
     assert.equal(existsSync(options.out), false);
   });

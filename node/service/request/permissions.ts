@@ -15,7 +15,7 @@ import type { ReadConsistency } from "./run-change.ts";
 
 type Deposit = Pick<DepositRequest, "grant" | "name" | "preconditions" | "restoresLostBytes" | "sparesFormer">;
 
-export const addOnlyMessage = "there is a file of this name, and this key only adds new ones";
+export const addOnlyMessage = "a file with this name exists, and this key only adds new files";
 
 /** @throws {DepositoError} `forbidden` */
 export function requireDeposit(grant: Grant, name: FileName): void {

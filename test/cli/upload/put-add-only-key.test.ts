@@ -22,7 +22,7 @@ test("Command line: put with an add-only key deposits new files, even if existin
   assert.equal((await put("a", "--replicas", "2")).code, 0);
   const { code, stdout, stderr } = await put("b", "--replicas", "1");
   assert.deepEqual([code, stdout], [5, "created  backup/b  1 B  1 replica\n"], stderr);
-  assert.match(stderr, /backup\/a: there is a file of this name, and this key only adds/);
+  assert.match(stderr, /backup\/a: a file with this name exists, and this key only adds/);
 
   const sync = () => runDeposito(["sync", "./backup", "synced/"], environment, { folder });
   assert.equal((await sync()).code, 0);

@@ -11,7 +11,7 @@ test("Command line: if no node has S3 enabled, share fails with a hint for the o
   assert.deepEqual([code, stdout], [1, ""]);
   assert.match(
     stderr,
-    /^error: the node does not speak S3: .*\nhint: .* s3 for each node in the configuration file\n$/,
+    /^error: the node does not serve S3: .*\nhint: .* s3 for each node in the configuration file\n$/,
   );
 });
 
