@@ -13,7 +13,7 @@ import { dial, heartbeat } from "./support/streams.ts";
 const [n1, n2, n3] = [nodeId("n1"), nodeId("n2"), nodeId("n3")];
 const place = (id: NodeId, port: number) => ({ id, address: { host: "127.0.0.1", port } });
 
-/** What n1 knows: three nodes by its configuration, and elsewhere by the roster. */
+/** n1's directory of three nodes, whose configured addresses differ from those in the roster. */
 function directory(): MemberDirectory {
   const member = (id: NodeId, port: number): MemberInfo => {
     const { address } = place(id, port);
@@ -27,11 +27,15 @@ function directory(): MemberDirectory {
   });
 }
 
-test("Moved node: it is found where it told any member that it is, and a stale word of others does no harm", () => {
+test("Moved node: an address announced to any member reaches the others, and stale second-hand addresses do no harm", () => {
   const [told, asking] = [directory(), directory()];
   told.learnAddresses(n3, [place(n3, 33), place(n1, 99)]);
   told.learnAddresses(n2, [place(n2, 101), place(n3, 9)]);
-  assert.deepEqual(told.announcedAddresses(), [place(n1, 100), place(n3, 33)], "where it is itself, and who has moved");
+  assert.deepEqual(
+    told.announcedAddresses(),
+    [place(n1, 100), place(n3, 33)],
+    "its own address and those of moved nodes",
+  );
   asking.learnAddresses(n2, told.announcedAddresses());
   for (const port of [102, 3, 33, 102]) {
     const address = asking.peers().find(({ id }) => id === n3)?.address;
@@ -40,7 +44,7 @@ test("Moved node: it is found where it told any member that it is, and a stale w
   }
 });
 
-test("Moved node: members tell each other where nodes are with each connection, and strangers are not believed", async () => {
+test("Moved node: members exchange addresses on each connection, and addresses from non-members are ignored", async () => {
   const cluster = new PeerCluster();
   for (const name of ["n1", "n2", "n3"]) cluster.add(name);
   const learned: unknown[] = [];

@@ -18,7 +18,7 @@ import {
 } from "./support/pair.ts";
 import { storeOne } from "./support/store-one.ts";
 
-test("hello: a node says who it is, to who only knows its address and the secret", async () => {
+test("hello: a node identifies itself to a caller that knows only its address and the secret", async () => {
   const { cluster, coordinator, holder } = await pair();
   const unknownNode = cluster.directory(coordinator.id, { incarnation: newIncarnation(), clusterId: undefined });
   const client = coordinator.client({ directory: unknownNode });
@@ -26,7 +26,7 @@ test("hello: a node says who it is, to who only knows its address and the secret
   assert.deepEqual(hello, { self: cluster.record(holder.id), roster: undefined });
 });
 
-test("hello: another secret, and another group, get no introduction", async () => {
+test("hello: a caller with a different secret or from another cluster is refused", async () => {
   const { cluster, coordinator, holder } = await pair();
   const { address } = ok(cluster.members.get(holder.id));
   await assert.rejects(
@@ -38,7 +38,7 @@ test("hello: another secret, and another group, get no introduction", async () =
   await assert.rejects(other.hello(address), failsWith("not-a-member"));
 });
 
-test("Every call to a node that does not listen, or is not known, fails as unreachable", async () => {
+test("Every call to a node that is not listening, or is unknown, fails as unreachable", async () => {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const coordinator = await start(cluster, n1);
@@ -60,7 +60,7 @@ test("Every call to a node that does not listen, or is not known, fails as unrea
   }
 });
 
-test("Every call but hello of who is no member any more fails as not-a-member", async () => {
+test("Every call except hello from a removed member fails as not-a-member", async () => {
   const { cluster, coordinator, holder } = await pair();
   const client = coordinator.client({
     directory: cluster.directory(coordinator.id, { incarnation: newIncarnation() }),
@@ -79,7 +79,7 @@ test("Every call but hello of who is no member any more fails as not-a-member", 
   assert.equal(holder.holder.blobs.size, 0);
 });
 
-test("A node that is still starting is unreachable to every call but hello", async () => {
+test("A node that is still starting is unreachable for every call except hello", async () => {
   const { cluster, coordinator, holder } = await pair({ services: () => undefined });
   const client = coordinator.client();
   await client.hello(ok(cluster.members.get(holder.id)).address);
@@ -87,7 +87,7 @@ test("A node that is still starting is unreachable to every call but hello", asy
   await assert.rejects(client.openSink(holder.id, newBlobId()), failsWith("peer-unreachable"));
 });
 
-test("A node that has no catalog to serve says so: others can tell it from one that will come", async () => {
+test("A node without a catalog fails calls with no-catalog, which distinguishes it from one that is still starting", async () => {
   const unavailableError = () => new DepositoError("no-catalog", "n2 has none itself");
   const { coordinator, holder } = await pair({ services: () => undefined, unavailableError });
   await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), failsWith("no-catalog"));
@@ -98,7 +98,7 @@ for (const [what, args] of [
   ["something else", { staged: -1, self: 1 }],
   ["one result too many", [1, 2]],
 ] as const)
-  test(`An answer with ${what} is refused as malformed, whatever was asked`, async () => {
+  test(`A response with ${what} is rejected as malformed, for every call`, async () => {
     const { cluster, coordinator, holder } = await pair();
     await startFakePeer(cluster, holder.id, alwaysRespond(args));
     const client = coordinator.client();
@@ -113,13 +113,13 @@ for (const [what, args] of [
       await assert.rejects(call(), failsWith("peer-refused"), call.toString());
   });
 
-test("A member with an IPv6 address is called there", async () => {
+test("A member with an IPv6 address is dialed at that address", async () => {
   const { cluster, coordinator, holder } = await pair();
   ok(cluster.members.get(holder.id)).address = { host: "::1", port: 1 };
   await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), /node n2: connect E\w+ ::1:1/);
 });
 
-test("A hello without an answer names the address, as no node is known", async () => {
+test("A failed hello names the address in its error, because the node id is unknown", async () => {
   const { coordinator } = await pair();
   const { server, port } = await rawServer(() => {});
   server.close();
@@ -136,18 +136,18 @@ const refusals: readonly (readonly [told: ErrorCode, here: ErrorCode])[] = [
   ["storage-unreadable", "peer-refused"],
 ];
 for (const [told, here] of refusals)
-  test(`What a peer refuses with ${told} is ${here} here, and says who answered`, () => {
+  test(`A peer's ${told} error becomes ${here} for the caller, and names the peer`, () => {
     const error = errorOfRefusal("node n2", ok(refusalOf(new DepositoError(told, "why"))));
     assert.equal(error.code, here);
     assert.match(error.message, /^node n2 answered .*why/);
   });
 
-test("A peer that is given up ends every call to it that is under way; the next one connects anew", async () => {
+test("abortCalls fails every in-flight call to the peer, and the next call reconnects", async () => {
   const { cluster, coordinator, holder } = await pair();
   const client = coordinator.client();
   const facts = blobInfoOf(bytesOf("x"));
   holder.holder.put(facts, bytesOf("x"));
-  // Connections that were kept are not used again either: bytes written to them went nowhere.
+  // Idle connections are not reused either, because bytes written to them would be lost.
   await client.snapshotChunk(holder.id, undefined);
   client.abortCalls(holder.id);
   const { address } = ok(cluster.members.get(holder.id));
@@ -172,7 +172,7 @@ test("A peer that is given up ends every call to it that is under way; the next 
   client.abortCalls(nodeId("n9"));
 });
 
-test("askToPull: the peer is asked by whom and for what, and may take longer than the deadline", async () => {
+test("requestPull: the peer gets the source node and the blob, and may take longer than the deadline", async () => {
   const clock = new KeepAliveClock();
   const { coordinator, holder } = await pair({ clock });
   holder.holder.beforePull = () => clock.advancePastTimeout();
@@ -182,7 +182,7 @@ test("askToPull: the peer is asked by whom and for what, and may take longer tha
   assert.deepEqual(holder.holder.pulls, [{ from: coordinator.id, info }]);
 });
 
-test("askToPull: why the peer could not is told; trouble it had with a third node is not blamed on it", async () => {
+test("requestPull: the peer's error is returned, and an unreachable third node does not make the peer unreachable", async () => {
   const { coordinator, holder } = await pair();
   const facts = blobInfoOf(bytesOf("to be pulled"));
   const ask = () => coordinator.client().requestPull(holder.id, coordinator.id, facts);
@@ -195,7 +195,7 @@ test("askToPull: why the peer could not is told; trouble it had with a third nod
   assert.deepEqual(holder.fatal, []);
 });
 
-test("A failed disk, a damaged catalog and a bug are handed to the peer's own process, not told to the caller", async () => {
+test("A failed disk, a damaged catalog or a bug is fatal on the peer, and is not returned to the caller", async () => {
   const { coordinator, holder } = await pair();
   const bytes = bytesOf("x");
   const failures = [
@@ -213,7 +213,7 @@ test("A failed disk, a damaged catalog and a bug are handed to the peer's own pr
   assert.deepEqual(holder.fatal, failures);
 });
 
-test("discard: the blobs are gone from the peer, any number of them", async () => {
+test("discard: deletes any number of blobs on the peer", async () => {
   const { coordinator, holder } = await pair();
   const blobs = Array.from({ length: 12_000 }, () => blobInfoOf(bytesOf("x")));
   for (const facts of blobs) holder.holder.put(facts, bytesOf("x"));

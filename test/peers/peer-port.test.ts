@@ -17,7 +17,7 @@ import { atEnd, bytesOf, start } from "./support/pair.ts";
 import { storeOne } from "./support/store-one.ts";
 import { dial } from "./support/streams.ts";
 
-/** A node, and a line to it on which a test says what it likes. */
+/** Starts a node, and opens a connection on which the test can send arbitrary frames. */
 async function called(changes?: NodeOverrides, purpose: "calls" | "hello" = "calls") {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
@@ -27,7 +27,7 @@ async function called(changes?: NodeOverrides, purpose: "calls" | "hello" = "cal
   const waiting = new Map<number, (frame: Frame) => void>();
   line.listen({ frame: (frame) => waiting.get(frame.number)?.(frame), closed: () => undefined });
   let last = 0;
-  /** Sends a call, and what comes behind it; the answer, or why not. */
+  /** Sends a call with trailing bytes. Returns the response, or the error code of a refusal. */
   const ask = async (name: unknown, args: unknown, ...behind: readonly Uint8Array[]): Promise<Message | string> => {
     const number = ++last;
     const answered = new Promise<Frame>((resolve) =>
@@ -86,7 +86,7 @@ const bad: readonly (readonly [name: string, args: unknown, code: ErrorCode, byt
   ["remove-upload", null, "invalid-body"],
 ];
 
-test("Peer port: what cannot be understood is refused with its reason, keeps nothing, and the line goes on", async () => {
+test("Peer port: a malformed call is refused with an error code, stores nothing, and leaves the connection open", async () => {
   const { node, ask } = await called();
   for (const [name, args, code, bytes] of bad)
     assert.equal(
@@ -99,14 +99,14 @@ test("Peer port: what cannot be understood is refused with its reason, keeps not
   assert.notEqual(typeof (await ask("store", [row], Buffer.of(1))), "string");
 });
 
-test("Peer port: what a newer node says behind the fields that are known is passed over", async () => {
+test("Peer port: extra trailing fields from a newer node are ignored", async () => {
   const { node, ask } = await called();
   assert.deepEqual(ok(await ask("store", [[...row, { tier: 2 }]], Buffer.of(1))), { args: [1], bytes: Buffer.of() });
   assert.notEqual(typeof (await ask("read", [facts.blobId, 0, 1, true, "soon"])), "string");
   assert.equal(node.holder.blobs.size, 1);
 });
 
-test("Peer port: bytes that arrive are answered before their call is whole, so that a slow link does not look dead", async () => {
+test("Peer port: a partly received call triggers keep-alives, so that a slow link does not look dead", async () => {
   const clock = new ManualClock();
   const { socket } = await called({ clock });
   const signed = once(socket, "data");
@@ -120,13 +120,13 @@ test("Peer port: bytes that arrive are answered before their call is whole, so t
   assert.deepEqual([sign[4], sign.readUInt32BE(5)], [frameTypes.working, 0]);
 });
 
-test("Peer port: who only knows the secret gets a hello, and nothing else", async () => {
+test("Peer port: a caller that knows only the secret may call hello and nothing else", async () => {
   const { ask } = await called({}, "hello");
   for (const [name] of bad) assert.equal(await ask(name, null), "invalid-request", name);
   assert.notEqual(typeof (await ask("hello", null)), "string");
 });
 
-test("Peer port: a program that speaks HTTP is told that this port is not for it", async () => {
+test("Peer port: an HTTP client gets a 401 problem response", async () => {
   const { node } = await called();
   const { port } = node.server.address() as AddressInfo;
   for (const sent of ["GET / HTTP/1.1\r\nHost: x\r\n\r\n", "PUT /v1/files/a HTTP/1.1\r\n", "\r\n", "\xff"]) {
@@ -138,7 +138,7 @@ test("Peer port: a program that speaks HTTP is told that this port is not for it
   }
 });
 
-test("Peer port: what is no call, or a frame beyond the bound, ends the line", async () => {
+test("Peer port: an undecodable call or an oversized frame closes the connection", async () => {
   for (const sent of [
     encodeFrame("call", 1, Buffer.from("nonsense")),
     encodeMessage("call", 1, "store"),
@@ -152,7 +152,7 @@ test("Peer port: what is no call, or a frame beyond the bound, ends the line", a
   }
 });
 
-test("Peer port: a peer that closes in the middle of a blob leaves nothing and harms no other", async () => {
+test("Peer port: a connection reset in the middle of a blob leaves nothing stored, and later connections work", async () => {
   const { cluster, n1, node } = await called();
   const sent = [
     [],
@@ -170,7 +170,7 @@ test("Peer port: a peer that closes in the middle of a blob leaves nothing and h
   assert.equal(node.holder.blobs.size, 0);
 });
 
-test("Peer port: a blob that ends with other facts than it began with is refused", async () => {
+test("Peer port: a blob committed under a different id than it was opened with is refused", async () => {
   const { node, line, ask } = await called();
   const answered = ask("sink", newBlobId());
   line.send(encodeFrame("piece", 1, Buffer.of(1)), "bulk");
@@ -179,7 +179,7 @@ test("Peer port: a blob that ends with other facts than it began with is refused
   assert.deepEqual([node.holder.blobs.size, node.holder.aborted], [0, 1]);
 });
 
-test("Peer port: a blob that was opened for a peer that went away meanwhile is closed again", async () => {
+test("Peer port: a blob is closed again if the caller disconnected while it was being opened", async () => {
   const [asked, opened, closed] = [1, 2, 3].map(() => Promise.withResolvers<void>()) as [Step, Step, Step];
   const bytes: AsyncIterator<Uint8Array> = {
     next: async () => ({ done: true, value: undefined }),
@@ -211,7 +211,7 @@ function connectionsOf({ server }: TestNode): Promise<number> {
   return new Promise((resolve) => server.getConnections((_error, count) => resolve(count)));
 }
 
-test("Peer port: who stops being a member is hung up on", async () => {
+test("Peer port: the connection of a removed member is closed", async () => {
   const { cluster, n1, node, socket } = await called();
   cluster.members.delete(n1);
   socket.write(Buffer.concat(encodeMessage("call", 1, ["store", [row]], [Buffer.of(1)])));
@@ -219,7 +219,7 @@ test("Peer port: who stops being a member is hung up on", async () => {
   assert.deepEqual(node.holder.batches, []);
 });
 
-test("Peer port: a failed disk ends the line, and is told to the node alone", async () => {
+test("Peer port: a failed disk closes the connection, and is reported only to the local node", async () => {
   const { node, socket } = await called();
   const failure = new DepositoError("storage-failed", "EIO");
   node.holder.refuseWith = failure;
@@ -229,7 +229,7 @@ test("Peer port: a failed disk ends the line, and is told to the node alone", as
 });
 
 for (const peerEncryption of ["off", "on"] as const)
-  test(`Peer port: silent connections that have not proved themselves are few, and peers get through beside them (encryption ${peerEncryption})`, async () => {
+  test(`Peer port: idle unauthenticated connections are limited, and do not lock out peers (encryption ${peerEncryption})`, async () => {
     const cluster = new PeerCluster();
     const coordinator = await start(cluster, "n1", { peerEncryption });
     const holder = await start(cluster, "n2", { peerEncryption });
@@ -239,8 +239,8 @@ for (const peerEncryption of ["off", "on"] as const)
     );
     atEnd(() => silent.forEach((socket) => socket.destroy()));
     await Promise.all(silent.map((socket) => once(socket, "connect")));
-    // It comes behind all of them.
+    // This connection is accepted after all the idle ones.
     await storeOne(coordinator.client(), holder.id, facts, Buffer.of(1));
     const open = await promisify(holder.server.getConnections.bind(holder.server))();
-    assert.ok(open < maxUnauthenticated + 10, `${open} connections, of which some are of peers`);
+    assert.ok(open < maxUnauthenticated + 10, `${open} connections, including those of peers`);
   });

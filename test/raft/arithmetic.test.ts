@@ -29,7 +29,7 @@ test("Quorum: a majority is more than half", () => {
   assert.deepEqual([1, 2, 3, 4, 5].map(majority), [1, 2, 2, 3, 3]);
 });
 
-test("Quorum: what a quorum has reached is the largest value that a majority of each half has", () => {
+test("Quorum: reachedByQuorum returns the largest value that a majority of both the old and new voters has reached", () => {
   fc.assert(
     fc.property(
       someNodes,
@@ -50,7 +50,7 @@ test("Quorum: what a quorum has reached is the largest value that a majority of 
   );
 });
 
-test("Quorum: a vote is lost as soon as it cannot be won any more", () => {
+test("Quorum: an election is lost as soon as a majority becomes impossible", () => {
   const configuration = configurationOf({ voters: [n1, n2, n3] });
   const answers = (...granted: [NodeId, boolean][]) => countVotes(configuration, new Map(granted));
   assert.equal(answers([n1, true]), "pending");
@@ -59,7 +59,7 @@ test("Quorum: a vote is lost as soon as it cannot be won any more", () => {
   assert.equal(answers([n1, true], [n3, true], [n4, false]), "won");
 });
 
-test("TermRuns: answers for every index what the plain list of terms would", () => {
+test("TermRuns: agrees with a plain list of terms at every index", () => {
   const steps = fc.array(fc.tuple(fc.nat(3), fc.nat(12)), { maxLength: 40 });
   fc.assert(
     fc.property(steps, fc.nat(15), fc.nat(5), (drawn, askedIndex, askedTerm) => {
@@ -91,11 +91,11 @@ test("TermRuns: answers for every index what the plain list of terms would", () 
   );
 });
 
-test("TermRuns: runs that do not begin after the base are refused", () => {
+test("TermRuns: rejects runs that do not start after the base", () => {
   assert.throws(() => new TermRuns(at(3, 1), runsOf(entriesOf([1, 1])), logIndex(2)), { name: "InvariantError" });
 });
 
-test("Configuration: comes back from its bytes as it was; anything else is refused", () => {
+test("Configuration: round-trips through its encoding, and invalid encodings are rejected", () => {
   const configuration = configurationOf({ voters: [n1, n2], outgoing: [n1, n3], learners: [n4], learnersNext: [n3] });
   assert.deepEqual(decodeConfiguration(encodeConfiguration(configuration)), configuration);
   assert.deepEqual(membersOf(configuration), [n1, n2, n3, n4]);
@@ -108,7 +108,7 @@ test("Configuration: comes back from its bytes as it was; anything else is refus
     assert.throws(() => decodeConfiguration(bytes(text)), { name: "InvariantError" });
 });
 
-test("Configuration: the history goes back as far as anything may be truncated", () => {
+test("Configuration: the history keeps every configuration that a truncation could restore", () => {
   const history = new ConfigurationHistory(logIndex(2), configurationOf({ voters: [n1] }));
   history.append([
     configurationEntry(5, 1, { voters: [n1], learners: [n2] }),
@@ -120,14 +120,14 @@ test("Configuration: the history goes back as far as anything may be truncated",
   assert.throws(() => history.truncateFrom(logIndex(5)), { name: "InvariantError" });
 });
 
-test("Progress: a refusal that is older than what is known changes nothing", () => {
+test("Progress: a stale rejection is ignored", () => {
   const progress = new Progress({ nextIndex: logIndex(9), maxInflight: 4 });
   progress.onMatched(logIndex(8), logIndex(0));
   assert.equal(progress.onRejected(logIndex(6), logIndex(9), logIndex(9)), false);
   assert.deepEqual([progress.state, progress.nextIndex], ["replicate", 9]);
 });
 
-test("Progress: a follower whose log is shorter than it acknowledged is probed from where it ends", () => {
+test("Progress: a follower whose log is shorter than it acknowledged is probed from the end of its log", () => {
   const progress = new Progress({ nextIndex: logIndex(9), maxInflight: 4 });
   progress.onMatched(logIndex(8), logIndex(0));
   assert.equal(progress.onRejected(logIndex(8), logIndex(5), logIndex(5)), true);

@@ -12,7 +12,7 @@ import { configurationEntry, configurationOf, n1, n2, n3, n4, node } from "./sup
 const nodeCount = 6;
 const allNodes = Array.from({ length: nodeCount }, (_, place) => node(place + 1));
 
-/** Any members: each node is a voter, a learner, or neither; at least one voter. */
+/** An arbitrary membership with at least one voter. Each node is a voter, a learner, or neither. */
 const members: fc.Arbitrary<DesiredMembers> = fc
   .tuple(
     fc.array(fc.nat(2), { minLength: nodeCount, maxLength: nodeCount }),
@@ -24,7 +24,7 @@ const members: fc.Arbitrary<DesiredMembers> = fc
   }))
   .filter(({ voters }) => voters.length > 0);
 
-/** Every set of nodes that is a quorum, as bits. */
+/** Every set of nodes that is a quorum, as a bit mask. */
 function quorumsOf(configuration: Configuration): number[] {
   const sets = Array.from({ length: 2 ** nodeCount }, (_, bits) => bits);
   return sets.filter((bits) => isQuorum(configuration, (id) => (bits & (1 << allNodes.indexOf(id))) !== 0));
@@ -35,7 +35,7 @@ function alwaysMeet(one: Configuration, other: Configuration): boolean {
   return quorumsOf(one).every((bits) => others.every((each) => (bits & each) !== 0));
 }
 
-test("Configuration: from any members to any others, every quorum of each step meets every quorum of the next (§6)", () => {
+test("Configuration: in any membership change, the quorums of consecutive steps intersect (§6)", () => {
   fc.assert(
     fc.property(members, members, (from, wanted) => {
       const before = configurationOf(from);
@@ -53,7 +53,7 @@ test("Configuration: from any members to any others, every quorum of each step m
   );
 });
 
-test("Configuration: while it is joint, every node is a member that was one before or shall be one, but learners that leave", () => {
+test("Configuration: a joint configuration includes the old voters and all new members, but not removed learners", () => {
   fc.assert(
     fc.property(members, members, (from, wanted) => {
       const first = beginChange(configurationOf(from), wanted);
@@ -65,7 +65,7 @@ test("Configuration: while it is joint, every node is a member that was one befo
   );
 });
 
-test("Configuration: one whose quorums could miss those of the last may not follow it", () => {
+test("Configuration: a transition is valid only if the old and new quorums always intersect", () => {
   fc.assert(
     fc.property(members, members, members, fc.boolean(), fc.boolean(), (a, b, c, isFirstJoint, isNextJoint) => {
       const first = configurationOf({ voters: a.voters, outgoing: isFirstJoint ? b.voters : [] });
@@ -76,25 +76,25 @@ test("Configuration: one whose quorums could miss those of the last may not foll
   );
 });
 
-test("Configuration: no voters may be exchanged at once, and none in the middle of a change", () => {
+test("Configuration: voters cannot be replaced in one step, or during another change", () => {
   const three = configurationOf({ voters: [n1, n2, n3] });
   const joint = configurationOf({ voters: [n1, n2, n4], outgoing: [n1, n2, n3] });
   assert.equal(isValidTransition(three, configurationOf({ voters: [n1, n2, n4] })), false);
   assert.equal(isValidTransition(three, configurationOf({ voters: [n1, n4], outgoing: [n1, n2] })), false);
   assert.equal(isValidTransition(joint, three), false);
   assert.equal(isValidTransition(joint, configurationOf({ voters: [n1, n4], outgoing: [n1, n2, n4] })), false);
-  assert.equal(isValidTransition(configurationOf({}), joint), true, "a blank node knows of no other");
+  assert.equal(isValidTransition(configurationOf({}), joint), true, "a blank node accepts any configuration");
   assert.throws(() => beginChange(joint, { voters: [n1], learners: [] }), { name: "InvariantError" });
   assert.throws(() => leaveJoint(three), { name: "InvariantError" });
 });
 
-test("Configuration: a log entry that does not follow from the last is refused", () => {
+test("Configuration: the history rejects an entry that is not a valid successor of the last one", () => {
   const history = new ConfigurationHistory(logIndex(1), configurationOf({ voters: [n1, n2, n3] }));
   assert.throws(() => history.append([configurationEntry(2, 1, { voters: [n1, n4] })]), { name: "InvariantError" });
   assert.throws(() => history.append([configurationEntry(1, 1, { voters: [n1, n2, n3] })]), { name: "InvariantError" });
 });
 
-test("Configuration: the history shows what a plain list of all entries would, whatever is truncated and settled", () => {
+test("Configuration: the history agrees with a plain list after any truncation and compaction", () => {
   const learnersOf = (index: number): NodeId[] => allNodes.slice(3, 3 + (index % 4));
   const steps = fc.array(fc.tuple(fc.constantFrom("adopt", "truncate", "settle" as const), fc.nat(6)), {
     maxLength: 40,

@@ -8,8 +8,8 @@ import type { Cluster } from "./support/cluster.ts";
 import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { configurationOf, electionTimeoutMs, n1, n2, n3, n4 } from "./support/fixtures.ts";
 
-// A change of members, stopped after every single delivery and sync, there struck by a crash; and again with the other
-// order of things. Whatever the crash takes, the group ends with the old members or the new, and can go on to the new.
+// Crashes nodes after each delivery and sync of a membership change, once with messages first and once with disks
+// first. Whatever the crash loses, the group ends up with the old or the new members and can complete the change.
 
 interface Change {
   readonly title: string;
@@ -47,7 +47,7 @@ const changes: readonly Change[] = [
 
 type Order = "messages first" | "disks first";
 
-/** One delivery or one sync; false when there is nothing left to do at this moment. */
+/** Performs one delivery or one sync. Returns false if nothing is pending. */
 function act(cluster: Cluster, order: Order): boolean {
   const deliver = (): boolean => {
     const flying = cluster.inFlight.shift();
@@ -88,7 +88,7 @@ function strike(change: Change, victims: readonly NodeId[], order: Order, afterA
     each.apply(Number.POSITIVE_INFINITY);
   }
   for (let turn = 0; !isMade(cluster, change); turn += 1) {
-    assert.ok(turn < 400, "the change is never made");
+    assert.ok(turn < 400, "the change never completes");
     cluster.run(50);
   }
   cluster.run(2 * electionTimeoutMs);

@@ -16,14 +16,14 @@ import {
   voteRequest,
 } from "./support/fixtures.ts";
 
-test("Raft: the term on start is at least that of the last entry, and the vote of an older term is void", () => {
+test("Raft: the term at startup is at least the last entry's term, and a vote from an older term is discarded", () => {
   const solo = new SingleCore({ terms: [1, 4], hardState: { term: term(3), votedFor: n2 } });
   assert.equal(solo.term, 4);
   const answer = solo.receive(n3, voteRequest({ term: 4, last: at(2, 4) }));
   assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
 });
 
-test("Raft: a candidate that a majority refuses becomes a follower of the same term", () => {
+test("Raft: a candidate rejected by a majority becomes a follower in the same term", () => {
   const solo = new SingleCore();
   solo.campaign();
   solo.receive(n2, { type: "pre-vote-response", term: term(1), granted: true });
@@ -31,7 +31,7 @@ test("Raft: a candidate that a majority refuses becomes a follower of the same t
   assert.deepEqual([solo.core.status().role, solo.term], ["follower", 1]);
 });
 
-test("Raft: a single voter that a higher term deposed leads again by itself, in a newer one", () => {
+test("Raft: a single voter deposed by a higher term re-elects itself in a newer term", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1], learners: [n2] }) });
   solo.receive(n2, { type: "heartbeat-response", term: term(7), round: 0 });
   assert.deepEqual([solo.core.status().role, solo.term], ["follower", 7]);
@@ -39,10 +39,10 @@ test("Raft: a single voter that a higher term deposed leads again by itself, in 
   assert.deepEqual([solo.core.status().role, solo.term], ["leader", 8]);
 });
 
-test("Raft: a stuck candidate of a higher term gets a leader it listens to", () => {
+test("Raft: a stuck candidate with a higher term ends up following the same leader as the others", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n3);
-  // A transfer that went wrong left n3 a candidate of term 2, which n1's heartbeats of term 1 cannot reach.
+  // A failed transfer left n3 a candidate in term 2, so it rejects n1's heartbeats from term 1.
   cluster.step(n3, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
   cluster.settle();
   assert.equal(cluster.at(n3).alive.status().term, 2);
@@ -54,7 +54,7 @@ test("Raft: a stuck candidate of a higher term gets a leader it listens to", () 
   assert.ok((cluster.leader?.alive.status().term ?? 0) >= 2);
 });
 
-test("Raft: followers whose connection to the leader is refused elect another within a fifth of a timeout", () => {
+test("Raft: followers whose connection to the leader is refused elect a new leader within a fifth of a timeout", () => {
   const took: number[] = [];
   for (let seed = 1; seed <= 40; seed += 1) {
     const cluster = clusterWithLeader({ seed });
@@ -62,7 +62,7 @@ test("Raft: followers whose connection to the leader is refused elect another wi
     cluster.crash(n1);
     cluster.step(n2, { type: "peer-refused", peer: n1 });
     const startMs = cluster.nowMs;
-    // The other one notices a little later, and refuses the first pre-vote.
+    // n3 notices a little later, so it rejects the first pre-vote.
     cluster.run(30);
     cluster.step(n3, { type: "peer-refused", peer: n1 });
     cluster.runUntil(() => cluster.leader !== undefined, 4 * electionTimeoutMs);
@@ -73,7 +73,7 @@ test("Raft: followers whose connection to the leader is refused elect another wi
   assert.ok((took.at(-1) ?? Number.NaN) <= electionTimeoutMs, `worst ${took.at(-1)} ms`);
 });
 
-test("Raft: one refused connection does not depose a leader that the others hear", () => {
+test("Raft: one refused connection does not depose a leader that the other followers still hear from", () => {
   const cluster = clusterWithLeader();
   cluster.step(n2, { type: "peer-refused", peer: n1 });
   cluster.run(3 * electionTimeoutMs);
@@ -81,7 +81,7 @@ test("Raft: one refused connection does not depose a leader that the others hear
   assert.equal(cluster.at(n2).alive.status().leader, n1);
 });
 
-test("Raft: a refused connection ends the lease here, so that a candidate gets its vote at once", () => {
+test("Raft: a refused connection ends the leader's lease, so the follower grants a vote immediately", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const refused = solo.step({ type: "peer-refused", peer: n2 });
@@ -90,7 +90,7 @@ test("Raft: a refused connection ends the lease here, so that a candidate gets i
   assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
 });
 
-test("Raft: a pre-vote or vote that fails while the leader's process is gone is tried again within T/8, for two timeouts", () => {
+test("Raft: after the leader's process dies, a failed pre-vote or vote is retried within T/8, for two timeouts", () => {
   const solo = new SingleCore({ terms: [1], electionTimeoutMs });
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.step({ type: "peer-refused", peer: n2 });
@@ -109,7 +109,7 @@ test("Raft: a pre-vote or vote that fails while the leader's process is gone is 
   assert.ok(solo.core.deadlineMs - solo.nowMs >= electionTimeoutMs);
 });
 
-test("Raft: a new leader that was not answered yet has one election timeout for it (CheckQuorum)", () => {
+test("Raft: a new leader waits one election timeout for its first responses (CheckQuorum)", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   const electedMs = solo.nowMs;
@@ -119,10 +119,10 @@ test("Raft: a new leader that was not answered yet has one election timeout for 
   }
   solo.tick();
   assert.equal(solo.core.status().role, "follower");
-  assert.ok(solo.core.deadlineMs - solo.nowMs >= electionTimeoutMs, "it waits as long for another leader");
+  assert.ok(solo.core.deadlineMs - solo.nowMs >= electionTimeoutMs, "it then waits a full timeout for a new leader");
 });
 
-test("Raft: a refused connection to another node changes nothing", () => {
+test("Raft: a refused connection to a node other than the leader changes nothing", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const before = solo.core.deadlineMs;

@@ -16,14 +16,14 @@ function messagesDuring(cluster: Cluster, ms: number): number {
   return cluster.sent.length - before;
 }
 
-test("Idle: a quiet group of three sends ten messages a second", () => {
+test("Idle: an idle group of three sends ten messages per second", () => {
   const cluster = quiet();
   const perSecond = messagesDuring(cluster, 60_000) / 60;
   assert.equal(perSecond, 10);
   assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
 });
 
-test("Idle: a follower that does not answer, is behind, or has not heard of a commit gets every heartbeat", () => {
+test("Idle: a follower that is unresponsive, behind, or unaware of a commit gets every heartbeat", () => {
   for (const fault of ["silent", "behind", "untold"] as const) {
     const cluster = quiet();
     if (fault === "silent") cluster.cutOneWay(n2, n1);
@@ -40,12 +40,12 @@ test("Idle: a follower that does not answer, is behind, or has not heard of a co
   }
 });
 
-test("Idle: followers hear the leader at least every five beats, and stay", () => {
+test("Idle: followers hear from the leader at least every five heartbeat intervals", () => {
   const cluster = quiet();
   let heardMs = cluster.nowMs;
   let longestMs = 0;
   for (let turn = 0; turn < 800; turn += 1) {
-    // Commits at odd moments make heartbeats of their own.
+    // Commits at irregular times trigger additional heartbeats.
     if (turn % 29 === 0) cluster.propose(n1, `p${turn}`);
     const before = cluster.sent.length;
     cluster.run(13);
@@ -56,7 +56,7 @@ test("Idle: followers hear the leader at least every five beats, and stay", () =
   assert.ok(longestMs <= 5 * heartbeatMs + 13, `${longestMs} ms`);
 });
 
-test("Idle: a read needs no wait for the next heartbeat", () => {
+test("Idle: a read does not wait for the next heartbeat", () => {
   const cluster = quiet();
   cluster.run(heartbeatMs / 2);
   const position = cluster.read(n2);
@@ -67,14 +67,14 @@ test("Idle: a read needs no wait for the next heartbeat", () => {
   );
 });
 
-test("Idle: where the election timeout is short, followers hear the leader at every beat", () => {
+test("Idle: with a short election timeout, no heartbeat is skipped", () => {
   const cluster = quiet({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
   const before = cluster.sent.length;
   cluster.run(20 * heartbeatMs);
   assert.equal(cluster.sent.slice(before).filter(({ to }) => to === n2).length, 20);
 });
 
-test("Idle: a leader that is cut off steps down within three election timeouts, and within one if it has a request", () => {
+test("Idle: an isolated leader steps down within three election timeouts, or within one if a request is pending", () => {
   for (const hasRequest of [false, true]) {
     const cluster = quiet();
     cluster.cut(n1);
@@ -84,7 +84,7 @@ test("Idle: a leader that is cut off steps down within three election timeouts, 
   }
 });
 
-test("Idle: another node leads within two election timeouts of a leader's silence, and within three of its deafness", () => {
+test("Idle: a leader is replaced within two election timeouts if it is isolated, and within three if it only cannot receive", () => {
   for (const fault of ["silent", "deaf"] as const)
     for (let seed = 1; seed <= 20; seed += 1) {
       const cluster = quiet({ seed });
@@ -96,7 +96,7 @@ test("Idle: another node leads within two election timeouts of a leader's silenc
     }
 });
 
-test("Idle: a leader that steps down does not make a follower stand that is cut off with it", () => {
+test("Idle: a leader that steps down does not trigger an election by a follower in the same minority", () => {
   const cluster = quiet({ voters: 5 });
   for (const near of [n1, n2])
     for (const far of [n3, n4, n5]) {
@@ -110,18 +110,18 @@ test("Idle: a leader that steps down does not make a follower stand that is cut 
   );
 });
 
-test("Idle: after a rest, followers have a whole election timeout to answer", () => {
+test("Idle: after an idle period, followers get a full election timeout to respond", () => {
   for (let offsetMs = 0; offsetMs < 2 * electionTimeoutMs; offsetMs += 40) {
     const cluster = quiet();
     cluster.run(offsetMs);
     cluster.cut(n1);
     cluster.propose(n1, "a");
     cluster.run(electionTimeoutMs - 1);
-    assert.equal(cluster.at(n1).alive.status().role, "leader", `${offsetMs} ms into the rest`);
+    assert.equal(cluster.at(n1).alive.status().role, "leader", `${offsetMs} ms into the idle period`);
   }
 });
 
-test("Idle: a leader that was paused itself asks its followers before it steps down", () => {
+test("Idle: a leader that was itself paused contacts its followers before stepping down", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 1);
@@ -130,7 +130,7 @@ test("Idle: a leader that was paused itself asks its followers before it steps d
   assert.equal(solo.core.status().role, "leader");
 });
 
-test("Idle: a follower that holds what is not committed yet gets every heartbeat", () => {
+test("Idle: a follower with uncommitted entries gets every heartbeat", () => {
   const cluster = quiet();
   cluster.stalledDisks.add(n1);
   cluster.cut(n3);
@@ -145,14 +145,14 @@ test("Idle: a follower that holds what is not committed yet gets every heartbeat
   assert.equal(beats.length, 6);
 });
 
-test("Idle: while a read waits, a follower heard through something else still gets every heartbeat", () => {
+test("Idle: while a read is pending, even a follower that sent other messages gets every heartbeat", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 1);
   solo.advance(heartbeatMs / 2);
   solo.step({ type: "read", position: 1 });
   solo.advance(1);
-  // The answers to the round are lost; a late copy of an acknowledgement is not one.
+  // The heartbeat responses are lost. A late duplicate of an append response does not replace them.
   for (const follower of [n2, n3]) solo.match(follower, 1);
   assert.deepEqual(
     messagesOf(solo.tick(), "heartbeat-request").map(({ round }) => round),

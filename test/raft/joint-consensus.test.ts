@@ -17,21 +17,21 @@ import {
   SingleCore,
 } from "./support/fixtures.ts";
 
-// A joint change at every stage, and what becomes of it when its leader is lost there (§6). n3 is to be replaced by n4:
-// index 1 is the leader's own entry, 2 the joint configuration, 3 the final one.
+// What happens to a joint change when the leader fails at each stage (§6). n4 replaces n3. Index 1 is the leader's
+// no-op, 2 the joint configuration, and 3 the final configuration.
 
 const before = configurationOf({ voters: [n1, n2, n3], learners: [n4] });
 const joint = configurationOf({ voters: [n1, n2, n4], outgoing: [n1, n2, n3] });
 const final = configurationOf({ voters: [n1, n2, n4] });
 const n6 = node(6);
 
-/** Entries from `index` on reach only these nodes. */
+/** Delivers entries from `index` on only to `nodes`. */
 function reachOnly(cluster: Cluster, index: number, ...nodes: NodeId[]): void {
   cluster.filter = ({ to, message }) =>
     message.type !== "append-request" || nodes.includes(to) || message.entries.every((entry) => entry.index < index);
 }
 
-/** n1 is lost for good, and the others find another leader; they may take some time. */
+/** Crashes `id` and runs until the others have elected a new leader. */
 function lose(cluster: Cluster, id: NodeId): void {
   cluster.crash(id);
   cluster.heal();
@@ -43,11 +43,11 @@ function assertEverywhere(cluster: Cluster, expected: typeof final, nodes: reado
   for (const id of nodes) {
     assert.deepEqual(cluster.configurationAt(id), expected, id);
     const { commitIndex, last } = cluster.at(id).alive.status();
-    assert.equal(commitIndex, last.index, `${id} has committed all`);
+    assert.equal(commitIndex, last.index, `${id} has committed its whole log`);
   }
 }
 
-test("Joint: an entry that reached no other node is rolled back with its leader, and the change can be asked for anew", () => {
+test("Joint: an unreplicated joint entry is rolled back when the leader fails, and the change can be retried", () => {
   const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 2);
   cluster.change(n1, [n1, n2, n4]);
@@ -63,20 +63,20 @@ test("Joint: an entry that reached no other node is rolled back with its leader,
   assertEverywhere(cluster, final, [n1, n2, n4]);
 });
 
-test("Joint: an entry that its leader left uncommitted is finished by the next leader that holds it", () => {
+test("Joint: an uncommitted joint entry is completed by the next leader that has it", () => {
   const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 2, n4);
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
   assert.equal(cluster.at(n1).alive.status().commitIndex, 1, "a majority of the new voters is not enough");
-  // n2 and n3 could elect one of them, who would know nothing of the entry; n4 is the first to try.
+  // n2 and n3 could elect a leader that lacks the entry, so make n4 campaign first.
   cluster.step(n4, { type: "peer-refused", peer: n1 });
   lose(cluster, n1);
   assert.equal(cluster.leader?.id, n4);
   assertEverywhere(cluster, final, [n2, n4]);
 });
 
-test("Joint: a committed entry whose final one reached no other node is finished by the next leader", () => {
+test("Joint: the next leader completes a committed joint entry whose final entry was not replicated", () => {
   const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 3);
   cluster.change(n1, [n1, n2, n4]);
@@ -90,7 +90,7 @@ test("Joint: a committed entry whose final one reached no other node is finished
   assertEverywhere(cluster, final, [n1, n2, n4]);
 });
 
-test("Joint: a final entry that is not committed counts for the nodes that hold it, and is finished by them", () => {
+test("Joint: an uncommitted final entry takes effect on the nodes that have it, and they complete the change", () => {
   const cluster = clusterWithLeader({ configuration: before });
   reachOnly(cluster, 3, n4);
   cluster.stalledDisks.add(n4);
@@ -109,9 +109,9 @@ test("Joint: a final entry that is not committed counts for the nodes that hold 
   assertEverywhere(cluster, final, [n2, n4]);
 });
 
-test("Joint: a node that the final entry takes the vote from stands for election while it is the only one left that holds it", () => {
+test("Joint: a node that the final entry removes still campaigns if it is the only survivor with that entry", () => {
   const cluster = clusterWithLeader({ configuration: before });
-  // n3, which is leaving, is the only one the final entry reaches.
+  // The final entry reaches only n3, which is being removed.
   reachOnly(cluster, 3, n3);
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
@@ -119,21 +119,22 @@ test("Joint: a node that the final entry takes the vote from stands for election
     [n1, n2, n3, n4].map((id) => cluster.at(id).alive.status().last.index),
     [3, 2, 3, 2],
   );
-  // Neither n2 nor n4 can win against n3's longer log; a majority of each side lives, so the group must go on.
+  // Neither n2 nor n4 can win against n3's longer log. Both the old and the new voters still have a live majority, so
+  // the group must make progress.
   cluster.crash(n1);
   cluster.heal();
   cluster.runUntil(() => cluster.leader !== undefined, 40 * electionTimeoutMs);
   cluster.run(10 * heartbeatMs);
   assert.ok(
     cluster.sent.some(({ from, message }) => from === n3 && message.type === "append-request"),
-    "n3 led just long enough",
+    "n3 was the leader temporarily",
   );
   assert.notEqual(cluster.leader?.id, n3);
   assertEverywhere(cluster, final, [n2, n4]);
 });
 
-test("Joint: it needs a majority of both for an election, a commit, a read, and to stay leader (CheckQuorum)", () => {
-  // n1 leads; n2 and n3 go, n4 and n5 come.
+test("Joint: elections, commits, reads and CheckQuorum each need a majority of both the old and new voters", () => {
+  // n1 leads. n4 and n5 replace n2 and n3.
   const both = { configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) };
   for (const [lost, kept] of [
     [n2, n3],
@@ -162,7 +163,7 @@ test("Joint: it needs a majority of both for an election, a commit, a read, and 
   }
 });
 
-test("Joint: groups that have no node in common hand over in one change", () => {
+test("Joint: all voters can be replaced in one change", () => {
   const cluster = clusterWithLeader({
     configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5, n6] }),
   });
@@ -179,14 +180,14 @@ test("Joint: groups that have no node in common hand over in one change", () => 
   }
 });
 
-test("Joint: while it lasts, a new leader keeps the members of both up to date", () => {
+test("Joint: a new leader replicates to both the old and new members during a change", () => {
   const entries = [configurationEntry(1, 1, joint)];
   const solo = new SingleCore({ configuration: before, entries, term: 1 });
   solo.lead(n2);
   assert.deepEqual([...solo.core.status().progress.keys()], [n2, n3, n4]);
 });
 
-test("Joint: a leader whose final entry is not committed keeps those who leave up to date, a new leader too", () => {
+test("Joint: a new leader replicates to departing members until the final entry is committed", () => {
   const entries = [configurationEntry(1, 1, joint), configurationEntry(2, 1, final)];
   const solo = new SingleCore({ configuration: before, entries, term: 1 });
   solo.lead(n2);
@@ -195,7 +196,7 @@ test("Joint: a leader whose final entry is not committed keeps those who leave u
   assert.deepEqual(new Set(solo.core.status().progress.keys()), new Set([n2, n4]));
 });
 
-/** n1 hands leadership over to n4, which does not learn of it, just as the joint configuration commits. */
+/** n1 is transferring leadership to n4 when the joint configuration commits. n4 does not get the timeout-now. */
 function duringTransfer(): Cluster {
   const cluster = clusterWithLeader({ configuration: before });
   cluster.stalledDisks.add(n2);
@@ -208,7 +209,7 @@ function duringTransfer(): Cluster {
   return cluster;
 }
 
-test("Joint: while leadership is handed over the final entry waits, and the next leader appends it", () => {
+test("Joint: the final entry is deferred during a leadership transfer, and the next leader appends it", () => {
   const cluster = duringTransfer();
   cluster.settle();
   assert.deepEqual([cluster.at(n1).alive.status().commitIndex, cluster.configurationAt(n1)], [2, joint]);
@@ -218,16 +219,16 @@ test("Joint: while leadership is handed over the final entry waits, and the next
   assertEverywhere(cluster, final, [n1, n2, n4]);
 });
 
-test("Joint: a transfer that is given up lets the final entry go on", () => {
+test("Joint: the final entry is appended once a leadership transfer is abandoned", () => {
   const cluster = duringTransfer();
   cluster.run(electionTimeoutMs + 3 * heartbeatMs);
   assert.equal(cluster.leader?.id, n1);
   assertEverywhere(cluster, final, [n1, n2, n4]);
 });
 
-test("Joint: where a learner alone has the best log, and its vote is asked for, it leads until another can", () => {
+test("Joint: a learner with the most up-to-date log that is asked for its vote leads until a voter can take over", () => {
   const cluster = clusterWithLeader({ configuration: before });
-  // n1 alone has the change that would make n4 a voter; what n2 begins its term with reaches n4 alone.
+  // Only n1 has the change that promotes n4. The first entry of n2's term reaches only n4.
   reachOnly(cluster, 2);
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
   cluster.settle();
@@ -239,7 +240,7 @@ test("Joint: where a learner alone has the best log, and its vote is asked for, 
     [n1, n3, n4].map((id) => cluster.logOf(id).length),
     [2, 1, 2],
   );
-  // Two of three voters are left. n1 needs the vote of n4 by its own log, which is worse than n4's.
+  // Two of three voters are left. Under its own configuration n1 needs n4's vote, but its log is behind n4's.
   lose(cluster, n2);
   const { leader } = cluster;
   assert.ok(leader !== undefined && [n1, n3].includes(leader.id), `${leader?.id} leads`);

@@ -6,7 +6,7 @@ import { entryBytes, RaftLog } from "../../node/raft/log.ts";
 import type { Entry, LogPosition } from "../../node/raft/types.ts";
 import { at, entry } from "./support/fixtures.ts";
 
-/** A log that keeps everything: all entries, and the writes whose sync has not returned. */
+/** A reference model of the log. It keeps all entries, and the writes that are not synced yet. */
 class PlainLog {
   entries: Entry[] = [];
   disk: Entry[] = [];
@@ -14,7 +14,7 @@ class PlainLog {
   applied = 0;
   base = 0;
 
-  /** Up to here the disk has what the log has, and no write under way changes it. */
+  /** The last index up to which the disk matches the log and no in-flight write will change it. */
   get persisted(): number {
     const touched = Math.min(...this.writes.map(([first]) => first?.index ?? Number.POSITIVE_INFINITY));
     const differs = this.disk.findIndex((each, place) => each !== this.entries[place]);
@@ -41,7 +41,7 @@ const step = fc.record({
   by: fc.nat(4),
 });
 
-test("RaftLog: shows what a plain list would, whatever is appended, rewritten, synced, applied and trimmed", () => {
+test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, applies and trims", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), fc.constantFrom(0, 80, 100_000), (steps, maxCachedBytes) => {
       const [none, plain] = [logIndex(0), new PlainLog()];
@@ -83,7 +83,7 @@ test("RaftLog: shows what a plain list would, whatever is appended, rewritten, s
 function assertSame(log: RaftLog, plain: PlainLog, maxCachedBytes: number): void {
   const { entries, base, applied } = plain;
   assert.equal(log.last.index, entries.length);
-  // After a rewrite the log may count less as persisted than the disk has, until the next sync.
+  // After a rewrite, `log.persisted` may lag behind the disk until the next sync.
   assert.ok(log.persisted <= plain.persisted, `${log.persisted} persisted, the disk has ${plain.persisted}`);
   if (plain.writes.length === 0) assert.equal(log.persisted, plain.persisted);
   assert.equal(log.base.index, base);
@@ -98,7 +98,7 @@ function assertSame(log: RaftLog, plain: PlainLog, maxCachedBytes: number): void
   const cached = entries.slice(base, applied).filter(({ index }) => log.slice(index, 1) !== undefined);
   assert.ok(
     cached.reduce((sum, each) => sum + entryBytes(each), 0) <= maxCachedBytes,
-    "more applied bytes than allowed",
+    "the cache of applied entries exceeds its limit",
   );
   assert.deepEqual(log.between(logIndex(applied + 1), log.last.index), entries.slice(applied));
 }

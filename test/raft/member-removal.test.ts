@@ -20,13 +20,13 @@ import {
   voteRequest,
 } from "./support/fixtures.ts";
 
-// Who leaves: a leader that removes or demotes itself, and nodes that are removed and may not know it (§6).
+// Leaders that remove or demote themselves, and removed nodes that may not know they were removed (§6).
 
 function termsOf(cluster: Cluster, ...nodes: NodeId[]): number[] {
   return nodes.map((id) => cluster.at(id).alive.status().term);
 }
 
-test("Leaving: a leader that removes itself manages the change to its commit, hands over at once, and falls silent (§6)", () => {
+test("Removal: a leader that removes itself commits the change, transfers leadership immediately, and stops sending (§6)", () => {
   const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   assert.equal(cluster.change(n1, [n2, n3]), undefined);
@@ -41,7 +41,7 @@ test("Leaving: a leader that removes itself manages the change to its commit, ha
   assert.deepEqual(termsOf(cluster, n2, n3), [2, 2]);
 });
 
-test("Leaving: a leader that makes itself a learner hands over and follows, and keeps receiving (§6)", () => {
+test("Removal: a leader that demotes itself to learner transfers leadership and keeps receiving entries (§6)", () => {
   const cluster = clusterWithLeader();
   assert.equal(cluster.change(n1, [n2, n3], [n1]), undefined);
   cluster.settle();
@@ -56,7 +56,7 @@ test("Leaving: a leader that makes itself a learner hands over and follows, and 
   assert.equal(cluster.leader, undefined, "n1 does not vote");
 });
 
-test("Leaving: proposals and reads under way when the leader leaves are all answered one way or the other", () => {
+test("Removal: proposals and reads in flight when the leader removes itself are all completed or refused", () => {
   const cluster = clusterWithLeader();
   cluster.change(n1, [n2, n3]);
   cluster.propose(n1, "in flight");
@@ -69,7 +69,7 @@ test("Leaving: proposals and reads under way when the leader leaves are all answ
   assert.ok(cluster.logOf(n2).some((text) => text.endsWith(":in flight")));
 });
 
-test("Leaving: it hands over to the voter that is furthest; if that message is lost, the others elect by themselves", () => {
+test("Removal: the leader transfers to the most up-to-date voter, and a normal election follows if that message is lost", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   cluster.filter = ({ message }) => message.type !== "timeout-now";
   cluster.change(n1, [n2, n3], [n4]);
@@ -87,20 +87,20 @@ test("Leaving: it hands over to the voter that is furthest; if that message is l
   assert.equal(messagesOf(solo.match(n5, 3), "timeout-now", n3).length, 1);
 });
 
-test("Leaving: a leader that was asked to hand over, and asked the heir, does not ask a second one", () => {
+test("Removal: a leader that has already sent timeout-now for a transfer does not send a second one", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
   solo.lead(n2, n3);
   for (const voter of [n2, n3, n4]) solo.match(voter, 1);
   solo.step({ type: "change-membership", voters: [n2, n3, n4], learners: [] });
   for (const voter of [n2, n3]) solo.match(voter, 2);
-  // The final entry is on its way when leadership shall go to n2, which has everything.
+  // The final entry is still uncommitted when a transfer to n2, which is up to date, is requested.
   solo.match(n2, 3);
   assert.equal(messagesOf(solo.step({ type: "transfer-leadership", to: n2 }), "timeout-now", n2).length, 1);
   const ended = solo.match(n3, 3);
   assert.deepEqual([messagesOf(ended, "timeout-now"), solo.core.status().role], [[], "follower"]);
 });
 
-test("Leaving: two voters become one, and it elects itself", () => {
+test("Removal: when two voters shrink to one, the remaining voter elects itself", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2] }) });
   assert.equal(cluster.change(n1, [n2]), undefined);
   cluster.settle();
@@ -112,7 +112,7 @@ test("Leaving: two voters become one, and it elects itself", () => {
   assert.equal(cluster.at(n2).alive.status().commitIndex, cluster.at(n2).alive.status().last.index);
 });
 
-test("Leaving: a removed node is told that the change without it is committed, and gets nothing more", () => {
+test("Removal: a removed node is notified that its removal is committed, and gets no further messages", () => {
   for (const learners of [[n4], []]) {
     const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
     const gone = learners.length > 0 ? n3 : n4;
@@ -132,7 +132,7 @@ test("Leaving: a removed node is told that the change without it is committed, a
   }
 });
 
-test("Leaving: the last word to a removed node carries what it lacks, as far as one message can", () => {
+test("Removal: the last message to a removed node carries as many of its missing entries as fit", () => {
   const cluster = clusterWithLeader();
   cluster.stalledDisks.add(n3);
   cluster.change(n1, [n1, n2]);
@@ -144,7 +144,7 @@ test("Leaving: the last word to a removed node carries what it lacks, as far as 
   assert.equal(cluster.at(n3).alive.status().commitIndex, 3);
 });
 
-test("Leaving: a node whose log is far behind when it is removed hears no more than a heartbeat", () => {
+test("Removal: a removed node that is far behind gets only a final heartbeat", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n3);
   for (let count = 0; count < 10; count += 1) cluster.propose(n1, `p${count}`);
@@ -157,12 +157,12 @@ test("Leaving: a node whose log is far behind when it is removed hears no more t
   assert.deepEqual([...cluster.at(n1).alive.status().progress.keys()], [n2]);
 });
 
-test("Leaving: whatever a removed node of a higher term says, no node that hears the leader listens", () => {
+test("Removal: nodes with a live leader ignore all messages from a removed node with a higher term", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
   cluster.cut(n4);
   cluster.change(n1, [n1, n2, n3]);
   cluster.run(heartbeatMs);
-  // A transfer that was under way when it was removed makes it a candidate, with leave to disregard the lease.
+  // A transfer that was in flight during the removal makes n4 a candidate that may override the lease.
   cluster.step(n4, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
   cluster.heal();
   cluster.settle();
@@ -181,7 +181,7 @@ test("Leaving: whatever a removed node of a higher term says, no node that hears
   assert.deepEqual([cluster.leader?.id, ...termsOf(cluster, n1, n2, n3)], [n1, 1, 1, 1]);
 });
 
-test("Leaving: a leader that the configuration does not name is followed all the same: one's own may be old", () => {
+test("Removal: a node follows a leader that is missing from its configuration, which may be stale", () => {
   const follower = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
   follower.receive(n4, appendRequest({ term: 2, entries: [] }));
   assert.deepEqual([follower.core.status().leader, follower.term], [n4, 2]);
@@ -190,7 +190,7 @@ test("Leaving: a leader that the configuration does not name is followed all the
   assert.deepEqual([answer[0]?.granted, voter.term], [true, 2]);
 });
 
-test("Leaving: a transfer to a node that was removed changes nothing", () => {
+test("Removal: a transfer to a removed node changes nothing", () => {
   const cluster = clusterWithLeader();
   cluster.change(n1, [n1, n2]);
   cluster.settle();
@@ -200,7 +200,7 @@ test("Leaving: a transfer to a node that was removed changes nothing", () => {
   assert.equal(cluster.propose(n1, "a").refusedProposals, undefined);
 });
 
-test("Leaving: a node that knows of its committed removal stands for no election, one that can only guess does", () => {
+test("Removal: a node stops campaigning only once it knows that its removal is committed", () => {
   const without = configurationEntry(1, 1, { voters: [n2, n3], outgoing: [n1, n2, n3] });
   const final = configurationEntry(2, 1, { voters: [n2, n3] });
   const removed = new SingleCore({ term: 1 });
@@ -213,7 +213,7 @@ test("Leaving: a node that knows of its committed removal stands for no election
   assert.equal(removed.core.status().role, "follower");
 });
 
-test("Leaving: a removed node that comes back as a learner takes up where its log agrees", () => {
+test("Removal: a removed node that rejoins as a learner resumes from where its log matches", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n3);
   cluster.change(n1, [n1, n2]);

@@ -25,20 +25,20 @@ function led(configuration: Configuration, nonMembers: readonly NodeId[] = []): 
   return clusterWithLeader({ configuration, nonMembers });
 }
 
-test("Membership: only a leader changes it", () => {
+test("Membership: only the leader accepts changes", () => {
   const cluster = led(three, [n4]);
   assert.equal(cluster.change(n2, [n1, n2, n3], [n4]), "not-leader");
   assert.equal(cluster.change(n4, [n1, n2, n3], [n4]), "not-leader");
 });
 
-test("Membership: what is so already is no change, in whatever order it is named", () => {
+test("Membership: requesting the current members, in any order, appends nothing", () => {
   const cluster = led(configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }));
   const before = cluster.at(n1).alive.status().last;
   assert.equal(cluster.change(n1, [n3, n1, n2], [n5, n4]), undefined);
   assert.deepEqual(cluster.at(n1).alive.status().last, before);
 });
 
-test("Membership: while leadership is handed over nothing changes: too early", () => {
+test("Membership: a change during a leadership transfer is refused as too-early", () => {
   const cluster = led(three, [n4]);
   cluster.cut(n2);
   cluster.propose(n1, "n2 misses this");
@@ -48,7 +48,7 @@ test("Membership: while leadership is handed over nothing changes: too early", (
   assert.equal(cluster.change(n1, [n1, n2, n3], [n4]), undefined);
 });
 
-test("Membership: wishes without a voter, or with one node twice, are bugs of who asks", () => {
+test("Membership: a change with no voters, or with a duplicate node, violates an invariant", () => {
   for (const [voters, learners] of [
     [[], [n1]],
     [[n1, n1], []],
@@ -59,7 +59,7 @@ test("Membership: wishes without a voter, or with one node twice, are bugs of wh
   }
 });
 
-test("Membership: a node that starts blank takes in whatever configuration it is sent first", () => {
+test("Membership: a blank node accepts the first configuration it receives", () => {
   const next = configurationOf({ voters: [n1, n2], outgoing: [n1, n3], learners: [n4] });
   const solo = new SingleCore({ id: n4, configuration: configurationOf({}) });
   assert.equal(solo.tick().messages.length, 0);

@@ -5,11 +5,11 @@ import type { Cluster } from "./support/cluster.ts";
 import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5 } from "./support/fixtures.ts";
 
-// Networks that are cut in part. Writes go on wherever a majority can reach one node, while the fault stays.
+// Partial network partitions. Writes continue during the fault as long as a majority can reach one node.
 
 const writesMs = 20 * electionTimeoutMs;
 
-/** Proposes to the leader, every 20 ms, and says how long the longest time without a commit was. */
+/** Proposes to the leader every 20 ms, and returns the longest time without a commit. */
 function longestGapMs(cluster: Cluster, ms: number): number {
   let [longest, sinceMs, committed] = [0, cluster.nowMs, 0];
   for (const endMs = cluster.nowMs + ms; cluster.nowMs < endMs; ) {
@@ -27,20 +27,20 @@ function terms(cluster: Cluster): number[] {
   return [...cluster.nodes.keys()].map((id) => cluster.at(id).alive.status().term);
 }
 
-test("Partition: the leader is cut off from one node that another still reaches: it stays, in its term, and writes succeed", () => {
+test("Partition: a leader cut off from one of two followers keeps its term, and writes succeed", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n1, n2);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
   assert.deepEqual([cluster.leader?.id, terms(cluster)], [n1, [1, 1, 1]]);
 });
 
-test("Partition: the old leader reaches the others only over a bridge: it stops, they elect one, and writes succeed", () => {
+test("Partition: a leader that reaches only a bridge node steps down, the others elect a new leader, and writes succeed", () => {
   const cluster = clusterWithLeader({ voters: 5 });
-  // n1, n2 │ n3 │ n4, n5: n3 hears both sides, they do not hear each other. n1 and n2 are still three with it.
+  // n1, n2 │ n3 │ n4, n5: only n3 reaches both sides. With n3, n1 and n2 are still a majority.
   for (const one of [n1, n2]) for (const other of [n4, n5]) cluster.cut(one, other);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
   assert.equal(cluster.leader?.id, n1);
-  // Now n1 hears n3 alone, which is no majority; all others still reach each other.
+  // Next, n1 reaches only n3, which is not a majority. All other nodes reach each other.
   cluster.cut(n1, n2);
   cluster.heal();
   for (const other of [n2, n4, n5]) cluster.cut(n1, other);
@@ -48,11 +48,11 @@ test("Partition: the old leader reaches the others only over a bridge: it stops,
   const leader = cluster.leader?.id;
   assert.ok(leader !== undefined && leader !== n1);
   const settled = cluster.leader?.alive.status().term;
-  assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs, "and it is left alone");
+  assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs, "the new leader is not disrupted");
   assert.equal(cluster.leader?.alive.status().term, settled);
 });
 
-test("Partition: all others hear only one node, and it becomes the leader", () => {
+test("Partition: the only node that all others can reach becomes the leader", () => {
   const cluster = clusterWithLeader({ voters: 5 });
   const spokes = [n1, n2, n4, n5];
   for (const one of spokes) cluster.cut(one, ...spokes.filter((other) => other !== one));
@@ -60,14 +60,14 @@ test("Partition: all others hear only one node, and it becomes the leader", () =
   assert.equal(cluster.leader?.id, n3);
 });
 
-test("Partition: a leader that is heard but hears no other stops, so that the others can elect one", () => {
+test("Partition: a leader that can send but not receive steps down, so the others elect a new leader", () => {
   const cluster = clusterWithLeader();
   for (const other of [n2, n3]) cluster.cutOneWay(other, n1);
   assert.ok(longestGapMs(cluster, writesMs) <= 4 * electionTimeoutMs);
   assert.ok([n2, n3].includes(cluster.leader?.id ?? n1));
 });
 
-test("Partition: a leader that hears all others but is not heard is superseded", () => {
+test("Partition: a leader that can receive but not send is replaced", () => {
   const cluster = clusterWithLeader();
   for (const other of [n2, n3]) cluster.cutOneWay(n1, other);
   assert.ok(longestGapMs(cluster, writesMs) <= 4 * electionTimeoutMs);
@@ -75,14 +75,14 @@ test("Partition: a leader that hears all others but is not heard is superseded",
   assert.equal(cluster.at(n1).alive.status().leader, cluster.leader?.id);
 });
 
-test("Partition: a node that hears no other, but is heard, disturbs none", () => {
+test("Partition: a follower that can send but not receive does not disrupt the group", () => {
   const cluster = clusterWithLeader();
   for (const other of [n1, n2]) cluster.cutOneWay(other, n3);
   assert.ok(longestGapMs(cluster, writesMs) <= heartbeatMs);
   assert.deepEqual([cluster.leader?.id, terms(cluster)], [n1, [1, 1, 1]]);
 });
 
-test("Partition: the minority commits nothing and confirms no read, the majority goes on, and all agree afterwards", () => {
+test("Partition: the minority neither commits nor confirms reads, the majority continues, and the logs converge afterwards", () => {
   const cluster = clusterWithLeader({ voters: 5 });
   const majority: readonly NodeId[] = [n3, n4, n5];
   for (const one of [n1, n2]) cluster.cut(one, ...majority);
@@ -96,7 +96,7 @@ test("Partition: the minority commits nothing and confirms no read, the majority
   assert.ok(cluster.logOf(n1).every((text) => !text.endsWith(":never")));
 });
 
-test("Partition: nodes that return, one after the other and all at once, find the term unchanged", () => {
+test("Partition: nodes that rejoin, singly or together, do not change the term", () => {
   const cluster = clusterWithLeader({ voters: 5 });
   for (const away of [[n2], [n4, n5], [n5, n2]]) {
     for (const id of away) cluster.cut(id);

@@ -4,7 +4,8 @@ import fc from "fast-check";
 import { logIndex } from "../../node/base/ids.ts";
 import { Progress } from "../../node/raft/progress.ts";
 
-// A leader's picture of one follower, over a network that loses, doubles and reorders. The logs agree up to `agreed`.
+// A leader's view of one follower, over a network that loses, duplicates and reorders messages. The two logs match up
+// to `agreed`.
 
 interface Append {
   readonly previous: number;
@@ -28,11 +29,11 @@ class Pair {
     this.end = agreed + surplus;
   }
 
-  /** Sends what may be sent, at most three entries at a time. */
+  /** Sends as many appends as the window allows, with at most three entries each. */
   send(): void {
     const { progress } = this;
     for (let sent = 0; progress.canSend(logIndex(lastIndex)); sent += 1) {
-      assert.ok(sent <= maxInflight + 1, "the window has no end");
+      assert.ok(sent <= maxInflight + 1, "the window is unbounded");
       const previous = progress.nextIndex - 1;
       const count = progress.isWindowFull ? 0 : Math.min(3, lastIndex - previous);
       this.appends.push({ previous, count });
@@ -53,14 +54,17 @@ class Pair {
     const { progress } = this;
     const before = progress.matchIndex;
     if ("matched" in answer) progress.onMatched(logIndex(answer.matched), logIndex(0));
-    // The follower's surplus entries are of older terms, so its guess is where the logs agree, or above.
+    // The follower's extra entries are from older terms, so its hint is at or above the last matching index.
     else progress.onRejected(logIndex(answer.rejected), logIndex(Math.max(this.agreed, 0)), logIndex(answer.end));
-    assert.ok(progress.matchIndex >= before || "rejected" in answer, "a match is never taken back by another match");
+    assert.ok(progress.matchIndex >= before || "rejected" in answer, "a match never lowers matchIndex");
   }
 
   check(): void {
     const { progress } = this;
-    assert.ok(progress.matchIndex <= this.agreed, `believes ${progress.matchIndex}, agreed ${this.agreed}`);
+    assert.ok(
+      progress.matchIndex <= this.agreed,
+      `matchIndex is ${progress.matchIndex}, but the logs match up to ${this.agreed}`,
+    );
     assert.ok(progress.nextIndex > progress.matchIndex && progress.nextIndex <= lastIndex + 1);
   }
 }
@@ -71,7 +75,7 @@ const event = fc.record({
   fate: fc.constantFrom("arrives", "arrives", "arrives", "doubled", "lost"),
 });
 
-test("Progress: whatever is lost, doubled or late, it never believes more than is so, and gets there in the end", () => {
+test("Progress: with lost, duplicate or late messages, matchIndex is never too high and eventually catches up", () => {
   fc.assert(
     fc.property(fc.nat(lastIndex), fc.nat(5), fc.array(event, { maxLength: 120 }), (agreed, surplus, events) => {
       const pair = new Pair(agreed, surplus);
@@ -104,7 +108,7 @@ function take<T>(from: T[], place: number, fate: string): T[] {
   return fate === "lost" ? [] : taken;
 }
 
-test("Progress: after a loss the window opens by one with each answer, so late answers do not send it again and again", () => {
+test("Progress: after a loss the window grows by one per response, so late responses do not cause repeated resends", () => {
   const pair = new Pair(0, 0);
   pair.hear({ rejected: lastIndex, end: 0 });
   const sentAfter = (answer: Answer) => {

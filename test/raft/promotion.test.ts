@@ -5,7 +5,7 @@ import type { Cluster } from "./support/cluster.ts";
 import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
 
-// What becomes a voter: a learner that answers and is close, and no other (§6, dissertation §4.2.1).
+// Only a learner that is responsive and nearly caught up becomes a voter (§6, dissertation §4.2.1).
 
 const withLearner = configurationOf({ voters: [n1, n2, n3], learners: [n4] });
 const withLearnerAsVoter = { type: "change-membership", voters: [n1, n2, n3, n4], learners: [] } as const;
@@ -18,7 +18,7 @@ function progressOf(cluster: Cluster, node: NodeId) {
   return cluster.at(n1).alive.status().progress.get(node);
 }
 
-test("Promotion: a learner that holds the log becomes a voter, and counts from then on", () => {
+test("Promotion: an up-to-date learner becomes a voter and then counts towards the quorum", () => {
   const cluster = clusterWithLeader({ configuration: withLearner });
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
   cluster.run(heartbeatMs);
@@ -32,7 +32,7 @@ test("Promotion: a learner that holds the log becomes a voter, and counts from t
   assert.equal(cluster.at(n1).alive.status().commitIndex, 4);
 });
 
-test("Promotion: a node that is no learner yet does not become a voter, nor does one that was never heard", () => {
+test("Promotion: neither a non-member nor a learner that has never responded becomes a voter", () => {
   const outsider = clusterWithLeader({ nonMembers: [n4] });
   assert.equal(outsider.change(n1, [n1, n2, n3, n4]), "learner-behind");
   const silent = clusterWithLeader({ nonMembers: [n4] });
@@ -42,7 +42,7 @@ test("Promotion: a node that is no learner yet does not become a voter, nor does
   assert.deepEqual([progressOf(silent, n4)?.isActive, silent.change(n1, [n1, n2, n3, n4])], [false, "learner-behind"]);
 });
 
-test("Promotion: a learner that has been silent for an election timeout does not become a voter until it is heard", () => {
+test("Promotion: a learner that has been silent for an election timeout is not promoted until it responds", () => {
   const cluster = clusterWithLeader({ configuration: withLearner });
   cluster.cut(n4);
   cluster.run(electionTimeoutMs - 3 * heartbeatMs);
@@ -55,7 +55,7 @@ test("Promotion: a learner that has been silent for an election timeout does not
   assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
 });
 
-test("Promotion: a learner may be a thousand entries behind, not one more", () => {
+test("Promotion: a learner may be at most a thousand entries behind", () => {
   for (const [behind, refusal] of [
     [1000, undefined],
     [1001, "learner-behind"],
@@ -72,7 +72,7 @@ test("Promotion: a learner may be a thousand entries behind, not one more", () =
   }
 });
 
-/** n4 has been taking what was proposed in the round before, `count` entries each, in `roundMs`; how many it has. */
+/** Runs rounds of `count` proposals and `roundMs` each, with n4 one round behind. Returns n4's last index. */
 function underLoad(solo: SingleCore, count: number, roundMs: number): number {
   solo.lead(n2);
   let held = solo.core.status().last.index;
@@ -87,7 +87,7 @@ function underLoad(solo: SingleCore, count: number, roundMs: number): number {
   return held;
 }
 
-test("Promotion: a learner that never gets close under load becomes a voter when it takes as much within an election timeout (dissertation §4.2.1)", () => {
+test("Promotion: a learner that lags under load is promoted if it replicates that much within an election timeout (dissertation §4.2.1)", () => {
   for (const [roundMs, refusal] of [
     [electionTimeoutMs - 1, undefined],
     [electionTimeoutMs, "learner-behind"],
@@ -101,7 +101,7 @@ test("Promotion: a learner that never gets close under load becomes a voter when
   }
 });
 
-test("Promotion: quick rounds of little say nothing of much, and a learner that has become slow is not taken for quick", () => {
+test("Promotion: fast rounds do not qualify a learner if they were small, or if it has since slowed down", () => {
   const little = new SingleCore({ configuration: withLearner });
   underLoad(little, 10, 1);
   little.propose(...Array.from({ length: 2000 }, (_, at) => `${at}`));
@@ -112,10 +112,14 @@ test("Promotion: quick rounds of little say nothing of much, and a learner that 
   assert.equal(slow.core.status().progress.get(n4)?.isActive, true);
   slow.advance(electionTimeoutMs);
   slow.receive(n4, { type: "heartbeat-response", term: slow.term, round: 0 });
-  assert.equal(slow.step(withLearnerAsVoter).refusedMembership, "learner-behind", "it answers, and takes nothing");
+  assert.equal(
+    slow.step(withLearnerAsVoter).refusedMembership,
+    "learner-behind",
+    "it responds, but replicates nothing",
+  );
 });
 
-test("Promotion: a learner that is probed, or pulls a snapshot, does not become a voter", () => {
+test("Promotion: a learner that is being probed or is pulling a snapshot is not promoted", () => {
   const probed = clusterWithLeader({ configuration: withLearner });
   probed.step(n1, { type: "peer-refused", peer: n4 });
   assert.equal(progressOf(probed, n4)?.state, "probe");
@@ -136,7 +140,7 @@ test("Promotion: a learner that is probed, or pulls a snapshot, does not become 
   assert.deepEqual(pulling.configurationAt(n4).voters, [n1, n2, n3, n4]);
 });
 
-test("Promotion: one learner that is behind holds up all who would become voters with it", () => {
+test("Promotion: one lagging learner blocks a change that promotes several", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
   cluster.cut(n3);
   cluster.run(3 * electionTimeoutMs);
@@ -144,7 +148,7 @@ test("Promotion: one learner that is behind holds up all who would become voters
   assert.equal(cluster.change(n1, [n1, n2], [n3]), undefined);
 });
 
-test("Promotion: a voter that lags or is silent may stay one, and may be made a learner", () => {
+test("Promotion: a lagging or silent voter can stay a voter or be demoted to learner", () => {
   const cluster = clusterWithLeader({ configuration: withLearner });
   cluster.cut(n3);
   proposeMany(cluster, 2000);
@@ -156,7 +160,7 @@ test("Promotion: a voter that lags or is silent may stay one, and may be made a 
   assert.deepEqual(cluster.configurationAt(n2), configurationOf({ voters: [n1, n2, n4], learners: [n3] }));
 });
 
-test("Promotion: a node that was never heard is not active, one that answers is", () => {
+test("Promotion: a node is active only after it has responded", () => {
   const solo = new SingleCore({ configuration: withLearner });
   solo.lead(n2);
   const isActive = (node: NodeId) => solo.core.status().progress.get(node)?.isActive;
@@ -167,13 +171,13 @@ test("Promotion: a node that was never heard is not active, one that answers is"
   assert.equal(
     solo.step(withLearnerAsVoter).refusedMembership,
     "learner-behind",
-    "heard, but nothing is known of its log",
+    "it has responded, but its log position is unknown",
   );
   solo.match(n4, 0);
   assert.equal(solo.step(withLearnerAsVoter).refusedMembership, undefined);
 });
 
-test("Promotion: a single voter grows to three and shrinks to one again, writing all the while", () => {
+test("Promotion: a group grows from one voter to three and shrinks back while accepting writes", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1] }), nonMembers: [n2, n3] });
   const steps: [NodeId[], NodeId[]][] = [
     [[n1], [n2]],
@@ -199,7 +203,7 @@ test("Promotion: a single voter grows to three and shrinks to one again, writing
   assert.equal(cluster.at(n1).alive.status().commitIndex, commitIndex + 1);
 });
 
-test("Promotion: a voter is replaced in one change, and the others never wait for the one that is gone", () => {
+test("Promotion: a crashed voter is replaced in one change, without waiting for it", () => {
   const cluster = clusterWithLeader({ configuration: withLearner, nonMembers: [n5] });
   cluster.crash(n3);
   assert.equal(cluster.change(n1, [n1, n2, n4]), undefined);

@@ -5,15 +5,15 @@ import { type HistorySetup, RandomHistory } from "./support/random-history.ts";
 import { randomWalk } from "./support/random-walk.ts";
 import { runShortTerms } from "./support/short-terms.ts";
 
-// Random histories, each from one seed that replays exactly; every step is checked.
-// DEPOSITO_TEST_SEEDS=5000 plays so many of each kind, DEPOSITO_TEST_SEED=123 only that one.
+// Random histories, each reproducible from its seed and checked after every step.
+// DEPOSITO_TEST_SEEDS=5000 runs that many of each kind. DEPOSITO_TEST_SEED=123 runs only that seed.
 
 const onlySeed = Number(process.env["DEPOSITO_TEST_SEED"] ?? 0);
 
 const kinds = ["elections", "commits", "reads", "changes", "losses"] as const;
 type Explored = Partial<Record<(typeof kinds)[number], number>>;
 
-/** Plays `many` histories in the long form, and `few` in the short one; all of them must have come to something. */
+/** Runs `many` histories in a long run and `few` in a short one, and asserts that they produced enough events. */
 function explore(
   what: Omit<HistorySetup, "seed">,
   {
@@ -61,14 +61,14 @@ for (const [title, members, least] of [
   ["in a group of five", { voters: 5, spares: 0 }, { elections: 1000, reads: 500, commits: 3000 }],
   ["with changing members", { voters: 3, spares: 3 }, { elections: 600, reads: 500, commits: 3000, changes: 300 }],
 ] as const)
-  test(`Raft: short reigns ${title} keep every safety property, and end healthy`, () => {
+  test(`Raft: short terms ${title} keep every safety property, and end healthy`, () => {
     explore(members, { many: 100, least }, (history) => {
       runShortTerms(history, 80);
       history.assertRecovers();
     });
   });
 
-/** On disks that write as the real stores do, step by step, and lose what they had synced. */
+/** Runs histories on disks that write in the same steps as the real stores, and that lose synced data. */
 function lose(
   { voters, losers: diskLoss }: { readonly voters: number; readonly losers: "one" | "many" },
   many: number,
@@ -79,7 +79,7 @@ function lose(
 }
 
 for (const voters of [3, 5]) {
-  test(`Losses: whatever one disk of ${voters} loses at a time, the group stays safe and commits again`, () => {
+  test(`Losses: if one of ${voters} disks at a time loses data, the group stays safe and commits again`, () => {
     lose({ voters, losers: "one" }, 25, (history) => {
       if (history.happens(0.5)) randomWalk(history, 1000);
       else runShortTerms(history, 60);
@@ -87,14 +87,14 @@ for (const voters of [3, 5]) {
     });
   });
 
-  test(`Losses: whatever one disk of ${voters} loses at a time, a quiet group has ${voters} whole voters again`, () => {
+  test(`Losses: if one of ${voters} disks at a time loses data, an idle group recovers all ${voters} voters`, () => {
     lose({ voters, losers: "one" }, 60, (history) => {
       runShortTerms(history, 5 + history.randomInt(30));
       history.assertRecoversIdle();
     });
   });
 
-  test(`Losses: whatever all disks of ${voters} lose, no node leads that lacks a committed entry`, () => {
+  test(`Losses: if all ${voters} disks lose data, no node that lacks a committed entry becomes leader`, () => {
     lose({ voters, losers: "many" }, 20, (history) => {
       if (history.happens(0.3)) randomWalk(history, 1000);
       else runShortTerms(history, 60);

@@ -21,12 +21,12 @@ import {
   voteRequest,
 } from "./support/fixtures.ts";
 
-/** n1 acknowledged up to `acknowledged`, and holds `terms` of it. */
+/** A core that acknowledged entries up to `acknowledged`, but whose log contains only `terms`. */
 function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): SingleCore {
   return new SingleCore({ terms, acknowledged, ...setup });
 }
 
-test("Recovery: what was applied before a restart is not handed out again, the rest is, once it is known committed", () => {
+test("Recovery: after a restart, only unapplied entries are delivered, once they are known to be committed", () => {
   const entries = entriesOf([1, 1], 3);
   const solo = new SingleCore({ entries, termRuns: [at(1, 1)], lastIndex: logIndex(4), applied: logIndex(2), term: 1 });
   assert.equal(solo.core.status().commitIndex, 2);
@@ -37,7 +37,7 @@ test("Recovery: what was applied before a restart is not handed out again, the r
   );
 });
 
-test("LostPromises: the node votes for whose log ends at what it promised or after, and for no other", () => {
+test("Lost acks: the node votes only for candidates whose log reaches its acknowledged position", () => {
   const isGranted = (last: LogPosition) => {
     const solo = doubtful([1, 2], at(5, 2));
     const preVote = solo.receive(n2, { type: "pre-vote-request", term: term(3), last });
@@ -50,7 +50,7 @@ test("LostPromises: the node votes for whose log ends at what it promised or aft
   for (const last of [at(5, 2), at(6, 2), at(3, 3)]) assert.equal(isGranted(last), true, JSON.stringify(last));
 });
 
-test("LostPromises: the node stands for no election, not even when asked to or alone", () => {
+test("Lost acks: the node never campaigns, even on timeout-now or as the only voter", () => {
   const solo = doubtful([1], at(2, 1));
   for (let ticks = 0; ticks < 3; ticks += 1) assert.equal(solo.tick().messages.length, 0);
   solo.receive(n2, { type: "timeout-now", term: term(1) });
@@ -59,7 +59,7 @@ test("LostPromises: the node stands for no election, not even when asked to or a
   assert.equal(alone.core.status().role, "follower");
 });
 
-test("LostPromises: within the term it promised in, its log must reach the index again", () => {
+test("Lost acks: within the same term, the node recovers once its log reaches the acknowledged index", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 4 }));
   assert.equal(solo.core.status().lostAcks, true, "the leader may count it for 5");
@@ -67,7 +67,7 @@ test("LostPromises: within the term it promised in, its log must reach the index
   assert.equal(solo.core.status().lostAcks, false);
 });
 
-test("LostPromises: one entry of a later term than it promised in is enough, and it must be synced", () => {
+test("Lost acks: the node recovers once it has synced an entry from a later term", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.sync = false;
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1, 2], 3) }));
@@ -76,13 +76,13 @@ test("LostPromises: one entry of a later term than it promised in is enough, and
   assert.equal(solo.core.status().lostAcks, false);
 });
 
-test("LostPromises: a later term alone is not enough: the leader's entries up to a later one must be here", () => {
+test("Lost acks: a leader in a later term is not enough until the node has an entry from a later term", () => {
   const solo = doubtful([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1], 3) }));
   assert.equal(solo.core.status().lostAcks, true);
 });
 
-/** n1 cannot know how far it promised, and is told by n2, the leader of its term, that there are `ends` entries. */
+/** A core whose acknowledged position is unknown. n2, the leader of its term, reports a log of `ends` entries. */
 function told(ends: number, terms: readonly number[]): SingleCore {
   const solo = doubtful(terms, at(Number.MAX_SAFE_INTEGER, 1));
   solo.receive(n2, heartbeat({ term: 1 }));
@@ -92,7 +92,7 @@ function told(ends: number, terms: readonly number[]): SingleCore {
   return solo;
 }
 
-test("LostPromises: where even the promises are unknown, they are as many as the leader of that term has entries", () => {
+test("Lost acks: an unknown acknowledged position is bounded by the last index of that term's leader", () => {
   assert.equal(told(2, [1, 1]).core.status().lostAcks, false);
   const solo = told(3, [1, 1]);
   assert.equal(solo.core.status().lostAcks, true);
@@ -100,7 +100,7 @@ test("LostPromises: where even the promises are unknown, they are as many as the
   assert.equal(solo.core.status().lostAcks, false);
 });
 
-test("LostPromises: what a leader said before the node asked, or in another term, tells nothing of unknown promises", () => {
+test("Lost acks: a response to an earlier read, or from another term, does not bound an unknown acknowledged position", () => {
   const answer = { type: "read-index-response", readIndex: logIndex(1), lastIndex: logIndex(2) } as const;
   const late = doubtful([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
   late.receive(n2, heartbeat({ term: 1 }));
@@ -113,7 +113,7 @@ test("LostPromises: what a leader said before the node asked, or in another term
   assert.equal(other.core.status().lostAcks, true);
 });
 
-test("LostPromises: a node with a damaged record of its promises leaves the leader alone, and counts again once it has asked", () => {
+test("Lost acks: a node with a damaged ack record does not disrupt the leader, and recovers after one read", () => {
   const cluster = clusterWithLeader();
   cluster.crash(n3);
   cluster.at(n3).disk.isAckRecordLost = true;
@@ -126,11 +126,11 @@ test("LostPromises: a node with a damaged record of its promises leaves the lead
   assert.deepEqual([cluster.leader?.id, cluster.at(n1).alive.status().term], [n1, 1]);
 });
 
-test("LostPromises: two voters refill each other's losses while the third leads, whatever was damaged", () => {
+test("Lost acks: two voters with different kinds of damage both recover while the third leads", () => {
   const cluster = clusterWithLeader();
   cluster.propose(n1, "a", "b");
   cluster.run(3 * heartbeatMs);
-  // n2 is not refilled yet when n3 comes back with a damaged record.
+  // n2 has not recovered yet when n3 restarts with a damaged ack record.
   cluster.filter = ({ to, message }) => to !== n2 || message.type !== "append-request";
   cluster.at(n2).appliesImmediately = false;
   cluster.at(n2).crashAndLose(2);
@@ -148,7 +148,7 @@ test("LostPromises: two voters refill each other's losses while the third leads,
   );
 });
 
-test("LostPromises: what it holds counts for commits and reads, whatever it lost besides", () => {
+test("Lost acks: the node still counts towards commits and reads for the entries it has", () => {
   const solo = doubtful([1, 1], at(5, 1));
   const some = appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 3 });
   const { result } = only(messagesOf(solo.receive(n2, some), "append-response"));
@@ -157,7 +157,7 @@ test("LostPromises: what it holds counts for commits and reads, whatever it lost
   assert.equal(answer.round, 4);
 });
 
-test("LostPromises: an idle leader that believes in the lost entries sends them again", () => {
+test("Lost acks: an idle leader resends entries that the node acknowledged and then lost", () => {
   const cluster = clusterWithLeader();
   cluster.at(n3).appliesImmediately = false;
   for (let count = 0; count < 5; count += 1) cluster.propose(n1, `p${count}`);
@@ -170,8 +170,8 @@ test("LostPromises: an idle leader that believes in the lost entries sends them 
   assert.equal(cluster.at(n3).alive.status().lostAcks, false);
 });
 
-test("LostPromises: older entries that are back in the place of lost ones are not taken for committed", () => {
-  // 2@1 to 4@1 had been replaced by the leader of term 2, which still counts on what was acknowledged of that.
+test("Lost acks: older entries that reappear in place of lost ones are not treated as committed", () => {
+  // The leader of term 2 had replaced 2@1 to 4@1, and still relies on the acknowledgement of the replacements.
   const solo = doubtful([1, 1, 1, 1], at(6, 2), { term: 2 });
   const told = solo.receive(n2, heartbeat({ term: 2, commit: 3 }));
   assert.deepEqual([told.committed, solo.core.status().commitIndex], [[], 0]);
@@ -184,13 +184,13 @@ test("LostPromises: older entries that are back in the place of lost ones are no
   );
 });
 
-test("LostPromises: a disk that forgets what it wrote over older entries applies none of those", () => {
+test("Lost acks: a node whose disk reverts an overwrite does not apply the older entries", () => {
   const cluster = checkedCluster({ logs: [entriesOf([1]), entriesOf([1]), entriesOf([1, 1, 1, 1, 1])] });
   cluster.at(n3).appliesImmediately = false;
   cluster.elect(n1);
   cluster.propose(n1, "acknowledged");
   cluster.run(3 * heartbeatMs);
-  // Of what follows n3 has everything on disk, and dies before it can say so.
+  // n3 syncs the following entries, but crashes before its acknowledgements arrive.
   cluster.cutOneWay(n3, n1);
   for (const text of ["a", "b", "c"]) cluster.propose(n1, text);
   cluster.settle();
@@ -204,14 +204,14 @@ test("LostPromises: a disk that forgets what it wrote over older entries applies
   assert.equal(cluster.at(n3).alive.status().lostAcks, false);
 });
 
-test("LostPromises: an entry committed by counting the node survives its loss", () => {
+test("Lost acks: a committed entry survives when a node of its quorum loses it", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n2);
   cluster.at(n3).appliesImmediately = false;
   cluster.propose(n1, "acked");
   cluster.settle();
   assert.equal(cluster.at(n1).alive.status().commitIndex, 2);
-  // n3 held the only other copy. It forgets, n1 is away, and n2, which never saw the entry, wants to lead.
+  // n3 loses the only other copy, n1 is down, and n2, which never received the entry, campaigns.
   cluster.at(n3).crashAndLose(1);
   cluster.crash(n1);
   cluster.heal();

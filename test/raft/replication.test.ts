@@ -29,7 +29,7 @@ function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof 
   return solo;
 }
 
-test("Raft: one propose makes one append and one message to each follower, while the own disk writes", () => {
+test("Raft: a batch of proposals makes one append and one message per follower, sent before the leader's sync", () => {
   const solo = leaderOf([]);
   for (const follower of [n2, n3]) solo.match(follower, 1);
   const effects = solo.propose("a", "b", "c");
@@ -41,7 +41,7 @@ test("Raft: one propose makes one append and one message to each follower, while
   assert.ok(effects.messages.length === 2 && effects.messagesAfterSync.length === 0);
 });
 
-test("Raft: committed entries are handed out only once they are synced on this node", () => {
+test("Raft: committed entries are delivered only once they are synced locally", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }) });
   solo.sync = false;
   const appended = solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1]), commit: 2 }));
@@ -54,7 +54,7 @@ test("Raft: committed entries are handed out only once they are synced on this n
   );
 });
 
-test("Raft: what is committed here gives way to no leader, and is not counted for one that has something else there", () => {
+test("Raft: an append that conflicts with a committed entry is neither stored nor acknowledged", () => {
   const [inPlace, before] = [
     appendRequest({ term: 2, previous: at(1, 1), entries: entriesOf([2], 2), commit: 2 }),
     appendRequest({ term: 2, previous: at(2, 2), entries: [], commit: 2 }),
@@ -71,7 +71,7 @@ test("Raft: what is committed here gives way to no leader, and is not counted fo
   }
 });
 
-test("Raft: the commit index never moves back", () => {
+test("Raft: the commit index never decreases", () => {
   const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1]), commit: 1 }));
@@ -79,7 +79,7 @@ test("Raft: the commit index never moves back", () => {
   assert.equal(solo.core.status().commitIndex, 3);
 });
 
-test("Raft: an append that begins before what is committed here is acknowledged from there", () => {
+test("Raft: an append that starts before the commit index is acknowledged up to the commit index", () => {
   const solo = new SingleCore({
     terms: [1, 1, 1],
     applied: logIndex(3),
@@ -92,19 +92,19 @@ test("Raft: an append that begins before what is committed here is acknowledged 
   assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 3 });
 });
 
-test("Raft: a sync that was reported after the log was rewritten counts for nothing", () => {
+test("Raft: a sync of entries that have since been rewritten is ignored", () => {
   const solo = new SingleCore();
   solo.sync = false;
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1]) }));
   solo.receive(n3, appendRequest({ term: 2, entries: entriesOf([2]) }));
-  // A third leader brings the first entry again; the first sync is of another life of it.
+  // A third leader sends the first entry again. The first sync belongs to the earlier write of that entry.
   solo.receive(n2, appendRequest({ term: 3, entries: entriesOf([1]), commit: 1 }));
   assert.equal(solo.step({ type: "log-persisted", last: at(1, 1) }).committed.length, 0);
   assert.equal(solo.step({ type: "log-persisted", last: at(1, 2) }).committed.length, 0);
   assert.equal(solo.step({ type: "log-persisted", last: at(1, 1) }).committed.length, 1);
 });
 
-test("Raft: an acknowledgement that comes twice, late or out of order moves nothing back", () => {
+test("Raft: duplicate, late or reordered acknowledgements do not lower the match or commit index", () => {
   const solo = leaderOf([]);
   solo.propose("a", "b");
   for (const index of [3, 1, 3, 2]) solo.match(n2, index);
@@ -112,7 +112,7 @@ test("Raft: an acknowledgement that comes twice, late or out of order moves noth
   assert.equal(solo.core.status().commitIndex, 3);
 });
 
-test("Raft: an acknowledgement from an older term or a outsider counts for nothing", () => {
+test("Raft: an acknowledgement from an older term or a non-member is ignored", () => {
   const solo = leaderOf([1], { term: 1 });
   const result = { type: "matched", matchIndex: logIndex(2) } as const;
   solo.receive(n2, { type: "append-response", term: term(1), result });
@@ -120,7 +120,7 @@ test("Raft: an acknowledgement from an older term or a outsider counts for nothi
   assert.equal(solo.core.status().commitIndex, 0);
 });
 
-test("Raft: while probing, one append is under way at a time; a match opens the window (flow control)", () => {
+test("Raft: while probing, one append is in flight at a time; a match opens the window (flow control)", () => {
   const solo = leaderOf([]);
   assert.equal(messagesOf(solo.propose("a"), "append-request", n2).length, 0);
   const matched = solo.match(n2, 1);
@@ -128,7 +128,7 @@ test("Raft: while probing, one append is under way at a time; a match opens the 
   assert.equal(only(messagesOf(matched, "append-request", n2)).entries.length, 1);
 });
 
-test("Raft: at most maxInflightAppends are under way to one follower; an answer makes room (flow control)", () => {
+test("Raft: at most maxInflightAppends are in flight per follower; a response frees a slot (flow control)", () => {
   const solo = leaderOf([], { maxInflightAppends: 3 });
   solo.match(n2, 1);
   let sent = 0;
@@ -138,7 +138,7 @@ test("Raft: at most maxInflightAppends are under way to one follower; an answer 
   assert.ok(only(more).entries.length === 7);
 });
 
-test("Raft: an append carries at most maxAppendBytes, but always one entry (flow control)", () => {
+test("Raft: an append carries at most maxAppendBytes, but at least one entry (flow control)", () => {
   const solo = leaderOf([], { maxAppendBytes: 300 });
   solo.match(n2, 1);
   const requests = messagesOf(solo.propose(...Array.from({ length: 6 }, () => "x".repeat(100))), "append-request", n2);
@@ -159,7 +159,7 @@ test("Raft: proposals beyond the uncommitted limit are refused until something c
   assert.equal(solo.propose("y").refusedProposals, undefined);
 });
 
-test("Raft: proposals to any node but a leader are refused", () => {
+test("Raft: a node that is not the leader refuses proposals", () => {
   const solo = new SingleCore({ terms: [1] });
   assert.equal(solo.propose("a").refusedProposals, "not-leader");
   solo.receive(n2, heartbeat({ term: 1 }));
@@ -167,7 +167,7 @@ test("Raft: proposals to any node but a leader are refused", () => {
   assert.equal(solo.propose().refusedProposals, undefined);
 });
 
-test("Raft: a lost append is found out by the next heartbeat's answer and sent again", () => {
+test("Raft: a lost append is detected from the next heartbeat response and resent", () => {
   const cluster = clusterWithLeader();
   cluster.filter = ({ to, message }) => !(to === n3 && message.type === "append-request");
   for (let count = 0; count < 20; count += 1) cluster.propose(n1, `p${count}`);
@@ -177,24 +177,24 @@ test("Raft: a lost append is found out by the next heartbeat's answer and sent a
   assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
 });
 
-test("Raft: only a heartbeat that left after an append says that it may be lost, and then the entries are not sent twice", () => {
+test("Raft: only the response to a later heartbeat marks an append as possibly lost, and the leader probes before resending", () => {
   const solo = leaderOf([1, 1]);
   const isAsked = ({ messages }: { readonly messages: readonly unknown[] }) => messages.length > 0;
   const answer = (round: number) => solo.receive(n2, { type: "heartbeat-response", term: solo.term, round });
-  // The probe with the leader's own entry has a long way, and so have the heartbeats.
+  // Both the probe with the leader's no-op and the heartbeats have a high latency.
   solo.advance(heartbeatMs);
   const [after] = messagesOf(solo.tick(), "heartbeat-request", n2);
   solo.advance(heartbeatMs);
-  assert.equal(isAsked(answer(0)), false, "the answer to a heartbeat before it");
+  assert.equal(isAsked(answer(0)), false, "the response to an earlier heartbeat");
   const asked = only(messagesOf(answer(after?.round ?? 0), "append-request", n2));
   assert.deepEqual([asked.previous, asked.entries], [at(2, 1), []]);
   const again = only(messagesOf(solo.match(n2, 2), "append-request", n2));
-  assert.deepEqual([again.previous, again.entries.length], [at(2, 1), 1], "it was lost, and is sent again");
+  assert.deepEqual([again.previous, again.entries.length], [at(2, 1), 1], "the lost entry is resent");
 });
 
 const appliedIn = (cluster: Cluster): number[] => cluster.running.map(({ alive }) => alive.status().applied);
 
-test("Raft: the proposer learns of a commit at once, and other followers within a heartbeat, also after a rest", () => {
+test("Raft: the proposer learns of a commit immediately and other followers within a heartbeat, even after an idle period", () => {
   const cluster = clusterWithLeader();
   cluster.run(20 * heartbeatMs);
   cluster.proposeFor(n2, n1, "a");
@@ -204,7 +204,7 @@ test("Raft: the proposer learns of a commit at once, and other followers within 
   assert.deepEqual(appliedIn(cluster), [2, 2, 2]);
 });
 
-test("Raft: a follower that reads learns at once of the commits up to its read index", () => {
+test("Raft: a follower that reads learns immediately of the commits up to its read index", () => {
   const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   cluster.settle();
@@ -225,7 +225,7 @@ test("Raft: a follower that proposes or reads while its disk is behind is notifi
   assert.deepEqual(appliedIn(cluster).slice(0, 3), [2, 2, 2]);
 });
 
-test("Raft: a follower that is told of a commit between heartbeats answers only where it lacks the entry", () => {
+test("Raft: a follower responds to a commit notice only if it lacks the entry", () => {
   const solo = new SingleCore();
   const tell = (index: number) =>
     solo.receive(n2, { type: "commit-notice", term: term(1), commitIndex: logIndex(index), commitTerm: term(1) });
@@ -239,10 +239,10 @@ test("Raft: a follower that is told of a commit between heartbeats answers only 
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1, 1], 3), commit: 5 }));
   solo.step({ type: "trimmed", through: logIndex(5) });
   const late = tell(3);
-  assert.deepEqual([late.messages, late.messagesAfterSync], [[], []], "it is trimmed here, and committed");
+  assert.deepEqual([late.messages, late.messagesAfterSync], [[], []], "the entry is committed and already trimmed");
 });
 
-test("Raft: a follower that a heartbeat or an append tells of a commit gets no notice besides", () => {
+test("Raft: no commit notice is sent if a heartbeat or an append already carries the commit index", () => {
   const solo = leaderOf([]);
   solo.step({ type: "read", position: 1 });
   const read = solo.match(n2, 1);
@@ -255,7 +255,7 @@ test("Raft: a follower that a heartbeat or an append tells of a commit gets no n
   assert.equal(messagesOf(solo.match(n3, 2), "commit-notice").length, 0);
 });
 
-test("Raft: what a follower needs from disk is loaded, once at a time, and sent", () => {
+test("Raft: entries that a follower needs are loaded from disk, one load at a time, and sent", () => {
   const terms = [1, 1, 1, 1];
   const solo = leaderOf(terms, {
     applied: logIndex(4),
@@ -277,7 +277,7 @@ test("Raft: what a follower needs from disk is loaded, once at a time, and sent"
   assert.deepEqual([request.previous, request.entries.length], [at(1, 1), 3]);
 });
 
-test("Raft: entries that do not come back from disk within an election timeout are asked for again", () => {
+test("Raft: a load from disk that does not finish within an election timeout is retried", () => {
   const solo = leaderOf([1, 1], {
     applied: logIndex(2),
     entries: [],
@@ -293,7 +293,7 @@ test("Raft: entries that do not come back from disk within an election timeout a
   assert.deepEqual(only(answer().loads), { to: n2, from: 2, maxBytes: 1 << 16 });
 });
 
-test("Raft: a message from itself, and a sync of what it never appended, change nothing", () => {
+test("Raft: a node ignores messages from itself and syncs of entries it never appended", () => {
   const solo = leaderOf([]);
   const before = solo.core.status();
   solo.receive(n1, appendRequest({ term: 9, entries: entriesOf([9]) }));
@@ -301,7 +301,7 @@ test("Raft: a message from itself, and a sync of what it never appended, change 
   assert.deepEqual(solo.core.status(), before);
 });
 
-test("Raft: applied entries are forgotten beyond maxCachedBytes, and loaded when needed", () => {
+test("Raft: applied entries beyond maxCachedBytes are evicted, and loaded when needed", () => {
   const solo = leaderOf([], { maxCachedBytes: 200 });
   solo.match(n2, 1);
   for (let count = 0; count < 10; count += 1) solo.propose("x".repeat(68));
@@ -312,7 +312,7 @@ test("Raft: applied entries are forgotten beyond maxCachedBytes, and loaded when
   assert.deepEqual(only(asked.loads), { to: n3, from: 2, maxBytes: 1 << 16 });
 });
 
-test("Raft: entries that were not applied yet are kept however many bytes they are", () => {
+test("Raft: unapplied entries stay in memory regardless of their size", () => {
   const solo = leaderOf([], { maxCachedBytes: 200 });
   solo.match(n2, 1);
   for (let count = 0; count < 10; count += 1) solo.propose("x".repeat(68));
@@ -322,7 +322,7 @@ test("Raft: entries that were not applied yet are kept however many bytes they a
   assert.equal(messagesOf(sent, "append-request", n3).flatMap(({ entries }) => entries).length, 10);
 });
 
-test("Raft: a broken connection makes the leader probe again from what is known", () => {
+test("Raft: after a broken connection, the leader probes from the last known match", () => {
   const solo = leaderOf([]);
   solo.match(n2, 1);
   solo.propose("a");
@@ -331,7 +331,7 @@ test("Raft: a broken connection makes the leader probe again from what is known"
   assert.deepEqual(only(messagesOf(probed, "append-request", n2)).previous, at(1, 1));
 });
 
-test("Raft: an idle node is due only for its heartbeat or its election", () => {
+test("Raft: an idle node's only deadline is its next heartbeat or election timeout", () => {
   const leader = leaderOf([]);
   leader.match(n2, 1);
   assert.ok(leader.core.deadlineMs - leader.nowMs <= heartbeatMs);
@@ -342,7 +342,7 @@ test("Raft: an idle node is due only for its heartbeat or its election", () => {
   assert.equal(alone.core.deadlineMs, Number.POSITIVE_INFINITY);
 });
 
-test("Raft: two leaders in one term end the process", () => {
+test("Raft: two leaders in one term violate an invariant", () => {
   const solo = new SingleCore();
   solo.receive(n2, heartbeat({ term: 1 }));
   assert.throws(() => solo.receive(n3, heartbeat({ term: 1 })), { name: "InvariantError" });

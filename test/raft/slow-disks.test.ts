@@ -4,7 +4,7 @@ import { Cluster } from "./support/cluster.ts";
 import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { electionTimeoutMs, n1, n2, n3 } from "./support/fixtures.ts";
 
-/** Two of three voters, whose disks take this long for each write; how long it takes them to elect a leader. */
+/** Returns how long two of three voters need to elect a leader if each disk write takes `syncMs`. */
 function electionMs(seed: number, syncMs: number): number {
   const cluster = new Cluster({ seed });
   cluster.crash(n3);
@@ -13,7 +13,7 @@ function electionMs(seed: number, syncMs: number): number {
   const syncDue = () => {
     for (const disk of disks) {
       if (disk.dueMs > cluster.nowMs) continue;
-      // All that waits is written together.
+      // All pending writes are synced as one batch.
       while (disk.node.sync());
       disk.dueMs = cluster.nowMs + syncMs;
     }
@@ -22,7 +22,7 @@ function electionMs(seed: number, syncMs: number): number {
   return cluster.runUntil(syncDue, 200 * electionTimeoutMs);
 }
 
-test("Election: voters whose disks are slower than their patience elect a leader all the same", () => {
+test("Election: voters elect a leader even if their disk writes take longer than the election timeout", () => {
   for (const syncMs of [electionTimeoutMs, 2 * electionTimeoutMs, 4 * electionTimeoutMs])
     for (let seed = 1; seed <= 20; seed += 1) {
       const tookMs = electionMs(seed, syncMs);
@@ -30,7 +30,7 @@ test("Election: voters whose disks are slower than their patience elect a leader
     }
 });
 
-/** n1 and n2, of which n1 has more, after their disks stood still for long. */
+/** Leaves n1 and n2 running, n1 with the longer log, after a long stall of both disks. */
 function afterStandstill(seed: number): Cluster {
   const cluster = new Cluster({ seed });
   cluster.elect(n3);
@@ -46,7 +46,7 @@ function afterStandstill(seed: number): Cluster {
 
 const hasLeader = (cluster: Cluster) => () => cluster.leader !== undefined;
 
-test("Election: disks that stood still are waited for no longer once they go on", () => {
+test("Election: a leader is elected promptly once stalled disks resume", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const cluster = afterStandstill(seed);
     cluster.stalledDisks.clear();
@@ -54,7 +54,7 @@ test("Election: disks that stood still are waited for no longer once they go on"
   }
 });
 
-test("Election: a voter that is started again is asked as soon as ever, however long disks stood still before", () => {
+test("Election: a long disk stall does not delay the election after a voter restarts", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
     const cluster = afterStandstill(seed);
     cluster.crash(n2);
@@ -65,12 +65,12 @@ test("Election: a voter that is started again is asked as soon as ever, however 
   }
 });
 
-test("Leader: one whose disk stands still, while the others go on, hands over", () => {
+test("Leader: a leader transfers leadership if only its own disk stalls", () => {
   const cluster = clusterWithLeader();
   cluster.stalledDisks.add(n1);
   cluster.propose(n1, "a");
   cluster.run(9 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1, "a busy disk is waited for");
+  assert.equal(cluster.leader?.id, n1, "a short stall is tolerated");
   cluster.run(2 * electionTimeoutMs);
   const next = cluster.leader?.id;
   assert.ok(next === n2 || next === n3, `${next} leads`);
@@ -80,7 +80,7 @@ test("Leader: one whose disk stands still, while the others go on, hands over", 
   assert.equal(cluster.at(next).alive.status().applied, cluster.at(next).alive.status().last.index);
 });
 
-test("Leader: one whose disk stands still like all others stays, and goes on answering reads", () => {
+test("Leader: if all disks stall, the leader stays and keeps serving reads", () => {
   const cluster = clusterWithLeader();
   for (const id of [n1, n2, n3]) cluster.stalledDisks.add(id);
   cluster.propose(n1, "a");

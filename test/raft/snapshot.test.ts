@@ -23,7 +23,7 @@ import {
 
 const configuration = configurationOf({ voters: [n1, n2, n3] });
 
-/** A core that begins on a snapshot, with an empty log. */
+/** The options of a core that starts from a snapshot, with an empty log. */
 function startedOn(position: LogPosition, inTerm: number) {
   const { index } = position;
   return { term: inTerm, logBase: position, lastIndex: index, applied: index, commitIndex: index };
@@ -40,7 +40,7 @@ function behindTheTrimmedLog(count = 10): Cluster {
   return cluster;
 }
 
-test("Snapshot: a follower behind the trimmed log is asked to pull one, installs it, and replicates on", () => {
+test("Snapshot: a follower behind the trimmed log is asked to pull one, installs it, and resumes replication", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
   assert.deepEqual(cluster.at(n3).snapshotNeeded, { from: n1, position: at(10, 1) });
@@ -52,7 +52,7 @@ test("Snapshot: a follower behind the trimmed log is asked to pull one, installs
   assert.deepEqual([cluster.at(n3).alive.status().applied, cluster.at(n3).disk.base], [12, at(11, 1)]);
 });
 
-test("Snapshot: a peer that cannot be reached, or never installs, does not hold up the others", () => {
+test("Snapshot: a peer that is unreachable, or never installs its snapshot, does not block the others", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
   cluster.proposeFor(n2, n1, "a");
@@ -60,15 +60,15 @@ test("Snapshot: a peer that cannot be reached, or never installs, does not hold 
   assert.equal(cluster.at(n2).alive.status().applied, 12);
 });
 
-test("Snapshot: it is asked for again each election timeout, not with each heartbeat", () => {
+test("Snapshot: the request is repeated once per election timeout, not with every heartbeat", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(10 * electionTimeoutMs);
   const asked = cluster.sent.filter(({ to, message }) => to === n3 && message.type === "install-snapshot-request");
   assert.ok(asked.length >= 8 && asked.length <= 11, `${asked.length} times`);
-  assert.equal(cluster.leader?.id, n1, "the follower that pulls keeps hearing its leader");
+  assert.equal(cluster.leader?.id, n1, "the follower still gets heartbeats while it pulls");
 });
 
-test("Snapshot: a crash while receiving begins anew", () => {
+test("Snapshot: a follower that crashes while receiving starts again", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
   cluster.crash(n3);
@@ -79,7 +79,7 @@ test("Snapshot: a crash while receiving begins anew", () => {
   assert.equal(cluster.at(n3).alive.status().applied, 11);
 });
 
-test("Snapshot: a crash between its install and the reset of the log begins at the snapshot", () => {
+test("Snapshot: after a crash between the install and the log reset, the node starts from the snapshot", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
   cluster.at(n3).installSnapshotOf(cluster.at(n1));
@@ -92,7 +92,7 @@ test("Snapshot: a crash between its install and the reset of the log begins at t
   assert.equal(cluster.at(n3).alive.status().applied, 12);
 });
 
-test("Snapshot: a second one before the first is stored: the newer request counts, the older install is enough where the log goes on", () => {
+test("Snapshot: a second request before the first snapshot is installed wins, if the log no longer covers the first", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(4 * heartbeatMs);
   const older = { applied: at(11, 1), configuration, term: term(1) } as const;
@@ -109,7 +109,7 @@ test("Snapshot: a second one before the first is stored: the newer request count
   assert.equal(cluster.at(n3).alive.status().applied, 16);
 });
 
-test("Snapshot: a request for what is here already is acknowledged, not pulled", () => {
+test("Snapshot: a request for a position that the log already has is acknowledged without a pull", () => {
   const solo = new SingleCore({ terms: [1, 1, 1] });
   const request = { type: "install-snapshot-request", term: term(1), snapshot: at(2, 1) } as const;
   const effects = solo.receive(n2, request);
@@ -118,13 +118,13 @@ test("Snapshot: a request for what is here already is acknowledged, not pulled",
   assert.equal(solo.core.status().commitIndex, 2);
 });
 
-test("Snapshot: a request of an older term is refused", () => {
+test("Snapshot: a request from an older term is refused", () => {
   const solo = new SingleCore({ term: 5 });
   const request = { type: "install-snapshot-request", term: term(4), snapshot: at(2, 1) } as const;
   assert.equal(solo.receive(n2, request).snapshotNeeded, undefined);
 });
 
-test("Snapshot: terms up to a trimmed base are forgotten, those after it are known", () => {
+test("Snapshot: the terms of entries after the trimmed base are still known", () => {
   const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 3, entries: entriesOf([1, 1, 2, 3]), commit: 4 }));
   solo.step({ type: "applied", index: logIndex(4) });
@@ -133,7 +133,7 @@ test("Snapshot: terms up to a trimmed base are forgotten, those after it are kno
   assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 5 });
 });
 
-test("Snapshot: a log that was trimmed further already stays as it is", () => {
+test("Snapshot: trimming to an index before the base changes nothing", () => {
   const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
   solo.step({ type: "applied", index: logIndex(3) });
@@ -142,26 +142,26 @@ test("Snapshot: a log that was trimmed further already stays as it is", () => {
   assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 4 });
 });
 
-test("Snapshot: a log that begins behind it says that it agrees up to there, not less", () => {
+test("Snapshot: a rejection's hint is never before the snapshot position", () => {
   const solo = new SingleCore(startedOn(at(5, 3), 3));
   const answer = solo.receive(n2, appendRequest({ term: 4, previous: at(8, 2) }));
   const { result } = only(messagesOf(answer, "append-response"));
   assert.deepEqual(result, { type: "rejected", previousIndex: 8, hint: at(5, 3) });
 });
 
-test("Snapshot: what a later leader committed in the place of a former one's entries parts a follower from the former", () => {
-  // Five nodes, cut between two and three: n2 leads term 2 still, and n3 term 3, which committed 2@1 where n2 has 2@2.
+test("Snapshot: a follower with a later leader's snapshot rejects conflicting entries from the previous leader", () => {
+  // Five nodes, partitioned two to three. n2 still leads term 2. n3 leads term 3 and committed 2@1, where n2 has 2@2.
   const solo = new SingleCore({
     ...startedOn(at(2, 1), 3),
     configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }),
   });
   const ofFormer = appendRequest({ term: 2, previous: at(1, 1), entries: entriesOf([2], 2), commit: 1 });
   const { term: told, result } = only(messagesOf(solo.receive(n2, ofFormer), "append-response"));
-  assert.deepEqual([told, result.type], [3, "rejected"], "n2 hears of the later term");
+  assert.deepEqual([told, result.type], [3, "rejected"], "n2 learns of the later term");
 });
 
-test("Snapshot: a leader whose follower installed what a later leader committed beyond its log steps down", () => {
-  // n4 learns from n1 that it is behind, and pulls from a node that follows the leader of term 3; entry 9 is of term 1.
+test("Snapshot: a leader steps down if a follower installed a later leader's snapshot that extends beyond its log", () => {
+  // n1 asks n4 to pull a snapshot, and n4 pulls it from a follower of the term 3 leader. Entry 9 is from term 1.
   const learner = new SingleCore({ id: n4, ...startedOn(at(9, 1), 2) });
   const asked = learner.receive(n1, { type: "install-snapshot-request", term: term(2), snapshot: at(3, 1) });
   const acknowledged = only(messagesOf(asked, "append-response", n1));
@@ -175,7 +175,7 @@ test("Snapshot: a leader whose follower installed what a later leader committed 
   assert.deepEqual([role, after, last], ["follower", 2, at(4, 2)]);
 });
 
-test("InstallSnapshot: one that stands for another entry than what is committed here is not acknowledged", () => {
+test("InstallSnapshot: a snapshot that conflicts with a committed entry is not acknowledged", () => {
   const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   const request = { type: "install-snapshot-request", term: term(2), snapshot: at(2, 2) } as const;
   const { committedConflict, messagesAfterSync, snapshotNeeded } = solo.receive(n3, request);

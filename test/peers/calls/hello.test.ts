@@ -10,7 +10,7 @@ const cluster = new PeerCluster();
 const [n1, n2] = [cluster.record(cluster.add("n1")), cluster.record(cluster.add("n2"))];
 const roster = { clusterId: testClusterId, clusterName: "test", applied: logIndex(70) };
 
-test("Hello: a node and its group are read as they were told", () => {
+test("Hello: a node and its roster round-trip through the encoding", () => {
   const members = [
     { ...n1, state: "member", life: logIndex(1) } as const,
     { ...n2, state: "draining", life: logIndex(7) } as const,
@@ -24,19 +24,19 @@ test("Hello: a node and its group are read as they were told", () => {
     assert.deepEqual(parseHello(encodeHello(hello)), hello);
 });
 
-test("Hello: what the catalog knows besides of a member is not told, so that the other side can read it", () => {
+test("Hello: a member's other catalog fields are omitted, so that the peer can parse the message", () => {
   const record: MemberRecord = { ...n1, state: "member", away: true, life: logIndex(1), collectionFence: staged(9) };
   const hello = parseHello(encodeHello({ self: record, roster: { ...roster, members: [record] } }));
   assert.deepEqual(hello, { self: n1, roster: { ...roster, members: [{ ...n1, state: "member", life: 1 }] } });
 });
 
-test("Hello: what a newer node says besides is passed over", () => {
+test("Hello: unknown fields from a newer node are ignored", () => {
   const hello = { self: n1, roster: { ...roster, members: [{ ...n1, state: "member", life: 1 }] } };
   const more = { ...hello, more: 1, self: { ...n1, more: {} }, roster: { ...hello.roster, more: [] } };
   assert.deepEqual(parseHello(JSON.stringify(more)), hello);
 });
 
-test("Hello: a roster with roles and states of a newer release is read, and a blank node with one is not taken in", () => {
+test("Hello: unknown roles and states are tolerated in a roster, but a blank node with an unknown role is rejected", () => {
   const members = [
     { ...n1, role: "witness", state: "resting", life: 1 },
     { ...n2, state: "member", life: 1 },
@@ -47,7 +47,7 @@ test("Hello: a roster with roles and states of a newer release is read, and a bl
   assert.equal(parseHello(JSON.stringify({ self: { ...n1, role: "witness" } })), undefined);
 });
 
-test("Hello: anything else is none", () => {
+test("Hello: malformed input parses to undefined", () => {
   for (const text of [
     "",
     "{}",

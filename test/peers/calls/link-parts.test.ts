@@ -27,7 +27,7 @@ for (const hashes of [true, false])
     assert.deepEqual(holder.holder.checksums, [linked.checksum]);
   });
 
-test("linkParts: a missing part is reported as that", async () => {
+test("linkParts: a missing part fails with blob-not-found", async () => {
   const { coordinator, holder } = await pair();
   const linking = coordinator
     .client()
@@ -36,7 +36,7 @@ test("linkParts: a missing part is reported as that", async () => {
 });
 
 for (const when of ["while it reads", "before the commit"])
-  test(`linkParts: the peer drops a blob that is given up ${when}`, async () => {
+  test(`linkParts: the peer drops a blob that is aborted ${when}`, async () => {
     const { coordinator, holder } = await pairWithParts();
     const dropped = Promise.withResolvers<void>();
     const caller = new AbortController();

@@ -9,7 +9,7 @@ import type { BlobRead } from "../../../node/peers/types.ts";
 import { blobInfoOf } from "../support/nodes.ts";
 import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, readAll, startFakePeer } from "../support/pair.ts";
 
-test("readBlob: exactly the bytes of the range arrive", async () => {
+test("readBlob: returns exactly the requested range", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
   const facts = blobInfoOf(bytes);
@@ -26,7 +26,7 @@ test("readBlob: exactly the bytes of the range arrive", async () => {
   }
 });
 
-test("readBlob: a blob that is not there, and one found damaged, are told at once and reported to their node", async () => {
+test("readBlob: a missing or damaged blob fails immediately and is reported as lost on its holder", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const facts = blobInfoOf(bytesOf("soon gone"));
@@ -41,7 +41,7 @@ test("readBlob: a blob that is not there, and one found damaged, are told at onc
   ]);
 });
 
-test("readBlob: damage in the middle breaks the read off after the bytes that were right", async () => {
+test("readBlob: damage in the middle of a blob fails the read after the valid bytes", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(1_000_000, 6);
   const facts = blobInfoOf(bytes);
@@ -58,7 +58,7 @@ test("readBlob: damage in the middle breaks the read off after the bytes that we
   assert.deepEqual(holder.lost, [{ blobId: facts.blobId, how: "damaged" }]);
 });
 
-test("readBlob: a node that dies in the middle breaks the read off", async () => {
+test("readBlob: the read fails if the peer dies in the middle", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(30_000_000, 6);
   const facts = blobInfoOf(bytes);
@@ -74,7 +74,7 @@ test("readBlob: a node that dies in the middle breaks the read off", async () =>
   }, failsWith("peer-unreachable"));
 });
 
-test("readBlob: a client may take minutes for each piece, and gets all of them", async () => {
+test("readBlob: a client that takes minutes per chunk still gets the whole blob", async () => {
   const clock = new KeepAliveClock(100_000);
   const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
   const bytes = Buffer.alloc(20_000_000, 6);
@@ -91,7 +91,7 @@ test("readBlob: a client may take minutes for each piece, and gets all of them",
   assert.equal(received, bytes.length);
 });
 
-test("readBlob: an answer that ends properly, but short or long, is not taken for the whole", async () => {
+test("readBlob: a well-formed response with too few or too many bytes is rejected", async () => {
   const { cluster, coordinator, holder } = await pair();
   await startFakePeer(cluster, holder.id, ({ type, number }, line) => {
     if (type !== frameTypes.call) return;
@@ -104,7 +104,7 @@ test("readBlob: an answer that ends properly, but short or long, is not taken fo
   assert.ok((await read(100_000)).equals(Buffer.alloc(100_000, 7)));
 });
 
-test("readBlob: a reader that has enough, and one that aborts, leave both nodes well", async () => {
+test("readBlob: a reader that stops early or aborts leaves both nodes healthy", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(20_000_000, 6);
   const facts = blobInfoOf(bytes);
@@ -130,13 +130,13 @@ test("readBlob: a reader that has enough, and one that aborts, leave both nodes 
   assert.deepEqual(holder.lost, []);
 });
 
-/** What arrives, until the reads end or fail. */
+/** Collects the results until the reads finish or fail. */
 async function readEach(reads: AsyncIterable<BlobRead>, into: string[] = []): Promise<readonly string[]> {
   for await (const read of reads) into.push("failed" in read ? read.failed : Buffer.from(read.bytes).toString());
   return into;
 }
 
-test("readBlobs: all arrive in the order asked for; those damaged or gone are told, and reported to their node", async () => {
+test("readBlobs: results arrive in request order, and missing or damaged blobs fail and are reported as lost on their holder", async () => {
   const { coordinator, holder } = await pair();
   const contents = ["one", "", "three", "x".repeat(200_000), "five"];
   const wanted = contents.map((content) => blobInfoOf(bytesOf(content)));
@@ -150,7 +150,7 @@ test("readBlobs: all arrive in the order asked for; those damaged or gone are to
   ]);
 });
 
-test("readBlobs: a blob that cannot be read for another reason fails alone, and is not called lost", async () => {
+test("readBlobs: any other read error fails only that blob, which is not reported as lost", async () => {
   const { coordinator, holder } = await pair();
   const [one, longer, three] = ["one", "two", "three"].map((content) => blobInfoOf(bytesOf(content)));
   assert.ok(one && longer && three);
@@ -165,7 +165,7 @@ test("readBlobs: a blob that cannot be read for another reason fails alone, and 
   assert.deepEqual(holder.lost, []);
 });
 
-test("readBlobs: no more than a few blobs are read before the reader takes them", async () => {
+test("readBlobs: reads only a few blobs ahead of the consumer", async () => {
   const { coordinator, holder } = await pair();
   const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(bytesOf(`${at}`)));
   for (const [at, facts] of wanted.entries()) holder.holder.put(facts, bytesOf(`${at}`));
@@ -182,7 +182,7 @@ test("readBlobs: no more than a few blobs are read before the reader takes them"
   }
 });
 
-test("readBlobs: a connection that breaks in the middle fails what has not arrived", async () => {
+test("readBlobs: a broken connection fails the blobs that have not arrived", async () => {
   const { cluster, coordinator, holder } = await pair();
   let asked = 0;
   await startFakePeer(cluster, holder.id, ({ number }, line) => {
@@ -197,7 +197,7 @@ test("readBlobs: a connection that breaks in the middle fails what has not arriv
   assert.deepEqual(arrived, ["one"]);
 });
 
-test("readBlobs: a reader that aborts, one that has enough and a peer that is given up end the call", async () => {
+test("readBlobs: the call ends when the reader stops early or aborts, or when calls to the peer are aborted", async () => {
   const { coordinator, holder } = await pair();
   const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(Buffer.alloc(250_000, at)));
   for (const [at, facts] of wanted.entries()) holder.holder.put(facts, Buffer.alloc(250_000, at));
@@ -218,7 +218,7 @@ test("readBlobs: a reader that aborts, one that has enough and a peer that is gi
   assert.deepEqual([holder.lost, holder.fatal], [[], []]);
 });
 
-test("readBlob: many that stop in the middle take few connections, and each arrives whole when it goes on", async () => {
+test("readBlob: many paused reads use few connections, and each completes when resumed", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251));
   const facts = blobInfoOf(bytes);

@@ -12,7 +12,7 @@ import { blobInfoOf, ok } from "../support/nodes.ts";
 import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, rawServer } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 
-test("openSink: a blob written in chunks of any size, none and empty ones too, lies whole on the peer", async () => {
+test("openSink: a blob written in chunks of any size, including empty chunks or none, is stored intact on the peer", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   for (const sizes of [[], [0, 1, 0, 2], [1_000_000, 3, 70_000, 65_536]]) {
@@ -29,7 +29,7 @@ test("openSink: a blob written in chunks of any size, none and empty ones too, l
   assert.equal(holder.holder.aborted, 0);
 });
 
-test("openSink: the peer gets the size and the checksum of a blob where they are known", async () => {
+test("openSink: the peer gets the blob's size and checksum if they are known", async () => {
   const { coordinator, holder } = await pair();
   const heard: unknown[] = [];
   const open = holder.holder.openSink.bind(holder.holder);
@@ -59,13 +59,13 @@ test("openSink: the peer gets the size and the checksum of a blob where they are
   assert.deepEqual(heard, known);
 });
 
-test("openSink: a node without room says so before the first byte", async () => {
+test("openSink: a node without free space refuses before the first byte", async () => {
   const { coordinator, holder } = await pair();
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
   await assert.rejects(coordinator.client().openSink(holder.id, newBlobId()), failsWith("not-enough-space"));
 });
 
-test("openSink: of two blobs that do not both fit, the second is refused before its first byte; of unknown size, none is", async () => {
+test("openSink: if two blobs do not both fit, the second is refused before its first byte, unless its size is unknown", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const budget = new SpaceBudget({ freeBytes: () => 1000e9, minFreeBytes: 0 });
@@ -93,11 +93,11 @@ test("openSink: a disk that fills up in the middle fails the next writes, and no
   assert.equal(holder.holder.blobs.size, 0);
 });
 
-test("openSink: behind a blob that was refused in the middle, the next call is answered at once", async () => {
+test("openSink: after a blob is refused in the middle, the next call gets a response immediately", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   holder.holder.beforeWrite = () => Promise.reject(new DepositoError("not-enough-space", "full"));
-  // All of it is on its way before the refusal is heard, so that the connection is used again.
+  // The whole blob is sent before the refusal arrives, so the connection is reused.
   const refused = async () => {
     const sink = await client.openSink(holder.id, newBlobId());
     for (let chunk = 0; chunk < 5; chunk++) await sink.write([Buffer.alloc(65_536)]);
@@ -106,7 +106,7 @@ test("openSink: behind a blob that was refused in the middle, the next call is a
   for (let again = 0; again < 20; again++) await assert.rejects(refused(), failsWith("not-enough-space"));
 });
 
-test("openSink: bytes that are not those of the facts are refused, and nothing is kept", async () => {
+test("openSink: bytes that do not match the digest are refused, and nothing is kept", async () => {
   const { coordinator, holder } = await pair();
   const facts = blobInfoOf(bytesOf("these"));
   const sink = await coordinator.client().openSink(holder.id, facts.blobId);
@@ -129,8 +129,8 @@ test("openSink: an aborted blob is not kept, and may be aborted twice", async ()
   await assert.rejects(sink.write([bytesOf("more")]), failsWith("peer-unreachable"));
 });
 
-test("Slow clients hold up no transfer between nodes, however many of them read and deposit", async () => {
-  const clock = new ManualClock(); // no deadline passes, however busy the machine is
+test("Slow clients do not block transfers between nodes, however many of them read and deposit", async () => {
+  const clock = new ManualClock(); // no deadline expires, however busy the machine is
   const { coordinator, holder } = await pair({ clock });
   const client = coordinator.client({ clock });
   const bytes = Buffer.alloc(512 * 1024);
@@ -155,7 +155,7 @@ test("Slow clients hold up no transfer between nodes, however many of them read 
   stop.abort();
 });
 
-test("openSink: a node that dies in the middle fails the write, and the commit", async () => {
+test("openSink: writes and the commit fail if the peer dies in the middle", async () => {
   const { coordinator, holder } = await pair();
   const sink = await coordinator.client().openSink(holder.id, newBlobId());
   await sink.write([Buffer.alloc(10)]);
@@ -166,7 +166,7 @@ test("openSink: a node that dies in the middle fails the write, and the commit",
   await assert.rejects(sink.commit(blobInfoOf(bytesOf(""))), failsWith("peer-unreachable"));
 });
 
-test("openSink: a node that stops taking bytes fails the write after the deadline", async () => {
+test("openSink: a write times out if the peer stops accepting bytes", async () => {
   const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
@@ -177,7 +177,7 @@ test("openSink: a node that stops taking bytes fails the write after the deadlin
   gate.resolve();
 });
 
-test("openSink: a node that accepts the connection and says nothing is given up", async () => {
+test("openSink: the call times out if the peer accepts the connection but never responds", async () => {
   const { cluster, coordinator, holder } = await pair();
   const { port } = await rawServer(() => {});
   ok(cluster.members.get(holder.id)).address = { host: "127.0.0.1", port };
@@ -189,7 +189,7 @@ test("openSink: a node that accepts the connection and says nothing is given up"
   );
 });
 
-test("openSink: a commit that takes longer than the deadline succeeds, for the node shows that it lives", async () => {
+test("openSink: a commit may outlast the deadline while the peer sends keep-alives", async () => {
   const clock = new KeepAliveClock();
   const { coordinator, holder } = await pair({ clock });
   holder.holder.beforeCommit = () => clock.advancePastTimeout();
@@ -200,7 +200,7 @@ test("openSink: a commit that takes longer than the deadline succeeds, for the n
   assert.equal(holder.holder.blobs.size, 1);
 });
 
-test("openSink: the next piece may come minutes later, from a slow client or one that waited for its turn", async () => {
+test("openSink: a slow or queued client may take minutes between chunks", async () => {
   const clock = new KeepAliveClock(100_000);
   const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
   const facts = blobInfoOf(bytesOf("slow"));
@@ -213,10 +213,10 @@ test("openSink: the next piece may come minutes later, from a slow client or one
   assert.equal(holder.holder.blobs.size, 1);
 });
 
-test("openSink: a large blob to a slow disk leaves memory flat: the door is slowed down, not filled up", async () => {
+test("openSink: a slow disk applies backpressure to the coordinator, so a large blob uses constant memory", async () => {
   const { coordinator, holder } = await pair();
   holder.holder.discardBytes = true;
-  // One disk: what is written at once takes its turn.
+  // Models a single disk, which serializes concurrent writes.
   let turn = Promise.resolve();
   holder.holder.beforeWrite = () => {
     turn = turn.then(async () => {
@@ -239,6 +239,6 @@ test("openSink: a large blob to a slow disk leaves memory flat: the door is slow
   await sink.abort();
   const mib = (bytes: number) => Math.round(bytes / 1024 / 1024);
   // Both socket buffers and one chunk may be between the two.
-  assert.ok(mib(farthestBytes) <= 24, `${mib(farthestBytes)} MiB between door and disk`);
+  assert.ok(mib(farthestBytes) <= 24, `${mib(farthestBytes)} MiB between the coordinator and the disk`);
   assert.ok(mib(highestBytes) <= 48, `${mib(highestBytes)} MiB more memory`);
 });

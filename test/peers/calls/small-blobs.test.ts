@@ -10,7 +10,7 @@ import { blobInfoOf, ok } from "../support/nodes.ts";
 import { bytesOf, failsWith, handshakeOf, neverAborted, pair } from "../support/pair.ts";
 import { storeOne } from "../support/store-one.ts";
 
-test("storeSmall: a blob lies on the peer when it is answered, with the peer's staged number", async () => {
+test("storeSmall: returns the peer's sequence number once the blob is stored there", async () => {
   const { coordinator, holder } = await pair();
   const bytes = bytesOf("a small blob");
   const info = blobInfoOf(bytes);
@@ -19,7 +19,7 @@ test("storeSmall: a blob lies on the peer when it is answered, with the peer's s
   assert.deepEqual(kept, { info, bytes, staged });
 });
 
-test("storeSmall: blobs that wait together travel together, each with its own answer", async () => {
+test("storeSmall: concurrent blobs share a batch, and each gets its own result", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const blobs = Array.from({ length: 100 }, (_, at) => bytesOf(`blob ${at}`));
@@ -32,7 +32,7 @@ test("storeSmall: blobs that wait together travel together, each with its own an
   );
 });
 
-test("storeSmall: one batch is under way at a time, and the rest waits together", async () => {
+test("storeSmall: one batch is in flight at a time, and waiting blobs form the next batch", async () => {
   const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
@@ -50,7 +50,7 @@ test("storeSmall: one batch is under way at a time, and the rest waits together"
   assert.deepEqual(more, []);
 });
 
-test("storeSmall: when the peer is given up, what waits fails with what is under way, and is not sent", async () => {
+test("storeSmall: aborting calls to the peer fails in-flight and queued blobs, and the queued ones are not sent", async () => {
   const { coordinator, holder } = await pair();
   const gate = Promise.withResolvers<void>();
   holder.holder.beforeWrite = () => gate.promise;
@@ -66,10 +66,10 @@ test("storeSmall: when the peer is given up, what waits fails with what is under
   gate.resolve();
   const bytes = bytesOf("after it");
   await storeOne(client, holder.id, blobInfoOf(bytes), bytes);
-  assert.ok(holder.holder.batches.length <= 2, `sent all the same: ${holder.holder.batches.join(", ")}`);
+  assert.ok(holder.holder.batches.length <= 2, `batches sent despite the abort: ${holder.holder.batches.join(", ")}`);
 });
 
-test("storeSmall: a batch is bounded in bytes, and one blob beyond the bound travels alone", async () => {
+test("storeSmall: a batch is limited in bytes, and a blob above the limit is sent alone", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const blobs = [3, 3, 3, 8].map((mib) => Buffer.alloc(mib * 1024 * 1024, mib));
@@ -80,7 +80,7 @@ test("storeSmall: a batch is bounded in bytes, and one blob beyond the bound tra
   );
 });
 
-test("storeSmall: a blob that arrives damaged fails alone", async () => {
+test("storeSmall: a blob that arrives damaged does not fail the rest of its batch", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const good = bytesOf("good");
@@ -92,7 +92,7 @@ test("storeSmall: a blob that arrives damaged fails alone", async () => {
   assert.ok(results[1].status === "rejected" && hasCode(results[1].reason, "digest-mismatch"));
 });
 
-test("storeSmall: a peer gets the checksums that are known, and an older door, which sends none, is served", async () => {
+test("storeSmall: known checksums are sent, and the peer also serves an older coordinator that sends none", async () => {
   const { cluster, coordinator, holder } = await pair();
   const client = coordinator.client();
   const [one, other, last] = [bytesOf("one"), bytesOf("other"), bytesOf("last")];
@@ -111,7 +111,7 @@ test("storeSmall: a peer gets the checksums that are known, and an older door, w
   assert.deepEqual(holder.holder.checksums, [0xffffffff, undefined, undefined]);
 });
 
-test("storeSmall: the size of the facts is the size of the bytes, or it is a bug", async () => {
+test("storeSmall: a declared size that differs from the byte count violates an invariant", async () => {
   const { coordinator, holder } = await pair();
   const facts = { ...blobInfoOf(bytesOf("four")), sizeBytes: 5 };
   await assert.rejects(storeOne(coordinator.client(), holder.id, facts, bytesOf("four")), InvariantError);

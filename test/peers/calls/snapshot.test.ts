@@ -6,7 +6,7 @@ import { type SnapshotChunk, type SnapshotCursor } from "../../../node/peers/typ
 import { ok } from "../support/nodes.ts";
 import { alwaysRespond, bytesOf, failsWith, pair, startFakePeer } from "../support/pair.ts";
 
-test("snapshotChunk: cursor and rows arrive as they were given, whatever their bytes", async () => {
+test("snapshotChunk: cursors and rows with arbitrary bytes arrive unchanged", async () => {
   const asked: (SnapshotCursor | undefined)[] = [];
   const chunk: SnapshotChunk = {
     session: "0123456789abcdef".repeat(2),
@@ -30,7 +30,7 @@ test("snapshotChunk: cursor and rows arrive as they were given, whatever their b
   assert.deepEqual(asked, [undefined, cursor]);
 });
 
-test("snapshotChunk: a chunk that arrives damaged counts as a broken connection, to be asked for again", async () => {
+test("snapshotChunk: a damaged chunk fails like a broken connection, so that it is retried", async () => {
   const { cluster, coordinator, holder } = await pair();
   const bytes = encodeSnapshotChunk({
     session: "00".repeat(16),
@@ -44,7 +44,7 @@ test("snapshotChunk: a chunk that arrives damaged counts as a broken connection,
   await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), failsWith("peer-unreachable"));
 });
 
-test("snapshotChunk: a chunk with a flipped bit, or cut short, is refused", () => {
+test("snapshotChunk: a chunk that is truncated or has a flipped bit is rejected", () => {
   const chunk = {
     session: "00".repeat(16),
     applied: logIndex(7),
@@ -63,7 +63,7 @@ test("snapshotChunk: a chunk with a flipped bit, or cut short, is refused", () =
     assert.equal(decodeSnapshotChunk(bytes.subarray(0, size)), undefined);
 });
 
-test("snapshotChunk: nodes of the first releases of this wire understand a chunk, and are understood", async () => {
+test("snapshotChunk: chunks are compatible in both directions with the first releases of this wire protocol", async () => {
   const chunk = {
     session: "00".repeat(16),
     applied: logIndex(7),
@@ -72,7 +72,7 @@ test("snapshotChunk: nodes of the first releases of this wire understand a chunk
     last: true,
   };
   const { cluster, coordinator, holder } = await pair();
-  // They take nothing behind the rows.
+  // Those releases accept no bytes after the rows.
   const bytes = encodeSnapshotChunk({ ...chunk, through: bytesOf("k"), same: [] });
   assert.equal(bytes.length, 4 + 1 + 16 + 8 + 8 + 4 + (4 + 4 + 1 + 5));
   await startFakePeer(cluster, holder.id, alwaysRespond(null, bytes));

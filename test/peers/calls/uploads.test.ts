@@ -19,7 +19,7 @@ const facts: UploadInfo = {
   metadata: "name YQ==",
 };
 
-/** A peer whose uploads answer with `state`, and what they were asked. */
+/** A peer that responds to upload calls with `state`, and records the requests. */
 async function peer(state: Partial<UploadState> = {}) {
   const asked: unknown[] = [];
   const parts: (Pick<UploadPart, "offset" | "checksum"> & { readonly bytes: string })[] = [];
@@ -49,7 +49,7 @@ async function peer(state: Partial<UploadState> = {}) {
   };
 }
 
-test("Uploads of a peer: what is asked arrives there as it was meant, and the answer comes back", async () => {
+test("Remote uploads: requests and responses arrive unchanged", async () => {
   const end = { type: "refused", code: "precondition-failed", detail: "it is there" } as const;
   const { remote, key, asked, parts } = await peer({ end });
   assert.deepEqual((await remote.create(facts)).end, end);
@@ -67,14 +67,14 @@ test("Uploads of a peer: what is asked arrives there as it was meant, and the an
 
 const codes: readonly ErrorCode[] = ["upload-not-found", "upload-conflict", "checksum-mismatch", "not-enough-space"];
 for (const code of [...codes, "too-many-requests", "invalid-header", "size-mismatch"] as const) {
-  test(`Uploads of a peer: ${code} means the same here`, async () => {
+  test(`Remote uploads: ${code} is passed on to the caller`, async () => {
     const { remote, key, uploads } = await peer();
     Object.assign(uploads, { status: () => Promise.reject(new DepositoError(code, "why")) });
     await assert.rejects(remote.status(key), failsWith(code));
   });
 }
 
-test("Uploads of a peer: what the client did wrong is said as if this node had seen it", async () => {
+test("Remote uploads: a client error keeps its message, as if it had occurred locally", async () => {
   const { remote, key, uploads } = await peer();
   const wrong = new DepositoError("checksum-mismatch", "the part has another checksum");
   Object.assign(uploads, { status: () => Promise.reject(wrong) });

@@ -8,7 +8,7 @@ import { alwaysRespond, bytesOf, failsWith, neverAborted, pair, startFakePeer } 
 
 const blobs = ["one", "two", "three"].map((text) => blobInfoOf(bytesOf(text)));
 
-test("Proofs: a peer is told which replicas to read, and its verdicts come back in their order", async () => {
+test("verify: the peer gets the replicas to check, and its results come back in the same order", async () => {
   const asked: BlobInfo[] = [];
   const { coordinator, holder } = await pair({
     prove: async (facts) => {
@@ -20,7 +20,7 @@ test("Proofs: a peer is told which replicas to read, and its verdicts come back 
   assert.deepEqual(asked, blobs);
 });
 
-test("Proofs: a holder stops reading when its peer has gone", async () => {
+test("verify: the holder stops reading when the caller aborts", async () => {
   const begun = Promise.withResolvers<void>();
   const stopped = Promise.withResolvers<void>();
   const { coordinator, holder } = await pair({
@@ -40,7 +40,7 @@ test("Proofs: a holder stops reading when its peer has gone", async () => {
   assert.deepEqual(holder.fatal, []);
 });
 
-test("Proofs: a question about too many replicas, and an answer about too few, are refused", async () => {
+test("verify: a request with too many replicas, and a response with too few results, are rejected", async () => {
   const { cluster, coordinator, holder } = await pair();
   const many = Array.from({ length: maxBlobsPerRead + 1 }, () => blobs[0] as BlobInfo);
   await assert.rejects(coordinator.client().verify(holder.id, many, neverAborted), DepositoError);

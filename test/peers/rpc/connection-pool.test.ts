@@ -26,7 +26,7 @@ interface RequestContext {
   readonly send: (frame: EncodedFrame) => void;
 }
 
-/** A door, and a member in whose place the test answers each call. */
+/** A coordinator, and a fake peer whose responses the test supplies. */
 async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock) {
   const { cluster, coordinator, holder } = await pair();
   const sockets: Socket[] = [];
@@ -51,7 +51,7 @@ async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock
 
 const stored = (number: number, staged = 5) => encodeMessage("answer", number, [staged]);
 
-test("Call lines: all small calls to a peer share one connection, and answers may overtake each other", async () => {
+test("Connection pool: all small calls to a peer share one connection, and responses may arrive out of order", async () => {
   const waiting: RequestContext[] = [];
   const { client, holder, connections } = await answeredBy((asked) => {
     waiting.push(asked);
@@ -64,7 +64,7 @@ test("Call lines: all small calls to a peer share one connection, and answers ma
   assert.equal(connections(), 1);
 });
 
-test("Call lines: a connection cut in the middle of an answer fails what was asked, and the next call dials anew", async () => {
+test("Connection pool: a connection cut in the middle of a response fails the call, and the next call reconnects", async () => {
   let isCut = false;
   const { store, connections } = await answeredBy(({ number, socket, send }) => {
     if (isCut) return send(stored(number));
@@ -76,7 +76,7 @@ test("Call lines: a connection cut in the middle of an answer fails what was ask
   assert.equal(connections(), 2);
 });
 
-test("Call lines: an answer that comes after its call was given up answers no other", async () => {
+test("Connection pool: a late response to a timed-out call is not matched to another call", async () => {
   const clock = new ManualClock();
   let late: number | undefined;
   const { store, connections } = await answeredBy(({ number, send }) => {
@@ -90,10 +90,10 @@ test("Call lines: an answer that comes after its call was given up answers no ot
   }, clock);
   await assert.rejects(store(), failsWith("peer-unreachable"));
   assert.equal(await store(), 5);
-  assert.equal(connections(), 1, "a slow disk is no reason to hang up");
+  assert.equal(connections(), 1, "a slow disk does not close the connection");
 });
 
-test("Call lines: a connection that carries nothing any more is given up, and the next call dials anew", async () => {
+test("Connection pool: an unresponsive connection is closed, and the next call reconnects", async () => {
   const clock = new ManualClock();
   const { store, connections } = await answeredBy(({ number, send }) => {
     if (connections() === 1) clock.advance(10_000);
@@ -104,12 +104,12 @@ test("Call lines: a connection that carries nothing any more is given up, and th
   assert.equal(connections(), 2);
 });
 
-test("Call lines: an answer larger than any may be ends the connection", async () => {
+test("Connection pool: an oversized response closes the connection", async () => {
   const { store } = await answeredBy(({ socket }) => socket.write(Buffer.from("7fffffff09", "hex")));
   await assert.rejects(store(), failsWith("peer-unreachable"));
 });
 
-test("Call lines: a read with other bytes than asked for is refused, and one that is aborted waits for nothing", async () => {
+test("Connection pool: a read response of the wrong length is rejected, and an aborted read fails immediately", async () => {
   const reader = new AbortController();
   const reason = new Error("the client went away");
   let reads = 0;
@@ -124,7 +124,7 @@ test("Call lines: a read with other bytes than asked for is refused, and one tha
   await assert.rejects(read(), reason);
 });
 
-test("Call lines: one that was used for a long call is used again, and closed when nothing needs it", async () => {
+test("Connection pool: a connection for long calls is reused, and closed once idle", async () => {
   const clock = new ManualClock();
   const closed = Promise.withResolvers<void>();
   const { client, holder, connections } = await answeredBy(({ number, socket, send }) => {
@@ -139,7 +139,7 @@ test("Call lines: one that was used for a long call is used again, and closed wh
   assert.equal(connections(), 2);
 });
 
-test("Call lines: a peer that is given up while it is dialed, or works, fails all that waits for it", async () => {
+test("Connection pool: abortCalls fails pending calls, whether the peer is being dialed or is processing them", async () => {
   const { store, client, holder } = await answeredBy(() => client.abortCalls(holder.id));
   const dialed = store();
   client.abortCalls(holder.id);
@@ -147,15 +147,18 @@ test("Call lines: a peer that is given up while it is dialed, or works, fails al
   await assert.rejects(store(), failsWith("peer-unreachable"));
 });
 
-test("Call lines: a call that begins in the moment in which its peer is given up fails at once", async () => {
+test("Connection pool: a call that starts in the same tick as abortCalls fails immediately", async () => {
   const { client, holder } = await answeredBy(({ number, send }) => send(encodeMessage("answer", number, null)));
   await client.discard(holder.id, [newBlobId()]);
   const discarding = client.discard(holder.id, [newBlobId()]);
   client.abortCalls(holder.id);
-  await assert.rejects(discarding, (error) => failsWith("peer-unreachable")(error) && /is silent/.test(String(error)));
+  await assert.rejects(
+    discarding,
+    (error) => failsWith("peer-unreachable")(error) && /stopped responding/.test(String(error)),
+  );
 });
 
-test("Call lines: why a holder could not is told, but for its mistakes, and the stream goes on", async () => {
+test("Connection pool: a holder's errors are returned, unexpected ones without detail, and later calls succeed", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const store = () => storeOne(client, holder.id, blobInfoOf(bytes), bytes);
@@ -168,7 +171,7 @@ test("Call lines: why a holder could not is told, but for its mistakes, and the 
   assert.deepEqual(holder.fatal, []);
 });
 
-test("Call lines: a node that stops ends them, and is unreachable from then on", async () => {
+test("Connection pool: a node that stops closes its connections and is then unreachable", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   await storeOne(client, holder.id, blobInfoOf(bytes), bytes);
@@ -177,7 +180,7 @@ test("Call lines: a node that stops ends them, and is unreachable from then on",
     await assert.rejects(client.discard(holder.id, [blobInfoOf(bytes).blobId]), failsWith("peer-unreachable"));
 });
 
-/** A line whose other end a test plays, with one call on it that must be answered within ten seconds. */
+/** A connection whose remote end the test controls, with one call that times out after ten seconds. */
 function playedCall() {
   const clock = new ManualClock();
   let events: ConnectionEvents | undefined;
@@ -195,7 +198,7 @@ function playedCall() {
   return { clock, events: ok(events), hear, answer: awaitResponse(call, 10_000) };
 }
 
-test("Call lines: the time for an answer does not begin before the call has arrived, however slow the link is", async () => {
+test("Connection pool: a call does not time out while its bytes are still moving, however slow the link is", async () => {
   const { clock, events, hear, answer } = playedCall();
   for (const moves of [() => events.drained?.(), () => hear("working", 0), () => events.receiving?.(1)])
     for (let times = 0; times < 5; times += 1) {
@@ -208,7 +211,7 @@ test("Call lines: the time for an answer does not begin before the call has arri
   assert.equal((await answer).args, "stored");
 });
 
-test("Call lines: an answer that is ready and waits for the link is waited for; a peer that only works on is not", async () => {
+test("Connection pool: a response queued behind a slow link extends the timeout, but a plain keep-alive does not", async () => {
   const { clock, events, hear, answer } = playedCall();
   const failed = assert.rejects(answer, failsWith("peer-unreachable"));
   hear("working", 1);
@@ -221,7 +224,7 @@ test("Call lines: an answer that is ready and waits for the link is waited for; 
   await failed;
 });
 
-/** Whether a call is given up in time, while `eachSecond` happens on its connection, which takes all bytes and answers nothing. */
+/** Whether a call times out on a connection that accepts all bytes and never responds, while `eachSecond` runs. */
 async function isGivenUp(eachSecond: (line: CallConnection, socket: Duplex) => void): Promise<boolean> {
   const clock = new ManualClock();
   const socket = new Duplex({ read: () => undefined, write: (_chunk, _encoding, taken) => taken() });
@@ -240,11 +243,11 @@ async function isGivenUp(eachSecond: (line: CallConnection, socket: Duplex) => v
   return isOver;
 }
 
-test("Call lines: further calls show nothing of a connection that carries none", async () => {
+test("Connection pool: sending more calls on a dead connection does not extend the timeout", async () => {
   assert.ok(await isGivenUp((line) => line.call("store", [])));
 });
 
-test("Call lines: an answer of which a byte comes now and then is given up", async () => {
+test("Connection pool: a response that trickles in byte by byte times out", async () => {
   const answer = Buffer.concat(encodeMessage("answer", 1, "stored", [Buffer.alloc(100)]));
   const pieces = [answer.subarray(0, 50), ...Array.from(answer.subarray(50), (byte) => Buffer.of(byte))];
   assert.ok(await isGivenUp((_, socket) => socket.push(pieces.shift())));

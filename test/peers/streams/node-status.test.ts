@@ -11,7 +11,7 @@ import { nodeId } from "../support/nodes.ts";
 
 const packr = new Packr({ useRecords: false });
 
-test("Statuses: what is one comes back, with its checkpoint or without, and anything else is none", () => {
+test("Statuses: a valid status round-trips with or without its optional fields, and an invalid one is rejected", () => {
   const leading: ConsensusReport = {
     ...idleFollower,
     role: "leader",
@@ -27,7 +27,7 @@ test("Statuses: what is one comes back, with its checkpoint or without, and anyt
   for (const each of [status, { ...status, checkpoint: undefined, scrub: undefined, door: undefined }])
     assert.deepEqual(decodeStatus(encodeStatus(each)), each);
   const newer = packr.pack({ ...status, surplus: 1 });
-  assert.deepEqual(decodeStatus(newer), status, "a node of a newer build says more");
+  assert.deepEqual(decodeStatus(newer), status, "extra fields from a newer build are ignored");
   for (const other of [
     { ...status, node: "N1" },
     { ...status, term: -1 },
@@ -39,17 +39,14 @@ test("Statuses: what is one comes back, with its checkpoint or without, and anyt
   assert.equal(decodeStatus(Buffer.of(0xc1)), undefined);
 });
 
-test("Statuses: of what a newer release says in its own way, the rest of the status is kept", () => {
+test("Statuses: fields in a newer release's format are dropped, and the rest of the status is kept", () => {
   const follower = { node: nodeId("n2"), matchIndex: logIndex(4), state: "snapshot", isActive: false } as const;
   const status = nodeStatus(nodeId("n1"), { consensus: { ...idleFollower, followers: [follower] } });
   const newer: readonly [object, object][] = [
     [{ scrub: { roundStartedAt: 7, cursor: "no blob id" } }, { scrub: undefined }],
-    [{ coordinator: { atMs: 1, deposits: { below: 1 }, retrievals: [] } }, { coordinator: undefined }],
-    [{ coordinator: { atMs: 1, deposits: [1.5], retrievals: [] } }, { coordinator: undefined }],
-    [
-      { coordinator: { atMs: 1, deposits: [], retrievals: Array.from({ length: 65 }, () => 0) } },
-      { coordinator: undefined },
-    ],
+    [{ door: { atMs: 1, deposits: { below: 1 }, retrievals: [] } }, { door: undefined }],
+    [{ door: { atMs: 1, deposits: [1.5], retrievals: [] } }, { door: undefined }],
+    [{ door: { atMs: 1, deposits: [], retrievals: Array.from({ length: 65 }, () => 0) } }, { door: undefined }],
     [{ checkpoint: { index: 8, digest: "blake3:00" } }, { checkpoint: undefined }],
     [{ build: "3.0.0" }, { build: undefined }],
     [{ promises: [1, 2] }, { promises: undefined }],
@@ -60,13 +57,13 @@ test("Statuses: of what a newer release says in its own way, the rest of the sta
     assert.deepEqual(decodeStatus(packr.pack({ ...status, ...said })), { ...status, ...kept }, JSON.stringify(said));
 });
 
-test("Statuses: peers understand a node whose file system grows without a limit, and says it has 8 EiB", () => {
+test("Statuses: a status round-trips when an unlimited file system reports 8 EiB of free space", () => {
   const freeBytes = freeBytesOf({ bsize: 1_048_576, frsize: 1_048_576, bavail: 8_796_093_022_206, files: 0, ffree: 0 });
   const status = nodeStatus(nodeId("n1"), { freeBytes });
   assert.deepEqual(decodeStatus(encodeStatus(status)), status);
 });
 
-test("Statuses: what the leader of five busy nodes tells once a second, its door included, is below 1.5 KiB", () => {
+test("Statuses: the status that the leader of five busy nodes sends each second is below 1.5 KiB, traffic included", () => {
   const most = Number.MAX_SAFE_INTEGER;
   const matchIndex = logIndex(most);
   const millions = emptyHistogram().map((_, place) => (place < 20 ? 5_000_000 : 0));

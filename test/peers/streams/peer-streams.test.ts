@@ -27,12 +27,12 @@ async function connectedPair(): Promise<{ cluster: PeerCluster; one: TestNode; t
   const cluster = new PeerCluster();
   const one = await start(cluster, "n1");
   const two = await start(cluster, "n2");
-  // n1 started before it knew of n2, as a node that learns of a new member does.
+  // n1 started before it knew of n2, like a node that learns of a new member.
   await Promise.all([one.events.until("connected"), two.events.until("connected")]);
   return { cluster, one, two };
 }
 
-test("Streams: each node sends to the other, in order, over streams they dialed themselves", async () => {
+test("Streams: each node sends frames in order over the stream that it dialed", async () => {
   const { one, two } = await connectedPair();
   for (let round = 0; round < 1_000; round += 1) assert.equal(one.streams.send(two.id, heartbeat(round)), true);
   two.streams.send(one.id, heartbeat(7));
@@ -69,7 +69,7 @@ test("Streams: a frame to a node without a stream is dropped and counted", async
   assert.match(await metrics.metrics(), /deposito_peer_connected\{peer="n2"\} 0/);
 });
 
-test("Streams: a killed process is refused at once, not after it was silent, and found again when it returns", async () => {
+test("Streams: a killed peer is reported as refused without waiting for a timeout, and reconnected when it returns", async () => {
   const cluster = new PeerCluster();
   const one = await start(cluster, "n1");
   const n2 = cluster.add("n2");
@@ -81,7 +81,7 @@ test("Streams: a killed process is refused at once, not after it was silent, and
   child.stdin.end(JSON.stringify({ self: n2, members }));
   ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port: await portOf(child) };
   await one.events.until("connected");
-  // A stream that lived is dialed anew at once: this is the one to be killed.
+  // Only a stream that stayed open for a while is redialed immediately.
   await settled(one);
 
   child.kill("SIGKILL");
@@ -101,13 +101,13 @@ async function portOf(child: ChildProcess): Promise<number> {
   return Number(line.toString());
 }
 
-/** Until the stream has been open for so long that its end is the peer's own. */
+/** Waits until the stream has been open long enough for a disconnect to be attributed to the peer. */
 async function settled(node: TestNode): Promise<void> {
   await new Promise<void>((resolve) => systemClock.after(150, resolve));
   assert.equal(node.events.count("disconnected"), 0);
 }
 
-test("Streams: a peer that only ever refused is not reported as gone", async () => {
+test("Streams: a peer that has never been connected is not reported as refused", async () => {
   const cluster = new PeerCluster();
   cluster.add("n1");
   cluster.add("n2");
@@ -120,7 +120,7 @@ test("Streams: a peer that only ever refused is not reported as gone", async () 
   assert.deepEqual(one.events.all, []);
 });
 
-test("Streams: who is refused for good says why in its log, once", async () => {
+test("Streams: a node that is refused permanently logs the reason once", async () => {
   const cluster = new PeerCluster();
   const id = cluster.add("n1");
   await start(cluster, "n2", { peerEncryption: "required" });
@@ -131,12 +131,12 @@ test("Streams: who is refused for good says why in its log, once", async () => {
     told.resolve(line);
   };
   streamsOf(cluster, id, { peerEncryption: "off", logger: pino({ level: "info" }, { write }) });
-  assert.match(await told.promise, /"peer":"n2".*only encrypted connections are taken.*stream refused/);
+  assert.match(await told.promise, /"peer":"n2".*this port accepts only encrypted connections.*stream refused/);
   await new Promise<void>((resolve) => systemClock.after(600, resolve)); // one more attempt
   assert.equal(lines.length, 1);
 });
 
-test("Streams: a peer that stays out of reach is named in the log with the reason, once, and when it is back", async () => {
+test("Streams: an unreachable peer is logged once with the reason, and again when it is back", async () => {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const { server, port } = await rawServer(() => {});
@@ -163,7 +163,7 @@ test("Streams: a peer that stays out of reach is named in the log with the reaso
   assert.deepEqual(told.slice(1), ["peer reached again"]);
 });
 
-test("Streams: a peer that stops reading gets frames up to the bound, then they are dropped", async () => {
+test("Streams: frames to a peer that stops reading are queued up to the limit, then dropped", async () => {
   const cluster = new PeerCluster();
   cluster.add("n1");
   const n2 = cluster.add("n2");
@@ -178,7 +178,7 @@ test("Streams: a peer that stops reading gets frames up to the bound, then they 
   await one.events.until("connected");
   const frame: PeerFrame = { type: "proposals", proposals: [Buffer.alloc(60_000)] };
   let sent = 0;
-  // What the kernel takes comes before what is queued here; it takes a few MiB.
+  // The kernel buffers a few MiB before the queue starts to fill.
   for (let round = 0; round < 500 && one.streams.send(n2, frame); round += 1) {
     sent += 1;
     await new Promise(setImmediate);
@@ -187,7 +187,7 @@ test("Streams: a peer that stops reading gets frames up to the bound, then they 
   assert.equal(one.streams.isConnected(n2), true);
 });
 
-test("Streams: a frame of an impossible length closes the connection, and a status in another's name reaches no listener", async () => {
+test("Streams: an invalid frame length closes the connection, and a status for another node is not delivered", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
@@ -198,7 +198,7 @@ test("Streams: a frame of an impossible length closes the connection, and a stat
   assert.deepEqual(two.events.all, []);
 });
 
-test("Streams: what the next release may send besides leaves the stream open, and what is understood arrives", async () => {
+test("Streams: unknown frames from a newer release leave the stream open, and known frames are delivered", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
@@ -219,11 +219,11 @@ test("Streams: what the next release may send besides leaves the stream open, an
   );
 });
 
-test("Streams: what a node sends after another incarnation of its id was taken in reaches no listener", async () => {
+test("Streams: frames from a node are not delivered after a new incarnation has replaced it", async () => {
   const { cluster, one, two } = await connectedPair();
   one.streams.send(two.id, heartbeat(1));
   await two.events.until("frame");
-  // Only n2 knows of it so far; n1 is a process that was paused meanwhile, and goes on.
+  // Only n2 knows of the new incarnation. n1 acts like a process that was paused and then resumed.
   const former = ok(cluster.members.get(one.id));
   cluster.members.set(one.id, { ...former, incarnation: newIncarnation() });
   one.streams.send(two.id, heartbeat(2));
@@ -231,13 +231,13 @@ test("Streams: what a node sends after another incarnation of its id was taken i
   assert.equal(two.events.count("frame"), 1);
 });
 
-test("Streams: who dials again replaces the former stream", async () => {
+test("Streams: a new stream from a peer replaces its previous stream", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
   const former = await dial(cluster, two, cluster.directory(n1));
   former.write(Buffer.concat(encodeStreamFrame({ type: "ping" })));
-  await once(former, "data"); // it is served
+  await once(former, "data"); // the stream is established
   const formerClosed = once(former, "close");
   const next = await dial(cluster, two, cluster.directory(n1));
   await formerClosed;
@@ -245,12 +245,12 @@ test("Streams: who dials again replaces the former stream", async () => {
   await two.events.until("frame");
 });
 
-test("Streams: a peer that accepts and then stays silent is dialed anew", async () => {
+test("Streams: a peer that accepts and then stays silent is redialed", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const n2 = cluster.add("n2");
   const two = await start(cluster, "n2");
-  // Lets nothing back after the handshake, as a frozen process or a cut cable does.
+  // Forwards no responses after the handshake, like a frozen process or a cut cable.
   const { port } = await rawServer((socket) => {
     const onward = connect((two.server.address() as AddressInfo).port, "127.0.0.1");
     atEnd(() => onward.destroy());
@@ -268,7 +268,7 @@ test("Streams: a peer that accepts and then stays silent is dialed anew", async 
   );
 });
 
-test("Streams: bytes that arrive are answered before their frame is whole, so that a slow link does not look dead", async () => {
+test("Streams: a partly received frame triggers keep-alives, so that a slow link does not look dead", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const clock = new ManualClock();
@@ -287,7 +287,7 @@ test("Streams: bytes that arrive are answered before their frame is whole, so th
   assert.equal(two.events.count("frame"), 0);
 });
 
-test("Streams: a peer that left the directory has no stream any more, and one whose address is not known yet is dialed later", async () => {
+test("Streams: a peer's stream is closed when it leaves the directory, and dialing is retried until it becomes possible", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
@@ -316,14 +316,14 @@ test("Streams: a peer that left the directory has no stream any more, and one wh
   assert.deepEqual(
     events.all.map(({ type }) => type),
     ["connected"],
-    "its end was this node's own decision",
+    "a local close is not reported as a disconnect",
   );
   cluster.members.set(two.id, former);
   clock.advance(1_000);
   await events.until("connected", 2);
 });
 
-test("Streams: a node that was added again on another machine is found there, whatever the configuration says", async () => {
+test("Streams: a node re-added on another machine is dialed there, despite its configured address", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const { id: n2 } = await start(cluster, "n2");
@@ -339,7 +339,7 @@ test("Streams: a node that was added again on another machine is found there, wh
   await events.until("connected");
 });
 
-test("Streams: what an acceptor says besides its pongs shows that it is there, and reaches no listener", async () => {
+test("Streams: frames other than pongs from the acceptor count as signs of life, but are not delivered", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const n2 = cluster.add("n2");
@@ -358,7 +358,7 @@ test("Streams: what an acceptor says besides its pongs shows that it is there, a
   );
 });
 
-test("Streams: a handler that closes the streams is given none of the frames that came behind", async (t) => {
+test("Streams: a handler that closes the streams gets no further frames", async (t) => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
@@ -368,10 +368,10 @@ test("Streams: a handler that closes the streams is given none of the frames tha
   await once(socket, "close");
   assert.equal(handler.mock.callCount(), 1);
   const late = await dial(cluster, two, cluster.directory(n1));
-  if (!late.destroyed) await once(late, "close"); // who stops accepts no more
+  if (!late.destroyed) await once(late, "close"); // closed streams accept no new connections
 });
 
-test("Streams: every status arrives as it was sent, whether it travels whole or as an update", async () => {
+test("Streams: every status arrives unchanged, whether it is sent in full or as an update", async () => {
   const { one, two } = await connectedPair();
   const coordinator = { atMs: 1.5, deposits: [1], retrievals: [] };
   const statuses = [
@@ -379,8 +379,8 @@ test("Streams: every status arrives as it was sent, whether it travels whole or 
     { freeBytes: 2 },
     { wallMs: 5, door: coordinator },
     { wallMs: 6, door: { ...coordinator, atMs: 2.5 }, freeBytes: 3 },
-    { wallMs: 7, coordinator: { ...coordinator, deposits: [2] } },
-    { wallMs: 8, coordinator: { ...coordinator, deposits: [2] } },
+    { wallMs: 7, door: { ...coordinator, deposits: [2] } },
+    { wallMs: 8, door: { ...coordinator, deposits: [2] } },
   ].map((fields) => nodeStatus(one.id, fields));
   for (const status of statuses) one.streams.send(two.id, { type: "status", status });
   await two.events.until("frame", statuses.length);
@@ -394,7 +394,7 @@ for (const [version, second] of [
   [2, frameTypes.status],
   [wireVersion, frameTypes["status-update"]],
 ] as const)
-  test(`Streams: an unchanged status is an update only for a peer that understands it: version ${version}`, async () => {
+  test(`Streams: an unchanged status is sent as an update only if the peer supports that: version ${version}`, async () => {
     const cluster = new PeerCluster();
     const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
     const { events, options } = streamOptionsOf(cluster, n1);
@@ -415,7 +415,7 @@ for (const [version, second] of [
     assert.deepEqual(types, [frameTypes.status, second]);
   });
 
-test("Streams: an update that is malformed, or follows no status that was understood, is passed over", async () => {
+test("Streams: an update is ignored if it is malformed or does not follow a valid status", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PingSchedule } from "../../../node/peers/streams/ping-schedule.ts";
 
-/** The actions of a settled schedule at its next ticks, up to giving up; `between` runs after each. */
+/** The actions of an established schedule at its next ticks, up to "give-up". `between` runs after each tick. */
 function actions(between: (schedule: PingSchedule, action: string) => void): string {
   const schedule = new PingSchedule(2);
   schedule.tick();
@@ -16,21 +16,21 @@ function actions(between: (schedule: PingSchedule, action: string) => void): str
   return all.join(" ");
 }
 
-test("Pings: an idle stream to a peer that is heard is pinged at every fifth tick", () => {
+test("Pings: an idle stream to an active peer is pinged every fifth tick", () => {
   const both = actions((schedule, action) =>
     action === "ping" ? schedule.noteResponse() : schedule.notePeerActivity(),
   );
   assert.equal(both, "skip skip skip skip ping skip skip");
 });
 
-test("Pings: a peer that falls silent is given up at the third tick, and only after a ping", () => {
+test("Pings: a silent peer times out at the third tick, and only after a ping", () => {
   assert.equal(
     actions(() => undefined),
     "skip ping give-up",
   );
 });
 
-test("Pings: a broken stream is given up although the peer's own works, and sooner if it is used", () => {
+test("Pings: a broken stream times out even if the peer's own stream works, and sooner if it carries traffic", () => {
   assert.equal(
     actions((schedule) => schedule.notePeerActivity()),
     "skip skip skip skip ping ping give-up",

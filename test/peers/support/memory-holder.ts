@@ -1,3 +1,5 @@
+/** An in-memory `LocalHolder` for the peer tests. */
+
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
@@ -6,22 +8,22 @@ import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/local-holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
-/** A node's disk in memory: keeps what it is given, checks every digest, and can be told to misbehave as disks do. */
+/** Stores blobs in memory, verifies every digest, and can inject disk faults. */
 export class MemoryHolder implements LocalHolder {
   readonly blobs = new Map<BlobId, { readonly info: BlobInfo; readonly bytes: Buffer; readonly staged: Staged }>();
-  /** How many blobs each call of `storeSmall` brought. */
+  /** The number of blobs in each `storeSmall` call. */
   readonly batches: number[] = [];
-  /** What came with each blob of them. */
+  /** The checksum that came with each small or linked blob. */
   readonly checksums: (number | undefined)[] = [];
   readonly pulls: { readonly from: NodeId; readonly info: BlobInfo }[] = [];
   aborted = 0;
-  /** Thrown by everything that would store. */
+  /** If set, every operation that stores a blob throws this. */
   refuseWith: Error | undefined;
   /** Awaited before each chunk is written. */
   beforeWrite: () => Promise<void> = async () => {};
   beforeCommit: () => Promise<void> = async () => {};
   beforePull: () => Promise<void> = async () => {};
-  /** Reads of more bytes than this end with `blob-damaged` after them. */
+  /** Reads fail with `blob-damaged` after this many bytes. */
   damagedAfterBytes = Number.POSITIVE_INFINITY;
   /** Bytes of streamed blobs are counted and hashed, but not kept. */
   discardBytes = false;

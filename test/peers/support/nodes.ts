@@ -1,3 +1,5 @@
+/** Test nodes with a real peer port, streams and client on loopback, and in-memory services behind them. */
+
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import type { AddressInfo, Server } from "node:net";
@@ -34,7 +36,7 @@ import { MemoryHolder } from "./memory-holder.ts";
 export const testClusterId: ClusterId = ok(parseClusterId("11111111-2222-3333-4444-555555555555"));
 export const secret = "the secret of this group";
 
-/** The value, which must be there. */
+/** Returns the value, or throws if it is undefined. */
 export function ok<T>(value: T | undefined): T {
   if (value === undefined) throw new Error("no value");
   return value;
@@ -49,7 +51,7 @@ export function blobInfoOf(bytes: Uint8Array, blobId: BlobId = newBlobId()): Blo
   return { blobId, sizeBytes: bytes.length, sha256 };
 }
 
-/** A group as every node in a test sees it: who belongs to it, and where each listens. */
+/** The members and their addresses, shared by all nodes of a test. */
 export class PeerCluster {
   readonly clusterId: ClusterId | undefined = testClusterId;
   readonly members = new Map<NodeId, { incarnation: Incarnation; address: Address }>();
@@ -60,7 +62,7 @@ export class PeerCluster {
     return id;
   }
 
-  /** The group as `self` sees it; `overrides` make it see itself otherwise. */
+  /** The cluster as `self` sees it. `overrides` changes its own identity. */
   directory(self: NodeId, overrides: Partial<PeerDirectory["self"]> = {}): PeerDirectory {
     const identity = { nodeId: self, incarnation: ok(this.members.get(self)).incarnation, clusterId: this.clusterId };
     return {
@@ -97,7 +99,7 @@ interface ClientOptions {
 }
 
 export interface NodeOverrides {
-  /** Of the peer port. */
+  /** The clock of the peer port. */
   readonly clock?: Clock;
   readonly streamClock?: Clock;
   readonly holder?: LocalHolder;
@@ -126,7 +128,7 @@ const noUploads: UploadHolder = {
   remove: rejectNotFound,
 };
 
-/** Starts one node of the group: its peer port, and its streams to the others. */
+/** Starts one node of the cluster: its peer port, and its streams to the others. */
 export async function startNode(cluster: PeerCluster, id: NodeId, overrides: NodeOverrides = {}): Promise<TestNode> {
   const directory = overrides.directory ?? cluster.directory(id);
   const holder = new MemoryHolder(id);
@@ -205,7 +207,7 @@ export type RecordedEvent =
   | { readonly type: "frame"; readonly from: NodeId; readonly frame: PeerFrame }
   | { readonly type: "connected" | "silent" | "disconnected" | "refused"; readonly peer: NodeId };
 
-/** Everything that happened on a node's streams, to be awaited. */
+/** Records the events on a node's streams, and lets a test wait for them. */
 export class RecordedEvents implements PeerStreamEvents {
   readonly all: RecordedEvent[] = [];
   #waiters: (() => void)[] = [];

@@ -1,3 +1,5 @@
+/** Helpers for the peer tests: a pair of connected nodes, fake peers, and cleanup. */
+
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, createServer as createSocketServer, type Server, type Socket } from "node:net";
@@ -18,14 +20,14 @@ import {
 import { ManualClock } from "../../support/manual-clock.ts";
 import { type NodeOverrides, nodeId, ok, PeerCluster, secret, startNode, type TestNode } from "./nodes.ts";
 
-/** Done when the test that asks for it has ended, or the file where none runs. */
+/** Runs `cleanup` after the current test, or after the file if no test is running. */
 export function atEnd(cleanup: () => unknown): void {
   after(async () => {
     await cleanup();
   });
 }
 
-/** A node of the group, which takes it in if it does not know it yet. */
+/** Starts a node, adding it to the cluster if it is not a member yet. */
 export async function start(cluster: PeerCluster, name: string, overrides?: NodeOverrides): Promise<TestNode> {
   const id = cluster.members.has(nodeId(name)) ? nodeId(name) : cluster.add(name);
   const node = await startNode(cluster, id, overrides);
@@ -33,7 +35,7 @@ export async function start(cluster: PeerCluster, name: string, overrides?: Node
   return node;
 }
 
-/** A door and a holder of the same group. */
+/** Starts a coordinator and a holder in the same cluster. */
 export async function pair(
   overrides?: NodeOverrides,
 ): Promise<{ cluster: PeerCluster; coordinator: TestNode; holder: TestNode }> {
@@ -43,9 +45,9 @@ export async function pair(
   return { cluster, coordinator: await start(cluster, "n1"), holder };
 }
 
-/** A clock for both ends of a call that takes longer than one of them waits for a silent node. */
+/** A clock for both ends of a call that outlasts the progress timeout and survives on keep-alives. */
 export class KeepAliveClock extends ManualClock {
-  /** How long that one waits. */
+  /** The progress timeout of the waiting end. */
   readonly progressMs: number;
   #onKeepAlive: () => void = () => undefined;
 
@@ -55,11 +57,11 @@ export class KeepAliveClock extends ManualClock {
   }
 
   override after(delayMs: number, task: () => void): () => void {
-    if (delayMs === this.progressMs) this.#onKeepAlive(); // it begins to wait anew
+    if (delayMs === this.progressMs) this.#onKeepAlive(); // the timeout was restarted
     return super.after(delayMs, task);
   }
 
-  /** Each second passes once the sign of the one before was heard. */
+  /** Advances one second at a time, waiting for each keep-alive to arrive. */
   async advancePastTimeout(): Promise<void> {
     for (let passedMs = 0; passedMs <= this.progressMs; passedMs += 1_000) {
       const keepAlive = new Promise<void>((resolve) => (this.#onKeepAlive = resolve));
@@ -69,7 +71,7 @@ export class KeepAliveClock extends ManualClock {
   }
 }
 
-/** What a node of a test proves itself with. */
+/** The handshake context with which a test node authenticates. */
 export function handshakeOf(
   directory: PeerDirectory,
   secrets: ClusterSecrets = { secret },
@@ -78,7 +80,7 @@ export function handshakeOf(
   return nodeHandshake({ ...secrets, directory, clock }, 3_000);
 }
 
-/** Puts at a member's address who proves to be it, and answers each frame as the test says. */
+/** Starts a fake peer that authenticates as member `id` and passes each frame to `respond`. */
 export async function startFakePeer(
   cluster: PeerCluster,
   id: NodeId,
@@ -99,7 +101,7 @@ export async function startFakePeer(
   ok(cluster.members.get(id)).address = { host: "127.0.0.1", port };
 }
 
-/** Answers every call with the same. */
+/** A fake peer's handler that sends the same response to every call. */
 export function alwaysRespond(
   args: unknown,
   ...bytes: readonly Uint8Array[]
@@ -109,7 +111,7 @@ export function alwaysRespond(
   };
 }
 
-/** A server that a test plays itself; its connections end with the tests. */
+/** A TCP server whose connections the test handles itself. They are closed when the test ends. */
 export async function rawServer(onConnection: (socket: Socket) => void): Promise<{ server: Server; port: number }> {
   const sockets = new Set<Socket>();
   const server = createSocketServer((socket) => {
@@ -134,7 +136,6 @@ export function failsWith(code: ErrorCode): (error: unknown) => true {
 }
 
 export const bytesOf = (text: string) => Buffer.from(text);
-/** A signal that is never given. */
 export const neverAborted = new AbortController().signal;
 
 export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {

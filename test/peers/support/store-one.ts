@@ -1,3 +1,5 @@
+/** A shorthand for `storeSmall` in the peer tests. */
+
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId, Staged } from "../../../node/base/ids.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";

@@ -1,4 +1,4 @@
-// A node in a process of its own, to be killed: reads {self, members} from stdin, writes its port to stdout.
+// Runs a node in a child process that a test can kill. Reads {self, members} from stdin and writes its port to stdout.
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { PeerCluster, startNode } from "./nodes.ts";

@@ -1,3 +1,5 @@
+/** Helpers for tests of peer streams and handshakes. */
+
 import type { Socket } from "node:net";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
@@ -17,7 +19,7 @@ export function heartbeat(round: number): PeerFrame {
   };
 }
 
-/** The options for the streams of one node, and what happens on them. */
+/** The options for one node's streams, and the recorder of their events. */
 export function streamOptionsOf(cluster: PeerCluster, id: NodeId, overrides: Partial<PeerStreamsOptions> = {}) {
   const events = new RecordedEvents();
   const options: PeerStreamsOptions = {
@@ -34,7 +36,7 @@ export function streamOptionsOf(cluster: PeerCluster, id: NodeId, overrides: Par
   return { events, options };
 }
 
-/** The streams of one node alone, without a port, and what happens on them. */
+/** Starts one node's streams without a peer port, and records their events. */
 export function streamsOf(
   cluster: PeerCluster,
   id: NodeId,
@@ -47,7 +49,7 @@ export function streamsOf(
   return { streams, events };
 }
 
-/** The connection of a dialer that a test plays itself, once both ends have proved themselves. */
+/** Dials `node`, completes the handshake, and returns the socket for the test to write to. */
 export async function dial(
   cluster: PeerCluster,
   node: TestNode,

@@ -17,7 +17,7 @@ import { heartbeat } from "../support/streams.ts";
 
 const bytes = Buffer.from("these words can be read by who listens ".repeat(10_000));
 
-/** n2, behind a proxy that keeps all that passes, and n1, which knows n2 by the proxy's address only. */
+/** Starts n2 behind a proxy that records all traffic, and n1, which knows only the proxy's address. */
 async function overheard(encryption: { readonly n1: PeerEncryption; readonly n2: PeerEncryption }) {
   const cluster = new PeerCluster();
   cluster.add("n1");
@@ -53,7 +53,7 @@ async function behindProxy(cluster: PeerCluster, node: TestNode, onBytes: (chunk
   member.address = { host: "127.0.0.1", port };
 }
 
-/** Everything that carries a file's bytes or a frame of consensus, once. */
+/** Uses each path that carries file bytes or consensus frames once. */
 async function useAll(coordinator: TestNode, holder: TestNode): Promise<void> {
   const client = coordinator.client();
   const facts = blobInfoOf(bytes);
@@ -72,13 +72,13 @@ async function useAll(coordinator: TestNode, holder: TestNode): Promise<void> {
   await holder.events.until("frame");
 }
 
-test("Encryption: nothing that travels can be read, of large blobs, of small ones, and of frames", async () => {
+test("Encryption: large blobs, small blobs and frames are unreadable on the wire", async () => {
   const { coordinator, holder, isReadable } = await overheard({ n1: "on", n2: "on" });
   await useAll(coordinator, holder);
   assert.equal(isReadable(), false);
 });
 
-test("Encryption: on loopback there is none unless it is asked for", async () => {
+test("Encryption: loopback connections are not encrypted by default", async () => {
   const { coordinator, holder, isReadable } = await overheard({ n1: "auto", n2: "auto" });
   await useAll(coordinator, holder);
   assert.equal(isReadable(), true);
@@ -97,12 +97,12 @@ for (const [n1, n2] of [
   });
 }
 
-test("Encryption: where it is required, who comes without is refused and told why", async () => {
+test("Encryption: a node that requires encryption refuses a plaintext caller and says why", async () => {
   const { cluster, coordinator, holder } = await overheard({ n1: "off", n2: "required" });
   const facts = blobInfoOf(bytes);
   await assert.rejects(coordinator.client().openSink(holder.id, facts.blobId), (error: Error) => {
-    assert.match(error.message, /only encrypted connections .* set peerEncryption/);
-    assert.doesNotMatch(error.message, /secret/, "that is not the cause");
+    assert.match(error.message, /only encrypted connections: set the caller's peerEncryption/);
+    assert.doesNotMatch(error.message, /secret/, "the secret is not the cause");
     return failsWith("not-a-member")(error);
   });
   await assert.rejects(
@@ -111,7 +111,7 @@ test("Encryption: where it is required, who comes without is refused and told wh
   );
 });
 
-test("Encryption: another secret gets nothing, and its owner hears what may be wrong", async () => {
+test("Encryption: a caller with a different secret is refused, and the error mentions the secret", async () => {
   const { coordinator, holder } = await overheard({ n1: "on", n2: "on" });
   const client = coordinator.client({ secret: "the secret of others" });
   const facts = blobInfoOf(bytes);
@@ -124,7 +124,7 @@ test("Encryption: another secret gets nothing, and its owner hears what may be w
   assert.equal(holder.holder.blobs.size, 0);
 });
 
-test("Encryption: both secrets are taken while one follows the other, on either side", async () => {
+test("Encryption: during a secret rotation, both secrets work in both directions", async () => {
   const cluster = new PeerCluster();
   const both = (secret: string, otherSecret: string) => ({ secret, otherSecret, peerEncryption: "required" as const });
   const former = await start(cluster, "n1", both("the former secret", "the secret to come"));
@@ -133,7 +133,7 @@ test("Encryption: both secrets are taken while one follows the other, on either 
   await useAll(next, former);
 });
 
-test("Encryption: who presents a certificate in place of the secret is not believed", async () => {
+test("Encryption: a server that presents a trusted certificate instead of the secret is rejected", async () => {
   const { coordinator, holder, cluster } = await overheard({ n1: "on", n2: "on" });
   const usual = getCACertificates("default");
   setDefaultCACertificates([certificate.cert]);
@@ -147,10 +147,10 @@ test("Encryption: who presents a certificate in place of the secret is not belie
   assert.equal(isTrusted, false);
   const client = connectEncrypted({ port, host: "127.0.0.1" });
   atEnd(() => client.destroy());
-  await once(client, "secureConnect"); // a client that trusts certificates believes it
+  await once(client, "secureConnect"); // an ordinary TLS client accepts the certificate
 });
 
-test("Encryption: who has no key at all is not answered", async () => {
+test("Encryption: a TLS client without a key is refused", async () => {
   const { cluster, holder } = await overheard({ n1: "on", n2: "on" });
   const { port } = ok(cluster.members.get(holder.id)).address;
   const socket = connectEncrypted({ port, host: "127.0.0.1", rejectUnauthorized: false });
@@ -162,7 +162,7 @@ test("Encryption: who has no key at all is not answered", async () => {
   socket.destroy();
 });
 
-test("Encryption: who takes too long to prove the key is hung up on, however busy; who has proved it may stay", async () => {
+test("Encryption: a TLS handshake times out even if bytes arrive, and an authenticated connection stays open", async () => {
   const clock = new ManualClock();
   const own = new Encryption({ secret: "the secret of this group", peerEncryption: "on" });
   const encrypted = own.createAcceptor((socket) => socket.pipe(socket), clock, 1_000);
@@ -177,13 +177,13 @@ test("Encryption: who takes too long to prove the key is hung up on, however bus
   const slow = connect({ port, host: "127.0.0.1" });
   atEnd(() => slow.destroy());
   await once(server, "connection");
-  slow.write(Buffer.of(0x16, 3, 1, 2, 0)); // the head of a record that never comes
+  slow.write(Buffer.of(0x16, 3, 1, 2, 0)); // the header of a TLS record whose body never arrives
   clock.advance(1_000);
   await once(slow.resume(), "close");
   await echo("still here");
 });
 
-/** For 127.0.0.1, signed by itself. */
+/** A self-signed certificate for 127.0.0.1. */
 const certificate = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQghW9exuh09iwsPzqs

@@ -9,10 +9,10 @@ import { SendWindow } from "../../../node/peers/transport/send-window.ts";
 import type { RaftMessage } from "../../../node/raft/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-/** A connection whose other side takes bytes only when a test says so. */
+/** A socket whose writes complete only when the test calls `drain`. */
 class SlowSocket extends Duplex {
   readonly taken: Buffer[] = [];
-  /** How many bytes each write under way has, oldest first. */
+  /** The size of each write, oldest first. */
   readonly writes: number[] = [];
   #done: (() => void) | undefined;
 
@@ -24,7 +24,7 @@ class SlowSocket extends Duplex {
     this.#done = done;
   }
 
-  /** The kernel has taken what was written. */
+  /** Completes the pending write, as if the kernel had accepted it. */
   async drain(): Promise<void> {
     const done = this.#done;
     this.#done = undefined;
@@ -43,7 +43,7 @@ function nextTurn(): Promise<void> {
 
 const frame = (sizeBytes: number, content: number) => [Buffer.alloc(sizeBytes, content)];
 
-test("Frame queue: frames of one turn leave in one write", async () => {
+test("Frame queue: frames queued in one tick are sent in one write", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 1 << 20 });
   for (const content of [1, 2, 3]) assert.ok(queue.offer(frame(10, content), "bulk"));
@@ -52,12 +52,12 @@ test("Frame queue: frames of one turn leave in one write", async () => {
   assert.deepEqual(socket.writes, [30]);
 });
 
-test("Frame queue: an urgent frame overtakes bulk ones that the socket has not got yet, and no other urgent one", async () => {
+test("Frame queue: an urgent frame overtakes queued bulk frames, but not other urgent frames", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
   for (let at = 0; at < 20; at += 1) queue.offer(frame(100_000, 1), "bulk");
   await nextTurn();
-  assert.equal(socket.writes[0], 262_144, "256 KiB are handed over");
+  assert.equal(socket.writes[0], 262_144, "256 KiB are written");
   queue.offer(frame(10, 2), "urgent");
   queue.offer(frame(10, 3), "urgent");
   await nextTurn();
@@ -67,10 +67,10 @@ test("Frame queue: an urgent frame overtakes bulk ones that the socket has not g
   const restBytes = 300_000 - 262_144;
   assert.deepEqual([next?.[0], next?.[restBytes], next?.[restBytes + 10], next?.[restBytes + 20]], [1, 2, 3, 1]);
   while (queue.queuedBytes > 0) await socket.drain();
-  assert.equal(socket.bytes.length, 2_000_020, "everything leaves, once");
+  assert.equal(socket.bytes.length, 2_000_020, "every byte is sent exactly once");
 });
 
-test("Frame queue: urgent frames that fill a hand-over leave bulk ones for a later one", async () => {
+test("Frame queue: bulk frames wait for a later write if urgent frames fill this one", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
   queue.offer(frame(10, 1), "bulk");
@@ -80,10 +80,10 @@ test("Frame queue: urgent frames that fill a hand-over leave bulk ones for a lat
   assert.deepEqual([socket.bytes.length, socket.bytes.indexOf(1)], [600_010, 600_000]);
 });
 
-test("Frame queue: a frame with too much before it is refused; bulk does not stand before urgent", async () => {
+test("Frame queue: a frame is refused if too much is queued ahead of it, and bulk frames do not count against urgent ones", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 1_000 });
-  assert.ok(queue.offer(frame(5_000, 1), "bulk"), "one larger than the bound goes when nothing waits");
+  assert.ok(queue.offer(frame(5_000, 1), "bulk"), "an empty queue accepts a frame above the limit");
   assert.equal(queue.offer(frame(1, 1), "bulk"), false);
   assert.ok(queue.offer(frame(999, 2), "urgent"));
   assert.equal(queue.offer(frame(2, 2), "urgent"), false);
@@ -91,7 +91,7 @@ test("Frame queue: a frame with too much before it is refused; bulk does not sta
   assert.equal(queue.queuedBytes, 6_001);
 });
 
-test("Frame queue: a connection that is gone takes nothing, what waited for it included", async () => {
+test("Frame queue: nothing is written to a destroyed socket, including frames already queued", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 1_000 });
   queue.offer(frame(10, 1), "bulk");
@@ -122,7 +122,7 @@ test("Frame queue: appends and proposals are bulk; heartbeats, votes, acknowledg
   assert.equal(laneOf({ type: "pong" }), "urgent");
 });
 
-test("Frame queue: a large frame leaves in parts, with urgent ones between them, and is put together again", async () => {
+test("Frame queue: a large frame is sent in parts, interleaved with urgent frames, and reassembled", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, supportsParts: true });
   const large = encodeFrame("raft", 0, Buffer.alloc(600_000, 1), Buffer.alloc(7, 2));
@@ -138,7 +138,7 @@ test("Frame queue: a large frame leaves in parts, with urgent ones between them,
   assert.deepEqual(frames[1]?.payload, Buffer.concat(large.slice(1)));
 });
 
-test("Frame queue: no more bulk leaves than the link carries soon; urgent frames do not wait for that", async () => {
+test("Frame queue: the send window limits bulk frames, but not urgent ones", async () => {
   const socket = new SlowSocket();
   const clock = new ManualClock();
   const window = new SendWindow(clock, 60);
@@ -152,20 +152,20 @@ test("Frame queue: no more bulk leaves than the link carries soon; urgent frames
   assert.ok(first > 16_000 && first < 40_000, `${first} bytes`);
   queue.offer(encodeFrame("status", 0), "urgent");
   assert.equal(await drained(), first + 9);
-  // The link is quick: all of it may leave after few answers.
+  // The link is fast, so the window opens fully after a few pongs.
   const pings = () =>
     new FrameDecoder().push(socket.bytes).frames.filter(({ type }) => type === frameTypes.ping).length;
   let answered = 0;
   for (; queue.queuedBytes > 0 && answered < 20; answered += 1) {
-    assert.ok(pings() > answered, "something is to be answered");
+    assert.ok(pings() > answered, "a ping is outstanding");
     clock.advance(1);
     queue.onPong();
     await drained();
   }
-  assert.ok(answered < 8, `${answered} answers`);
+  assert.ok(answered < 8, `${answered} pongs`);
 });
 
-test("Frame queue: who waits for what it added hears of it when all has left, or the connection is gone", async () => {
+test("Frame queue: written() resolves once all queued frames are written or the socket is destroyed", async () => {
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket);
   let written = 0;
@@ -178,7 +178,7 @@ test("Frame queue: who waits for what it added hears of it when all has left, or
   wait();
   await nextTurn();
   await socket.drain();
-  assert.equal(written, 1, "a part of it waits");
+  assert.equal(written, 1, "some bytes are still queued");
   await socket.drain();
   await socket.drain();
   assert.equal(written, 2);

@@ -139,7 +139,7 @@ const frame: fc.Arbitrary<StreamFrame> = fc.oneof(
   fc.constantFrom({ type: "ping" as const }, { type: "pong" as const }),
 );
 
-/** As a stream reads what arrives. */
+/** Decodes incoming bytes the way a peer stream does. */
 class StreamDecoder {
   readonly #decoder = new FrameDecoder();
 
@@ -153,7 +153,7 @@ function encoded(frames: readonly StreamFrame[]): Buffer {
   return Buffer.concat(frames.flatMap((each) => encodeStreamFrame(each)));
 }
 
-test("Frames: every frame comes back as it was sent, however the stream is cut", () => {
+test("Frames: every frame round-trips, however the bytes are chunked", () => {
   fc.assert(
     fc.property(
       fc.array(frame, { maxLength: 6 }),
@@ -168,7 +168,7 @@ test("Frames: every frame comes back as it was sent, however the stream is cut",
           received.push(...decoded.frames);
           rest = rest.subarray(size);
         }
-        // Cloning makes views plain arrays.
+        // Cloning turns Buffer views into plain arrays.
         assert.deepEqual(structuredClone(received), structuredClone(sent));
       },
     ),
@@ -176,7 +176,7 @@ test("Frames: every frame comes back as it was sent, however the stream is cut",
   );
 });
 
-test("Frames: a frame cut short is never delivered", () => {
+test("Frames: a truncated frame is never delivered", () => {
   fc.assert(
     fc.property(frame, fc.nat(), (sent, cut) => {
       const whole = encoded([sent]);
@@ -186,7 +186,7 @@ test("Frames: a frame cut short is never delivered", () => {
   );
 });
 
-test("Frames: changed bytes never throw, and what still decodes is a well-formed frame", () => {
+test("Frames: corrupted bytes never throw, and whatever still decodes is a well-formed frame", () => {
   fc.assert(
     fc.property(
       fc.array(frame, { minLength: 1, maxLength: 3 }),
@@ -203,7 +203,7 @@ test("Frames: changed bytes never throw, and what still decodes is a well-formed
   );
 });
 
-test("Frames: random bytes are a message or are passed over", () => {
+test("Frames: random bytes either decode to a message or are skipped", () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: 10, maxLength: 60 }), (noise) => {
       const head = Buffer.alloc(4);
@@ -211,7 +211,7 @@ test("Frames: random bytes are a message or are passed over", () => {
       noise.set([1, 0, 0, 0, 0]); // a Raft message of some kind
       for (const received of new StreamDecoder().push(Buffer.concat([head, noise])).frames) {
         if (received.type === "unknown") continue;
-        // Whatever else there is stands behind the fields that are known.
+        // Any remaining bytes come after the known fields.
         const known = Buffer.concat(encodeStreamFrame(received)).subarray(head.length);
         assert.deepEqual(known, Buffer.from(noise.subarray(0, known.length)));
       }
@@ -222,7 +222,7 @@ test("Frames: random bytes are a message or are passed over", () => {
 
 for (const [what, bytesSent] of [
   ["of length 0", Buffer.from("00000000", "hex")],
-  ["longer than the bound", Buffer.from("0100000101", "hex")],
+  ["longer than the limit", Buffer.from("0100000101", "hex")],
 ] as const) {
   test(`Frames: a frame ${what} is malformed, and nothing after it is read`, () => {
     const decoder = new StreamDecoder();
@@ -232,17 +232,17 @@ for (const [what, bytesSent] of [
 }
 
 const notUnderstood: readonly [string, Buffer][] = [
-  ["of another type", Buffer.from("0000000763000000000102", "hex")],
-  ["of a message of an unknown kind", patched(encoded([timeoutNow()]), (b) => b.fill(99, 9, 10), 0)],
+  ["of an unknown type", Buffer.from("0000000763000000000102", "hex")],
+  ["with an unknown message type", patched(encoded([timeoutNow()]), (b) => b.fill(99, 9, 10), 0)],
   ["with a term beyond 2^53", patched(encoded([timeoutNow()]), (b) => b.fill(0xff, 10, 18), 0)],
   ["that claims 4 billion entries", patched(encoded([emptyAppend()]), (b) => b.fill(0xff, b.length - 4), 0)],
   [
     "that claims 4 billion proposals",
     patched(encoded([{ type: "proposals", proposals: [] }]), (b) => b.fill(0xff, 9), 0),
   ],
-  ["of a transfer to what is no node's id", patched(encoded([transfer()]), (b) => b.fill("A", b.length - 1), 0)],
-  ["of a status that is not msgpack", Buffer.from("000000060300000000c1", "hex")],
-  ["of a status with a hole", Buffer.from("00000006030000000080", "hex")],
+  ["with a transfer to an invalid node id", patched(encoded([transfer()]), (b) => b.fill("A", b.length - 1), 0)],
+  ["with a status that is not msgpack", Buffer.from("000000060300000000c1", "hex")],
+  ["with a status that lacks fields", Buffer.from("00000006030000000080", "hex")],
 ];
 
 function timeoutNow(): StreamFrame {
@@ -261,7 +261,7 @@ function emptyAppend(): StreamFrame {
   };
 }
 
-/** The frame with a change that its length field knows about. */
+/** Applies `change` to a copy of the frame, and adds `longer` to its length field. */
 function patched(whole: Buffer, change: (bytes: Buffer) => Buffer, longer: number): Buffer {
   const changed = change(Buffer.from(whole));
   changed.writeUInt32BE(whole.readUInt32BE(0) + longer);
@@ -269,12 +269,12 @@ function patched(whole: Buffer, change: (bytes: Buffer) => Buffer, longer: numbe
 }
 
 for (const [what, bytesSent] of notUnderstood)
-  test(`Frames: a frame ${what} is passed over, and the next one is read`, () => {
+  test(`Frames: a frame ${what} is skipped, and the next one is read`, () => {
     const { frames, malformed } = new StreamDecoder().push(Buffer.concat([bytesSent, encoded([timeoutNow()])]));
     assert.deepEqual({ frames, malformed }, { frames: [{ type: "unknown" }, timeoutNow()], malformed: false });
   });
 
-test("Frames: what a newer node says behind the fields that are known is passed over", () => {
+test("Frames: extra trailing bytes from a newer node are ignored", () => {
   const proposals: StreamFrame = { type: "proposals", proposals: [Buffer.of(5)] };
   for (const each of [timeoutNow(), proposals, { type: "ping" } as const, { type: "pong" } as const]) {
     const longer = patched(encoded([each]), (b) => Buffer.concat([b, Buffer.of(1, 2, 3)]), 3);
@@ -282,14 +282,14 @@ test("Frames: what a newer node says behind the fields that are known is passed 
   }
 });
 
-test("Frames: whole frames before a malformed one are delivered", () => {
+test("Frames: complete frames before a malformed one are delivered", () => {
   const { frames, malformed: closed } = new StreamDecoder().push(
     Buffer.concat([encoded([timeoutNow(), timeoutNow()]), Buffer.alloc(4)]),
   );
   assert.deepEqual({ count: frames.length, closed }, { count: 2, closed: true });
 });
 
-test("Frames: a frame of 16 MiB in chunks of 1 KiB is put together once, not copied with every chunk", (t) => {
+test("Frames: a 16 MiB frame in 1 KiB chunks is concatenated once, not copied for every chunk", (t) => {
   const proposal = Buffer.alloc(maxFrameBytes - 13, 7);
   const whole = encoded([{ type: "proposals", proposals: [proposal] }]);
   const decoder = new StreamDecoder();
@@ -300,19 +300,19 @@ test("Frames: a frame of 16 MiB in chunks of 1 KiB is put together once, not cop
   assert.ok(joined.mock.callCount() <= 2, `${joined.mock.callCount()} times`);
 });
 
-test("Frames: entries that do not follow each other are never sent", () => {
+test("Frames: non-consecutive entries are never sent", () => {
   const previous = { index: logIndex(4), term: term(1) };
   const entries: Entry[] = [{ index: logIndex(6), term: term(1), kind: "noop", data: new Uint8Array() }];
   const message: RaftMessage = { type: "append-request", term: term(1), previous, entries, commitIndex: logIndex(0) };
   assert.throws(() => encodeStreamFrame({ type: "raft", message }), InvariantError);
 });
 
-test("Frames: a frame beyond the bound is never sent", () => {
+test("Frames: an oversized frame is never sent", () => {
   const proposals = [Buffer.alloc(maxFrameBytes)];
   assert.throws(() => encodeStreamFrame({ type: "proposals", proposals }), InvariantError);
 });
 
-test("Frames: chunks that were joined to a frame give their memory back, but for one that has another frame", () => {
+test("Frames: chunks joined into a frame are freed, unless they also contain another frame", () => {
   const content = Buffer.alloc(100_000, 7);
   const sent = Buffer.concat([...encodeFrame("piece", 1, Buffer.from("small")), ...encodeFrame("piece", 2, content)]);
   const borders = [0, 40_000, 80_000, sent.length];

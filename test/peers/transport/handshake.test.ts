@@ -22,14 +22,14 @@ import { dial, heartbeat, streamsOf } from "../support/streams.ts";
 
 const otherGroup = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
 
-/** n1, and n2 with a port. */
+/** A cluster of n1 and n2, in which only n2 is running. */
 async function two() {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   return { cluster, n1, node: await start(cluster, "n2"), directory: cluster.directory(n1) };
 }
 
-/** n1, and an n2 whose port the test answers itself. */
+/** n1, and a fake n2 whose connections the test handles itself. */
 async function playing(onConnection: (socket: Socket) => void) {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
@@ -42,22 +42,22 @@ async function playing(onConnection: (socket: Socket) => void) {
   return { cluster, n2, clock, closing, dial: () => dialNode(own, dialed) };
 }
 
-/** A message of a handshake, as it is sent. */
+/** Encodes a handshake message. */
 function message(proof: Uint8Array, text: string): Buffer {
   const length = Buffer.alloc(4);
   length.writeUInt32BE(proofBytes + text.length);
   return Buffer.concat([length, proof, Buffer.from(text)]);
 }
 
-test("Handshake: refused are another secret, another group, a former incarnation, and a dialer that means another node", async () => {
+test("Handshake: a wrong secret, another cluster, a previous incarnation and a wrong target node are refused", async () => {
   const { cluster, n1, node, directory } = await two();
   await assert.rejects(
     dial(cluster, node, directory, { secret: "another secret altogether" }),
     /is the cluster secret the same/,
   );
   const others: readonly (readonly [PeerDirectory, RegExp])[] = [
-    [cluster.directory(n1, { clusterId: otherGroup }), /another group/],
-    [cluster.directory(n1, { clusterId: undefined }), /another group/],
+    [cluster.directory(n1, { clusterId: otherGroup }), /another cluster/],
+    [cluster.directory(n1, { clusterId: undefined }), /another cluster/],
     [cluster.directory(n1, { incarnation: newIncarnation() }), /not a member/],
     [cluster.directory(n1, { nodeId: nodeId("n9") }), /not a member/],
   ];
@@ -73,13 +73,13 @@ test("Handshake: refused are another secret, another group, a former incarnation
   assert.deepEqual([node.events.all, node.fatal], [[], []]);
 });
 
-test("Handshake: the group goes from one secret to another node by node, and the former one ends with the last step", () => {
+test("Handshake: the secret can be rotated node by node, and the old secret stops working after the last step", () => {
   const cluster = new PeerCluster();
   const next = "the secret from now on";
   const at = (id: NodeId, its: { secret: string; otherSecret?: string }) =>
     new PeerAuthenticator({ ...its, directory: cluster.directory(id) });
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
-  // Old alone; old, and the new one taken; new, and the old one taken; new alone.
+  // The steps: old only; old, also accepting new; new, also accepting old; new only.
   const steps = [{ secret }, { secret, otherSecret: next }, { secret: next, otherSecret: secret }, { secret: next }];
   for (const [place, its] of steps.entries())
     for (const [otherPlace, others] of steps.entries()) {
@@ -90,7 +90,7 @@ test("Handshake: the group goes from one secret to another node by node, and the
     }
 });
 
-test("Handshake: a proof is one over exactly its facts, however they are split", () => {
+test("Handshake: a proof is valid only for the exact fields and field boundaries that it covers", () => {
   const cluster = new PeerCluster();
   const membership = new PeerAuthenticator({ secret, directory: cluster.directory(cluster.add("n1")) });
   const proof = membership.prove(["dial", "ab", "c"]);
@@ -104,7 +104,7 @@ test("Handshake: a proof is one over exactly its facts, however they are split",
   assert.equal(membership.verify(["dial", "ab", "c"], proof.subarray(1)), false);
 });
 
-test("Handshake: one that was recorded opens nothing, and neither does a guess", async () => {
+test("Handshake: neither a replayed handshake nor a guessed proof is accepted", async () => {
   const { cluster, n1, node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
   const recorded: Buffer[] = [];
@@ -143,7 +143,7 @@ test("Handshake: one that was recorded opens nothing, and neither does a guess",
   assert.ok(cluster.members.has(n1));
 });
 
-test("Handshake: what is no greeting is refused, whatever it says", async () => {
+test("Handshake: a malformed greeting is refused", async () => {
   const { node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
   const membership = new PeerAuthenticator({ secret, directory });
@@ -161,15 +161,16 @@ test("Handshake: what is no greeting is refused, whatever it says", async () => 
     socket.on("error", () => {}).on("data", (chunk: Buffer) => chunks.push(chunk));
     socket.write(sent);
     await once(socket, "close");
-    assert.match(Buffer.concat(chunks).toString(), /only members of the group are answered/);
+    assert.match(Buffer.concat(chunks).toString(), /this port is for cluster members only/);
   }
 });
 
-test("Handshake: a connection for what only a newer node knows is refused by name, and so is one by a newer reason", async () => {
+test("Handshake: an unknown connection purpose is refused by name, and an unknown refusal code is reported", async () => {
   const { cluster, node, directory } = await two();
   await assert.rejects(dial(cluster, node, directory, { purpose: "mirror" as never }), (error) => {
     return (
-      failsWith("peer-unreachable")(error) && /invalid-request: .* without connections for "mirror"/.test(String(error))
+      failsWith("peer-unreachable")(error) &&
+      /invalid-request: .* does not support connections for "mirror"/.test(String(error))
     );
   });
   const refusal = JSON.stringify({ refused: { code: "over-quota", detail: "come back tomorrow" } });
@@ -179,11 +180,11 @@ test("Handshake: a connection for what only a newer node knows is refused by nam
   });
 });
 
-test("Handshake: a dialer takes no answer without the peer's proof, nor one of an older incarnation", async () => {
+test("Handshake: a dialer rejects a response that lacks a valid proof or comes from an older incarnation", async () => {
   const answers = [
     message(Buffer.alloc(proofBytes, 1), JSON.stringify({ version: 1, nodeId: "n2", incarnation: newIncarnation() })),
     Buffer.from("HTTP/1.1 200 OK\r\n\r\n"),
-    // Taken for the peer's own word, it would call a file lost.
+    // If this unauthenticated refusal were trusted, a file would be declared lost.
     message(Buffer.alloc(proofBytes), JSON.stringify({ refused: { code: "blob-not-found", detail: "gone" } })),
   ];
   for (const answer of answers) {
@@ -215,14 +216,14 @@ test("Handshake: a port without a listener is unreachable, with the socket's err
   assert.equal(socketErrorCode("no error at all"), undefined);
 });
 
-test("Handshake: a host of which no address answers is unreachable, and the error says why of each", () => {
+test("Handshake: if every address of a host fails, the error lists each reason", () => {
   const each = ["connect ECONNREFUSED ::1:4101", "connect ECONNREFUSED 127.0.0.1:4101"];
   const all = new AggregateError(each.map((text) => new Error(text)));
   assert.equal(unreachableError("node n2", all).message, `node n2: ${each.join("; ")}`);
 });
 
 for (const peerEncryption of ["on", "off"] as const)
-  test(`Handshake: a port that speaks HTTP is not taken for a node with another secret (encryption ${peerEncryption})`, async () => {
+  test(`Handshake: a port that speaks HTTP is not mistaken for a node with a different secret (encryption ${peerEncryption})`, async () => {
     const cluster = new PeerCluster();
     const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
     const { port } = await rawServer((socket) =>
@@ -233,7 +234,7 @@ for (const peerEncryption of ["on", "off"] as const)
     await assert.rejects(dialNode(own, dialed), /node n2 does not speak this release's protocol/);
   });
 
-test("Handshake: an acceptor that answers nothing is given up in time, and one that hangs up at once", async () => {
+test("Handshake: the dial fails if the acceptor never responds or closes immediately", async () => {
   const reached = Promise.withResolvers<void>();
   const silent = await playing((socket) => socket.once("data", () => reached.resolve()));
   const unanswered = assert.rejects(silent.dial(), failsWith("peer-unreachable"));
@@ -244,7 +245,7 @@ test("Handshake: an acceptor that answers nothing is given up in time, and one t
   await assert.rejects(busy.dial(), failsWith("peer-unreachable"));
 });
 
-test("Handshake: an address to which there is no way is given up long before a busy node is", async () => {
+test("Handshake: a connection attempt times out long before the handshake with a busy node would", async () => {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const clock = new ManualClock();
@@ -262,7 +263,7 @@ test("Handshake: an address to which there is no way is given up long before a b
   await assert.rejects(dialed, failsWith("peer-unreachable"));
 });
 
-test("Handshake: a node that stops hangs up in the middle of it", async () => {
+test("Handshake: a node that stops closes connections that are still in the handshake", async () => {
   const hungUp = Promise.withResolvers<void>();
   const { dial: dialPlayed, closing } = await playing((socket) => {
     socket.once("close", () => hungUp.resolve());
@@ -272,7 +273,7 @@ test("Handshake: a node that stops hangs up in the middle of it", async () => {
   await hungUp.promise;
 });
 
-test("Handshake: it may come in pieces of any size, and frames right behind it", async () => {
+test("Handshake: it succeeds byte by byte, with frames following immediately", async () => {
   const { node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
   const byteByByte = await rawServer((near) => {

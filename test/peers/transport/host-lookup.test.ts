@@ -10,7 +10,7 @@ import { atEnd, handshakeOf, neverAborted, rawServer, start } from "../support/p
 
 type Answer = (error: Error | null, addresses: readonly dns.LookupAddress[]) => void;
 
-test("Host names: one that is answered slowly is asked for once, however often its node is dialed", async () => {
+test("Host names: concurrent dials of one host share a slow DNS lookup", async () => {
   const { port } = await rawServer((socket) => socket.end());
   const asked: { readonly host: string; readonly answer: Answer }[] = [];
   mock.method(dns, "lookup", (host: string, _: unknown, answer: Answer) => void asked.push({ host, answer }));
@@ -23,7 +23,7 @@ test("Host names: one that is answered slowly is asked for once, however often i
   };
   const names = () => asked.map(({ host }) => host);
 
-  dial("n2.test").destroy(); // it took too long, but the question stays
+  dial("n2.test").destroy(); // the dial timed out, but its lookup is still pending
   const [again, other] = [dial("n2.test"), dial("n3.test")];
   assert.deepEqual(names(), ["n2.test", "n3.test"]);
 
@@ -34,7 +34,7 @@ test("Host names: one that is answered slowly is asked for once, however often i
   assert.deepEqual(names(), ["n2.test", "n3.test", "n2.test"]);
 });
 
-test("Host names: a node is reached, too, while the first name server is down, and each answer takes five seconds", async () => {
+test("Host names: a node is reachable even if each lookup takes five seconds because the first name server is down", async () => {
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const { id: to } = await start(cluster, "n2");

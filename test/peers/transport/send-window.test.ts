@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SendWindow } from "../../../node/peers/transport/send-window.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-/** Sends without an end over a link of its own; how long the last pings took, and what arrived in a second. */
+/** Saturates a simulated link. Returns the worst latency of the last pings, and the throughput. */
 function over(bytesPerMs: number, roundTripMs: number, seconds = 20) {
   const clock = new ManualClock();
   const window = new SendWindow(clock, 60);
@@ -41,13 +41,13 @@ for (const [rate, roundTripMs] of [
   [1000, 200],
   [3000, 50],
 ] as const)
-  test(`Link window: ${rate} bytes a millisecond and ${roundTripMs} ms are used for the most part, and delay little`, () => {
+  test(`Send window: a link with ${rate} bytes/ms and a ${roundTripMs} ms round trip is mostly utilized, with little added latency`, () => {
     const { worstMs, bytesPerMs } = over(rate, roundTripMs);
     assert.ok(worstMs <= roundTripMs + 120, `${worstMs} ms`);
-    assert.ok(bytesPerMs >= 0.6 * rate, `${bytesPerMs} bytes a millisecond`);
+    assert.ok(bytesPerMs >= 0.6 * rate, `${bytesPerMs} bytes/ms`);
   });
 
-test("Link window: after a link has become a hundred times slower, what leaves is soon as little as it carries", () => {
+test("Send window: the window shrinks quickly after the link becomes a hundred times slower", () => {
   const clock = new ManualClock();
   const window = new SendWindow(clock, 60);
   const round = (tookMs: number) => {
@@ -61,7 +61,7 @@ test("Link window: after a link has become a hundred times slower, what leaves i
   window.onPing();
   clock.advance(2000);
   window.onPong();
-  assert.equal(window.availableBytes, 1 << 20, "a busy peer is no slow link");
+  assert.equal(window.availableBytes, 1 << 20, "a busy peer is not mistaken for a slow link");
   round(3500);
   assert.ok(window.availableBytes <= 35_000, `${window.availableBytes} bytes`);
 });

@@ -5,9 +5,9 @@ import { Cluster } from "../support/cluster.ts";
 import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import { configurationOf, electionTimeoutMs, n1, n2, n3, n4, n5 } from "../support/fixtures.ts";
 
-// Ongaro's dissertation, §6.2: a leader that hears no majority steps down.
+// Ongaro's dissertation, §6.2: a leader that does not hear from a majority steps down.
 
-test("CheckQuorum §6.2: a leader that hears no majority for an election timeout steps down, and falls silent", () => {
+test("CheckQuorum §6.2: a leader without a majority for an election timeout steps down, and then sends only pre-votes", () => {
   const cluster = new Cluster();
   cluster.elect(n1);
   cluster.cut(n1);
@@ -25,7 +25,7 @@ test("CheckQuorum §6.2: a leader that hears no majority for an election timeout
   );
 });
 
-test("CheckQuorum §6.2: it steps down in the same term, and may be elected again when it is heard", () => {
+test("CheckQuorum §6.2: a leader steps down without changing the term, and a leader is elected once the network heals", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n1);
   cluster.cut(n2);
@@ -39,7 +39,7 @@ test("CheckQuorum §6.2: it steps down in the same term, and may be elected agai
   cluster.runUntil(() => cluster.leader !== undefined, 5 * electionTimeoutMs);
 });
 
-test("CheckQuorum §6.2: any answer of a majority keeps it, also where appends are all it hears", () => {
+test("CheckQuorum §6.2: append responses from a majority keep a leader in office, without heartbeat responses", () => {
   const cluster = clusterWithLeader();
   cluster.filter = ({ message }) => message.type !== "heartbeat-response";
   cluster.cut(n3);
@@ -50,7 +50,7 @@ test("CheckQuorum §6.2: any answer of a majority keeps it, also where appends a
   assert.equal(cluster.at(n1).alive.status().role, "leader");
 });
 
-test("CheckQuorum §6.2: learners are no quorum, and one follower of two is enough", () => {
+test("CheckQuorum §6.2: learners do not count towards the quorum, and one of two followers is enough", () => {
   const configuration = configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] });
   const cluster = clusterWithLeader({ configuration });
   cluster.cut(n3);
@@ -62,7 +62,7 @@ test("CheckQuorum §6.2: learners are no quorum, and one follower of two is enou
   assert.notEqual(cluster.at(n1).alive.status().role, "leader");
 });
 
-test("CheckQuorum §6.2: the majority elects another leader meanwhile, and the old one follows it on its return", () => {
+test("CheckQuorum §6.2: the majority elects a new leader, and the old leader follows it after reconnecting", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n1);
   cluster.propose(n1, "overwritten");
@@ -75,9 +75,9 @@ test("CheckQuorum §6.2: the majority elects another leader meanwhile, and the o
   assert.deepEqual(cluster.logOf(n1), cluster.logOf(n3));
 });
 
-test("CheckQuorum §6.2: a follower that a one-way cut keeps from answering does not stop the group", () => {
+test("CheckQuorum §6.2: a one-way partition that drops the followers' responses does not stall the group", () => {
   const cluster = clusterWithLeader();
-  // n1 hears no other, but all others hear n1: without the check they would follow a leader that can commit nothing.
+  // n1 can send but not receive. Without CheckQuorum the others would keep following a leader that cannot commit.
   for (const id of [n2, n3]) cluster.cutOneWay(id, n1);
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, 6 * electionTimeoutMs);
 });

@@ -3,9 +3,9 @@ import { test } from "node:test";
 import { clusterWithLeader } from "../support/cluster-with-leader.ts";
 import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, SingleCore } from "../support/fixtures.ts";
 
-// Raft §8: what clients may rely on. That a retry takes effect once is the catalog's part: test/catalog/.
+// Raft §8: what clients can rely on. Idempotent retries are the catalog's job, and are tested in test/catalog/.
 
-test("Raft §8: a new leader appends an entry without effect, and sends it to all nodes", () => {
+test("Raft §8: a new leader appends a no-op entry and sends it to all nodes", () => {
   const solo = new SingleCore({ terms: [1, 1] });
   const led = solo.lead(n2);
   const noop = only(led.append);
@@ -16,20 +16,20 @@ test("Raft §8: a new leader appends an entry without effect, and sends it to al
   }
 });
 
-test("Raft §8: so what earlier leaders committed is committed again without any proposal", () => {
+test("Raft §8: entries committed by earlier leaders are committed again without any new proposal", () => {
   const cluster = clusterWithLeader();
   cluster.propose(n1, "a");
   cluster.settle();
   for (const id of [n1, n2, n3]) {
     cluster.crash(id);
-    // As if the catalog had been applied, and not synced.
+    // Simulates a catalog whose applied entries were not synced.
     cluster.at(id).disk.applied = at(0, 0);
   }
   for (const id of [n1, n2, n3]) cluster.restart(id);
   cluster.runUntil(() => cluster.running.every(({ alive }) => alive.status().applied === 3), 10 * electionTimeoutMs);
 });
 
-test("Raft §8: a node that does not lead refuses proposals, and knows which one does", () => {
+test("Raft §8: a follower refuses proposals and knows which node leads", () => {
   const solo = new SingleCore({ terms: [1] });
   assert.equal(solo.propose("a").refusedProposals, "not-leader");
   const heard = solo.receive(n2, heartbeat({ term: 1 }));

@@ -22,7 +22,8 @@ import {
   voteRequest,
 } from "../support/fixtures.ts";
 
-// Raft §5.2: leader election. Pre-votes come first everywhere (see pre-vote.test.ts), and change nothing here.
+// Raft §5.2: leader election. Every election starts with a pre-vote (see pre-vote.test.ts), which does not affect these
+// claims.
 
 function candidateOf(voters: number): SingleCore {
   const ids = Array.from({ length: voters }, (_, place) => node(place + 1));
@@ -32,12 +33,12 @@ function candidateOf(voters: number): SingleCore {
   return solo;
 }
 
-test("Raft §5.2: a node starts as a follower that knows no leader", () => {
+test("Raft §5.2: a node starts as a follower with no known leader", () => {
   const { role, leader, term: ofTerm } = new SingleCore({ term: 3 }).core.status();
   assert.deepEqual({ role, leader, ofTerm }, { role: "follower", leader: undefined, ofTerm: 3 });
 });
 
-test("Raft §5.2: a follower remains one as long as it hears from a leader", () => {
+test("Raft §5.2: a node stays a follower as long as it hears from a leader", () => {
   const solo = new SingleCore({ terms: [1] });
   for (let beat = 0; beat < 30; beat += 1) {
     solo.advance(solo.core.deadlineMs - solo.nowMs - 1);
@@ -48,7 +49,7 @@ test("Raft §5.2: a follower remains one as long as it hears from a leader", () 
   assert.deepEqual([solo.core.status().role, solo.term], ["follower", 1]);
 });
 
-test("Raft §5.2: granting a vote puts the own election off, refusing one does not", () => {
+test("Raft §5.2: granting a vote resets the election timer, and refusing one does not", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.advance(electionTimeoutMs - 1);
   const deadlineMs = solo.core.deadlineMs;
@@ -58,7 +59,7 @@ test("Raft §5.2: granting a vote puts the own election off, refusing one does n
   assert.ok(solo.core.deadlineMs >= solo.nowMs + electionTimeoutMs);
 });
 
-test("Raft §5.2: a node that begins an election takes the next term, votes for itself and asks all others", () => {
+test("Raft §5.2: a candidate increments its term, votes for itself and requests votes from all others", () => {
   const solo = new SingleCore({ terms: [1, 4] });
   solo.campaign();
   const stood = solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
@@ -70,7 +71,7 @@ test("Raft §5.2: a node that begins an election takes the next term, votes for 
   }
 });
 
-test("Raft §5.2: a node begins no term before that of its start, which nodes on older copies may have forgotten", () => {
+test("Raft §5.2: a node campaigns in no term below its term floor, because nodes restored from older copies may have forgotten those terms", () => {
   const solo = new SingleCore({ terms: [1, 4], termFloor: term(50) });
   const { term: asked } = only(messagesOf(solo.campaign(), "pre-vote-request", n2));
   assert.deepEqual([asked, solo.term], [50, 4]);
@@ -80,7 +81,7 @@ test("Raft §5.2: a node begins no term before that of its start, which nodes on
   assert.equal(only(messagesOf(later.campaign(), "pre-vote-request", n2)).term, 61);
 });
 
-test("Raft §5.2: a candidate wins with the votes of a majority of the full group, each counted once", () => {
+test("Raft §5.2: a candidate wins with votes from a majority of all voters, and duplicate votes count once", () => {
   for (const [voters, needed] of [
     [3, 1],
     [4, 2],
@@ -97,7 +98,7 @@ test("Raft §5.2: a candidate wins with the votes of a majority of the full grou
   }
 });
 
-test("Raft §5.2: a node votes for one candidate a term, first come first served, and for the same one again", () => {
+test("Raft §5.2: a node votes for the first candidate in a term, and repeats that vote on a retry", () => {
   const solo = new SingleCore({ terms: [1] });
   const first = solo.receive(n2, voteRequest({ term: 2, last: at(1, 1) }));
   assert.equal(only(messagesOf(first, "vote-response")).granted, true);
@@ -108,13 +109,13 @@ test("Raft §5.2: a node votes for one candidate a term, first come first served
   assert.equal(only(messagesOf(again, "vote-response")).granted, true);
 });
 
-test("Raft §5.2: a candidate votes for no other in its term", () => {
+test("Raft §5.2: a candidate does not vote for another candidate in its term", () => {
   const solo = candidateOf(3);
   const answer = solo.receive(n3, voteRequest({ term: 1, last: at(9, 0) }));
   assert.equal(only(messagesOf(answer, "vote-response")).granted, false);
 });
 
-test("Raft §5.2: a vote holds across a restart", () => {
+test("Raft §5.2: a vote survives a restart", () => {
   const cluster = new Cluster();
   cluster.run(1);
   cluster.step(n1, { type: "message", from: n2, message: voteRequest({ term: 1, last: at(0, 0) }) });
@@ -129,7 +130,7 @@ test("Raft §5.2: a vote holds across a restart", () => {
   assert.deepEqual(granted, [n2]);
 });
 
-test("Raft §5.2: a winner tells all nodes at once, and with each heartbeat, so that no other stands", () => {
+test("Raft §5.2: a new leader announces itself immediately, and its heartbeats prevent further elections", () => {
   const solo = new SingleCore();
   const led = solo.lead(n2);
   for (const to of [n2, n3]) assert.equal(messagesOf(led, "append-request", to).length, 1);
@@ -141,7 +142,7 @@ test("Raft §5.2: a winner tells all nodes at once, and with each heartbeat, so 
   );
 });
 
-test("Raft §5.2: a candidate that hears the leader of its term, or of a later one, follows it", () => {
+test("Raft §5.2: a candidate follows a leader of the same or a later term", () => {
   for (const ofTerm of [1, 4])
     for (const message of [heartbeat({ term: ofTerm }), appendRequest({ term: ofTerm })]) {
       const solo = candidateOf(3);
@@ -151,7 +152,7 @@ test("Raft §5.2: a candidate that hears the leader of its term, or of a later o
     }
 });
 
-test("Raft §5.2: a candidate rejects a leader of an older term, and goes on as candidate", () => {
+test("Raft §5.2: a candidate rejects a leader of an older term and remains a candidate", () => {
   const solo = new SingleCore({ term: 4 });
   solo.campaign();
   solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
@@ -162,11 +163,11 @@ test("Raft §5.2: a candidate rejects a leader of an older term, and goes on as 
   assert.equal(solo.core.status().role, "leader");
 });
 
-test("Raft §5.2: when votes are split no node wins, and the next election is in a new term", () => {
+test("Raft §5.2: a split vote elects no leader, and the next election uses a new term", () => {
   const cluster = new Cluster();
   cluster.run(1);
   cluster.crash(n1);
-  // Each sees the other grant its pre-vote before either stands, so each votes for itself.
+  // Each node gets the other's pre-vote before either becomes a candidate, so each votes for itself.
   cluster.nowMs = 1000;
   const both = [n2, n3] as const;
   for (const id of both) cluster.step(id, { type: "tick" });
@@ -181,7 +182,7 @@ test("Raft §5.2: when votes are split no node wins, and the next election is in
   assert.ok((cluster.leader?.alive.status().term ?? 0) > 1);
 });
 
-test("Raft §5.2: election timeouts are drawn from [T, 2T), anew for each election", () => {
+test("Raft §5.2: each election draws a new timeout from [T, 2T)", () => {
   const drawn: number[] = [];
   const solo = new SingleCore({ random: seeded(7) });
   for (let election = 0; election < 200; election += 1) {
@@ -194,7 +195,7 @@ test("Raft §5.2: election timeouts are drawn from [T, 2T), anew for each electi
   assert.ok(Math.min(...drawn) < 1.1 * electionTimeoutMs && Math.max(...drawn) > 1.9 * electionTimeoutMs);
 });
 
-test("Raft §5.2: so split votes are rare, and soon over", () => {
+test("Raft §5.2: randomized timeouts make split votes rare and resolve them quickly", () => {
   let terms = 0;
   for (let seed = 1; seed <= 100; seed += 1) {
     const cluster = new Cluster({ voters: 5, seed });
@@ -211,7 +212,7 @@ test("Raft §5.2: at most one leader is elected in a term (Election Safety)", ()
     const random = seeded(seed);
     const cluster = new Cluster({ voters: 5, seed });
     for (let step = 0; step < 150; step += 1) {
-      // Any node may lose patience at any time; messages arrive in any order, twice, or never.
+      // Any node may time out at any time. Messages may be reordered, duplicated or lost.
       const impatient = [n1, n2, n3, n4, n5][Math.floor(random() * 5)] ?? n1;
       if (random() < 0.1) {
         cluster.nowMs = Math.max(cluster.nowMs, cluster.at(impatient).alive.deadlineMs);

@@ -19,11 +19,11 @@ import {
   SingleCore,
 } from "../support/fixtures.ts";
 
-// Ongaro's dissertation, §4.2.1: members that receive the log and have no vote. Who becomes a voter: ../promotion.test.ts.
+// Ongaro's dissertation, §4.2.1: non-voting members that receive the log. For promotion see ../promotion.test.ts.
 
 const configuration = configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] });
 
-test("Learner §4.2.1: it is sent every entry, and applies what is committed", () => {
+test("Learner §4.2.1: a learner receives every entry and applies the committed ones", () => {
   const solo = new SingleCore({ configuration });
   const led = solo.lead(n2);
   for (const learner of [n4, n5]) assert.equal(messagesOf(led, "append-request", learner).length, 1);
@@ -32,7 +32,7 @@ test("Learner §4.2.1: it is sent every entry, and applies what is committed", (
   assert.equal(committed.length, 2);
 });
 
-test("Learner §4.2.1: it is not counted for a commitment", () => {
+test("Learner §4.2.1: a learner does not count towards a commit", () => {
   const solo = new SingleCore({ configuration });
   solo.lead(n2);
   for (const learner of [n4, n5]) solo.match(learner, 1);
@@ -41,7 +41,7 @@ test("Learner §4.2.1: it is not counted for a commitment", () => {
   assert.equal(solo.core.status().commitIndex, 1);
 });
 
-test("Learner §4.2.1: it is not asked for votes, is not counted if it answers, and never stands", () => {
+test("Learner §4.2.1: a learner is not asked for votes, its votes do not count, and it never campaigns", () => {
   const candidate = new SingleCore({ configuration });
   const asked = candidate.campaign();
   for (const learner of [n4, n5]) {
@@ -57,13 +57,13 @@ test("Learner §4.2.1: it is not asked for votes, is not counted if it answers, 
   assert.deepEqual([learner.core.status().role, learner.term], ["follower", 0]);
 });
 
-test("Learner §4.2.1: it votes for every candidate that asks, for it may be a voter and not know it yet", () => {
+test("Learner §4.2.1: a learner grants a requested vote, because it may have been promoted without knowing it", () => {
   const learner = new SingleCore({ id: n4, configuration, terms: [1] });
   const answer = learner.receive(n2, { type: "vote-request", term: term(2), last: at(1, 1), transfer: false });
   assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
 });
 
-test("Learner §4.2.1: it confirms no read, and keeps no leader", () => {
+test("Learner §4.2.1: a learner does not count towards read confirmation or CheckQuorum", () => {
   const solo = new SingleCore({ configuration });
   solo.lead(n2);
   solo.match(n2, 1);
@@ -78,7 +78,7 @@ test("Learner §4.2.1: it confirms no read, and keeps no leader", () => {
   assert.notEqual(cluster.at(n1).alive.status().role, "leader");
 });
 
-test("Learner §4.2.1: one that is slow or gone holds up no other", () => {
+test("Learner §4.2.1: a slow or crashed learner does not block other nodes", () => {
   const cluster = clusterWithLeader({ configuration });
   cluster.crash(n4);
   cluster.stalledDisks.add(n5);

@@ -23,14 +23,14 @@ import {
 
 // Raft §5.3: log replication.
 
-/** n1 leads the term after its log's last, and has synced the first entry of it. */
+/** Makes n1 the leader of the next term, with the first entry of that term synced. */
 function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof SingleCore>[0] = {}): SingleCore {
   const solo = new SingleCore({ terms, ...setup });
   solo.lead(n2);
   return solo;
 }
 
-/** Several nodes with logs of these terms, n1 first, that all have seen term 7. */
+/** A cluster whose logs have the given terms, n1 first. Every node has seen term 7. */
 function clusterOf(logs: readonly (readonly number[])[]): Cluster {
   const cluster = new Cluster({ voters: logs.length, logs: logs.map((terms) => entriesOf(terms)) });
   for (const each of cluster.nodes.values()) {
@@ -40,7 +40,7 @@ function clusterOf(logs: readonly (readonly number[])[]): Cluster {
   return cluster;
 }
 
-test("Raft §5.3: a leader appends a command to its log, and sends it to all others at once", () => {
+test("Raft §5.3: a leader appends a command to its log and sends it to all followers immediately", () => {
   const solo = leaderOf([]);
   for (const follower of [n2, n3]) solo.match(follower, 1);
   const effects = solo.propose("a", "b", "c");
@@ -55,7 +55,7 @@ test("Raft §5.3: a leader appends a command to its log, and sends it to all oth
   for (const to of [n2, n3]) assert.deepEqual(only(messagesOf(effects, "append-request", to)).entries, effects.append);
 });
 
-test("Raft §5.3: an entry is committed once a majority holds it, the leader's own disk among them", () => {
+test("Raft §5.3: an entry is committed once a majority has it on disk, and the leader counts only after its own sync", () => {
   const solo = leaderOf([]);
   solo.match(n2, 1);
   assert.equal(solo.core.status().commitIndex, 1);
@@ -70,7 +70,7 @@ test("Raft §5.3: an entry is committed once a majority holds it, the leader's o
   );
 });
 
-test("Raft §5.3: with an entry all before it is committed, those of earlier leaders too, and applied in order", () => {
+test("Raft §5.3: committing an entry commits all earlier entries in order, including those of previous leaders", () => {
   const solo = leaderOf([1, 1, 3], { term: 3 });
   const { committed } = solo.match(n2, 4);
   assert.deepEqual(
@@ -84,7 +84,7 @@ test("Raft §5.3: with an entry all before it is committed, those of earlier lea
   );
 });
 
-test("Raft §5.3: the leader tells the highest committed index with what it sends, and followers apply as far", () => {
+test("Raft §5.3: appends and heartbeats carry the commit index, and followers apply up to it", () => {
   const solo = leaderOf([]);
   solo.match(n2, 1);
   assert.equal(only(messagesOf(solo.propose("a"), "append-request", n2)).commitIndex, 1);
@@ -100,29 +100,29 @@ test("Raft §5.3: the leader tells the highest committed index with what it send
   );
 });
 
-test("Raft §5.3: a follower commits no further than the leader did, and than it is known to agree", () => {
+test("Raft §5.3: a follower commits no further than the leader's commit index or its last known matching entry", () => {
   const behind = new SingleCore();
   behind.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 2 }));
   assert.equal(behind.core.status().commitIndex, 2);
   const ahead = new SingleCore({ terms: [1, 1, 1] });
-  // The rest of its log may not be the leader's.
+  // The rest of its log may differ from the leader's.
   ahead.receive(n2, appendRequest({ term: 2, previous: at(1, 1), commit: 3 }));
   assert.equal(ahead.core.status().commitIndex, 1);
 });
 
-test("Raft §5.3: the leader tries again, for ever, until a follower that was away stores everything", () => {
+test("Raft §5.3: the leader retries indefinitely until a follower that was down has all entries", () => {
   const cluster = clusterWithLeader();
   cluster.crash(n3);
   cluster.propose(n1, "a", "b");
   cluster.run(20 * electionTimeoutMs);
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 3, "answered long ago");
+  assert.equal(cluster.at(n1).alive.status().commitIndex, 3, "committed without n3");
   cluster.restart(n3);
   cluster.run(electionTimeoutMs);
   assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
   assert.equal(cluster.at(n3).alive.status().applied, 3);
 });
 
-test("Raft §5.3: an append whose predecessor is missing or differs is refused (consistency check)", () => {
+test("Raft §5.3: an append whose previous entry is missing or different is rejected (consistency check)", () => {
   for (const [previous, isHeld] of [
     [at(3, 2), true],
     [at(2, 1), true],
@@ -140,7 +140,7 @@ test("Raft §5.3: an append whose predecessor is missing or differs is refused (
   }
 });
 
-test("Raft §5.3: an entry that conflicts with the leader's is replaced, with all that follow it", () => {
+test("Raft §5.3: an entry that conflicts with the leader's is replaced, along with all later entries", () => {
   const solo = new SingleCore({ terms: [1, 1, 2, 2] });
   const entries = [entry(2, 1), entry(3, 3)];
   const effects = solo.receive(n2, appendRequest({ term: 3, previous: at(1, 1), entries }));
@@ -148,7 +148,7 @@ test("Raft §5.3: an entry that conflicts with the leader's is replaced, with al
   assert.deepEqual(solo.core.status().last, at(3, 3));
 });
 
-test("Raft §5.3: what is there already is not touched by a late or repeated append", () => {
+test("Raft §5.3: a late or duplicate append leaves existing entries unchanged", () => {
   const solo = new SingleCore();
   const first = appendRequest({ term: 1, entries: entriesOf([1, 1]) });
   solo.receive(n2, first);
@@ -159,7 +159,7 @@ test("Raft §5.3: what is there already is not touched by a late or repeated app
   assert.deepEqual(only(messagesOf(late, "append-response")).result, { type: "matched", matchIndex: 2 });
 });
 
-test("Raft §5.3: a new leader begins at the end of its own log, and goes back until a follower agrees", () => {
+test("Raft §5.3: a new leader probes from the end of its log and backs up until the follower matches", () => {
   const solo = new SingleCore({ terms: [1, 1, 2] });
   const led = solo.lead(n2);
   assert.deepEqual(only(messagesOf(led, "append-request", n3)).previous, at(3, 2));
@@ -169,13 +169,13 @@ test("Raft §5.3: a new leader begins at the end of its own log, and goes back u
   assert.deepEqual(second.previous, at(2, 1));
   const third = only(messagesOf(solo.receive(n3, rejected(logIndex(2), at(0, 0))), "append-request", n3));
   assert.deepEqual([third.previous, third.entries.length], [at(0, 0), 4]);
-  assert.equal(solo.core.status().last.index, 4, "its own log stays as it is");
+  assert.equal(solo.core.status().last.index, 4, "the leader's log is unchanged");
 });
 
-test("Raft §5.3: logs that differ in sixty entries of two terms agree after three refusals (fast back-up)", () => {
+test("Raft §5.3: logs that diverge by sixty entries across two terms converge after three rejections (fast back-up)", () => {
   const repeated = (of: number, times: number) => Array.from({ length: times }, () => of);
   for (const [leader, follower] of [
-    // Whole terms are skipped on both sides: here the leader's knowledge is enough, there it takes the follower's.
+    // Both sides skip whole terms. In one case the leader's log is enough for that; the other needs the follower's.
     [
       [1, 1, 1, ...repeated(4, 30), ...repeated(6, 30)],
       [1, 1, 1, ...repeated(3, 35), ...repeated(5, 35)],
@@ -192,7 +192,7 @@ test("Raft §5.3: logs that differ in sixty entries of two terms agree after thr
     const refusals = cluster.sent.filter(
       ({ from, message }) => from === n2 && message.type === "append-response" && message.result.type === "rejected",
     );
-    assert.ok(refusals.length <= 3, `${refusals.length} refusals`);
+    assert.ok(refusals.length <= 3, `${refusals.length} rejections`);
   }
 });
 
@@ -204,7 +204,7 @@ const figure7 = [
   { name: "e", terms: [1, 1, 1, 4, 4, 4, 4] },
   { name: "f", terms: [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3] },
 ];
-test("Raft §5.3: all followers of figure 7 converge to the leader's log", () => {
+test("Raft §5.3: all followers in figure 7 converge to the leader's log", () => {
   for (const { name, terms } of figure7) {
     const leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
     const cluster = clusterOf([leader, terms, leader]);
@@ -215,7 +215,7 @@ test("Raft §5.3: all followers of figure 7 converge to the leader's log", () =>
   }
 });
 
-test("Raft §5.3: a leader never overwrites or removes entries of its own log (Leader Append-Only)", () => {
+test("Raft §5.3: a leader never overwrites or removes entries in its own log (Leader Append-Only)", () => {
   const solo = leaderOf([1, 1, 2], { term: 4 });
   const terms = [1, 1, 2, 5];
   const answers = [
@@ -240,7 +240,7 @@ test("Raft §5.3: a leader never overwrites or removes entries of its own log (L
   assert.throws(() => solo.receive(n3, other), { name: "InvariantError" }, "two leaders in a term");
 });
 
-/** Logs of leaders in successive terms: each goes on from some prefix of an earlier one. */
+/** Generates the logs of leaders in successive terms. Each extends a prefix of an earlier one. */
 function leaderLogs(random: () => number): Entry[][] {
   const logs: Entry[][] = [[]];
   for (let ofTerm = 1; ofTerm <= 6; ofTerm += 1) {
@@ -254,14 +254,14 @@ function leaderLogs(random: () => number): Entry[][] {
   return logs;
 }
 
-test("Raft §5.3: where two logs have an entry of one index and term, they are the same up to there (Log Matching)", () => {
+test("Raft §5.3: two logs that share an entry's index and term are identical up to that entry (Log Matching)", () => {
   for (let seed = 1; seed <= 300; seed += 1) {
     const random = seeded(seed);
     const logs = leaderLogs(random);
     const solo = new SingleCore();
     const held: Entry[] = [];
     for (let step = 0; step < 40; step += 1) {
-      // Any part of any leader's log, at any time, as far as the term still allows.
+      // Sends any slice of any leader's log at any time, with terms that rise slowly.
       const ofTerm = Math.max(1, Math.min(6, Math.floor(step / 8) + Math.floor(random() * 2)));
       const log = logs[ofTerm] ?? [];
       const from = Math.floor(random() * (log.length + 1));
@@ -284,7 +284,7 @@ test("Raft §5.3: where two logs have an entry of one index and term, they are t
   }
 });
 
-test("Raft §5.3: a slow follower holds up no other: the majority commits without it", () => {
+test("Raft §5.3: the majority commits without waiting for a slow follower", () => {
   const cluster = clusterWithLeader({ voters: 5 });
   for (const slow of [n2, n3]) cluster.stalledDisks.add(slow);
   cluster.propose(n1, "a");

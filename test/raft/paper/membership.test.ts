@@ -23,7 +23,8 @@ import {
   voteRequest,
 } from "../support/fixtures.ts";
 
-// Raft §6: cluster membership changes, by joint consensus. What can go wrong on the way: ../joint-consensus.test.ts, ../leaving.test.ts.
+// Raft §6: membership changes by joint consensus. For failures during a change see ../joint-consensus.test.ts and
+// ../member-removal.test.ts.
 
 const three = configurationOf({ voters: [n1, n2, n3] });
 const others = configurationOf({ voters: [n1, n4, n5] });
@@ -31,12 +32,12 @@ const others = configurationOf({ voters: [n1, n4, n5] });
 const joint = configurationOf({ voters: [n1, n4, n5], outgoing: [n1, n2, n3] });
 const allNodes = [n2, n3, n4, n5];
 
-/** A core whose log holds one configuration, not committed. */
+/** A core whose log contains one uncommitted configuration. */
 function holding(configuration: Partial<typeof joint>, id = n1): SingleCore {
   return new SingleCore({ id, configuration: three, entries: [configurationEntry(1, 1, configuration)], term: 1 });
 }
 
-/** n1 leads n1, n2, n3, with learners that hold everything, and has committed an entry of its term. */
+/** Makes n1 the leader of n1, n2 and n3, with up-to-date learners and a committed entry from its own term. */
 function leading(...learners: (typeof n4)[]): SingleCore {
   const solo = new SingleCore({ configuration: { ...three, learners } });
   solo.lead(n2);
@@ -54,7 +55,7 @@ function configurationsIn(entries: readonly Entry[]): unknown[] {
     .map(({ data }) => JSON.parse(new TextDecoder().decode(data)) as unknown);
 }
 
-test("Raft §6: a server uses the latest configuration in its log, committed or not, and loses it with its entry", () => {
+test("Raft §6: a server uses the latest configuration in its log, committed or not, and reverts if the entry is overwritten", () => {
   const solo = new SingleCore();
   solo.receive(n2, appendRequest({ term: 1, entries: [configurationEntry(1, 1, joint)] }));
   assert.deepEqual([solo.core.status().configuration, solo.core.status().commitIndex], [joint, 0]);
@@ -62,7 +63,7 @@ test("Raft §6: a server uses the latest configuration in its log, committed or 
   assert.deepEqual(solo.core.status().configuration, three);
 });
 
-test("Raft §6: a change of voters begins with the joint configuration, in force for the leader at once", () => {
+test("Raft §6: a change of voters starts with the joint configuration, which the leader uses immediately", () => {
   const solo = leading(n4, n5);
   const effects = change(solo, [n1, n4, n5]);
   assert.deepEqual(configurationsIn(effects.append), [joint]);
@@ -76,7 +77,7 @@ test("Raft §6: log entries are replicated to the servers of both configurations
   for (const to of allNodes) assert.equal(only(messagesOf(effects, "append-request", to)).entries.length, 1, to);
 });
 
-test("Raft §6: a server of either configuration may be leader while it is joint", () => {
+test("Raft §6: a server from either configuration may lead during joint consensus", () => {
   for (const [id, voters] of [
     [n2, [n1, n3, n4]],
     [n4, [n1, n2, n5]],
@@ -96,14 +97,14 @@ test("Raft §6: an election needs separate majorities of both configurations", (
     }
     const role = solo.core.status().role;
     for (const voter of [n4, n5]) solo.receive(voter, { type, term: term(2), granted: true });
-    assert.equal(solo.core.status().role, role, `${type}: all of the new, one of three of the old`);
+    assert.equal(solo.core.status().role, role, `${type}: all new voters, but one of three old voters`);
     solo.receive(n3, { type, term: term(2), granted: true });
     assert.notEqual(solo.core.status().role, role);
   }
   assert.equal(solo.core.status().role, "leader");
 });
 
-test("Raft §6: a commitment needs separate majorities of both configurations", () => {
+test("Raft §6: a commit needs separate majorities of both configurations", () => {
   for (const [first, second] of [
     [[n2, n3], n5],
     [[n4, n5], n2],
@@ -117,7 +118,7 @@ test("Raft §6: a commitment needs separate majorities of both configurations", 
   }
 });
 
-test("Raft §6: once the joint configuration is committed, the leader appends the new one, and not before", () => {
+test("Raft §6: the leader appends the new configuration only once the joint configuration is committed", () => {
   const solo = leading(n4, n5);
   change(solo, [n1, n4, n5]);
   const before = [solo.match(n4, 2), solo.match(n5, 2), solo.propose("a")];
@@ -130,7 +131,7 @@ test("Raft §6: once the joint configuration is committed, the leader appends th
   assert.deepEqual(solo.core.status().configuration, others);
 });
 
-test("Raft §6: a later leader that holds the joint configuration does so in the place of the first", () => {
+test("Raft §6: a later leader that has the joint configuration appends the new configuration", () => {
   const solo = holding(joint, n4);
   solo.lead(n1, n2);
   assert.deepEqual(solo.core.status().configuration, joint);
@@ -149,7 +150,7 @@ test("Raft §6: the new configuration is committed under its own rules: the old 
   assert.equal(solo.core.status().commitIndex, 3);
 });
 
-test("Raft §6: a joint configuration that no majority of the old servers holds may be lost with its leader", () => {
+test("Raft §6: a joint configuration that did not reach a majority of the old servers may be lost when the leader fails", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) });
   cluster.cut(n1, n2, n3);
   cluster.change(n1, [n1, n4, n5]);
@@ -160,7 +161,7 @@ test("Raft §6: a joint configuration that no majority of the old servers holds 
   cluster.nowMs = Math.max(cluster.nowMs + electionTimeoutMs, cluster.at(n2).alive.deadlineMs);
   cluster.step(n2, { type: "tick" });
   cluster.settle();
-  // n2 and n3 do not know of it, and need no node that does: they are a majority of the old servers.
+  // n2 and n3 lack the entry, and as a majority of the old servers they need no vote from a node that has it.
   assert.equal(cluster.at(n2).alive.status().role, "leader");
   cluster.run(electionTimeoutMs);
   for (const id of allNodes) assert.deepEqual(cluster.at(id).alive.status().configuration.voters, [n1, n2, n3], id);
@@ -179,7 +180,7 @@ test("Raft §6: new servers join as non-voting members first, and vote once they
   assert.equal(change(solo, [n1, n2, n3, n4]).refusedMembership, undefined);
 });
 
-test("Raft §6: a leader that leaves manages the change without counting itself, and steps down at its commit", () => {
+test("Raft §6: a leader that removes itself replicates the change without counting itself, and steps down once it commits", () => {
   const solo = leading();
   change(solo, [n2, n3]);
   solo.match(n2, 2);
@@ -190,21 +191,21 @@ test("Raft §6: a leader that leaves manages the change without counting itself,
   assert.equal(solo.propose("a").refusedProposals, undefined);
   const ended = solo.match(n3, 3);
   assert.deepEqual([solo.core.status().commitIndex, solo.core.status().role], [3, "follower"]);
-  assert.equal(messagesOf(ended, "timeout-now").length, 1, "and no node waits for an election timeout");
+  assert.equal(messagesOf(ended, "timeout-now").length, 1, "leadership is transferred without an election timeout");
 });
 
-test("Raft §6: one change at a time: none begins before the last configuration is committed", () => {
+test("Raft §6: no change starts until the previous configuration is committed", () => {
   const solo = leading(n4, n5);
   const next = () => change(solo, [n1, n2, n3, n4], [n5]).refusedMembership;
   change(solo, [n1, n4, n5]);
   assert.equal(next(), "change-under-way", "joint");
   for (const follower of [n2, n4]) solo.match(follower, 2);
-  assert.equal(next(), "change-under-way", "the new one is not committed");
+  assert.equal(next(), "change-under-way", "the new configuration is not committed");
   solo.match(n4, 3);
   assert.equal(next(), "learner-behind", "n2 and n3 are not even learners now");
 });
 
-test("Raft §6: nor does one begin before an entry of the own term is committed (dissertation §4.1)", () => {
+test("Raft §6: no change starts until the leader has committed an entry from its own term (dissertation §4.1)", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.lead(n2);
   assert.equal(change(solo, [n1, n2, n3], [n4]).refusedMembership, "too-early");
@@ -212,7 +213,7 @@ test("Raft §6: nor does one begin before an entry of the own term is committed 
   assert.equal(change(solo, [n1, n2, n3], [n4]).refusedMembership, undefined);
 });
 
-test("Raft §6: within an election timeout of hearing a leader a vote is not granted, nor the term taken over", () => {
+test("Raft §6: within an election timeout of hearing from a leader, a server neither grants a vote nor adopts the candidate's term", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.advance(electionTimeoutMs - 1);
@@ -223,20 +224,20 @@ test("Raft §6: within an election timeout of hearing a leader a vote is not gra
   assert.equal(only(messagesOf(later, "vote-response")).granted, true);
 });
 
-test("Raft §6: a leader that a quorum hears takes over no term from a request for a vote", () => {
+test("Raft §6: a leader with a quorum does not adopt the term of a vote request", () => {
   const solo = leading();
   solo.receive(n4, voteRequest({ term: 50, last: at(99, 99) }));
   assert.deepEqual([solo.core.status().role, solo.term], ["leader", 1]);
 });
 
-test("Raft §6: a removed server that does not know it disrupts no other, whatever it asks for", () => {
+test("Raft §6: a server that is unaware of its removal cannot disrupt the others", () => {
   const cluster = clusterWithLeader({ voters: 4 });
   cluster.cut(n4);
   assert.equal(cluster.change(n1, [n1, n2, n3]), undefined);
   cluster.run(2 * heartbeatMs);
   cluster.heal();
   cluster.run(10 * electionTimeoutMs);
-  // Even without a pre-vote, as a server of another make would.
+  // Skips the pre-vote, as another Raft implementation might.
   for (const to of [n1, n2, n3]) cluster.send({ from: n4, to, message: voteRequest({ term: 50, last: at(99, 99) }) });
   cluster.run(electionTimeoutMs);
   assert.deepEqual(

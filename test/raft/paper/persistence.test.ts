@@ -18,15 +18,15 @@ import {
   voteRequest,
 } from "../support/fixtures.ts";
 
-// Raft figure 2: term, vote and log are on stable storage before anything that depends on them is said.
+// Raft figure 2: term, vote and log are on stable storage before any message that depends on them is sent.
 
-test("Raft figure 2: a vote leaves only after it is synced", () => {
+test("Raft figure 2: a vote is sent only after it is synced", () => {
   const effects = new SingleCore().receive(n2, voteRequest({ term: 1, last: at(0, 0) }));
   assert.equal(effects.messages.length, 0);
   assert.equal(only(effects.messagesAfterSync).message.type, "vote-response");
 });
 
-test("Raft figure 2: a candidate asks for votes only after its own is synced", () => {
+test("Raft figure 2: a candidate requests votes only after its own vote is synced", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.campaign();
   const stood = solo.receive(n2, { type: "pre-vote-response", term: term(2), granted: true });
@@ -34,7 +34,7 @@ test("Raft figure 2: a candidate asks for votes only after its own is synced", (
   assert.equal(messagesOf(stood, "vote-request").length, 2);
 });
 
-test("Raft figure 2: an acknowledgement leaves only after the entries it speaks of are synced", () => {
+test("Raft figure 2: an acknowledgement is sent only after its entries are synced", () => {
   const effects = new SingleCore().receive(n2, appendRequest({ term: 1, entries: entriesOf([1]) }));
   assert.equal(effects.messages.length, 0);
   assert.equal(only(effects.messagesAfterSync).message.type, "append-response");
@@ -52,14 +52,14 @@ test("Raft figure 2: a leader counts its own disk only once it has synced", () =
   assert.equal(solo.core.status().commitIndex, 2);
 });
 
-test("Raft figure 2: a single voter, whose term no other node wrote down, announces itself only after its own sync", () => {
+test("Raft figure 2: a single voter announces its leadership only after syncing its term, which no other node has stored", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1], learners: [n2] }) });
   assert.deepEqual([solo.core.status().role, solo.core.status().commitIndex], ["leader", 1]);
   for (const { messages } of solo.seen) assert.equal(messages.length, 0);
   assert.ok(solo.seen.some(({ messagesAfterSync }) => messagesAfterSync.length > 0));
 });
 
-test("Raft figure 2: a crash of all nodes before the sync loses only what was not promised", () => {
+test("Raft figure 2: if all nodes crash before a sync, only unacknowledged entries are lost", () => {
   const cluster = clusterWithLeader();
   cluster.propose(n1, "acked");
   cluster.settle();
@@ -74,7 +74,7 @@ test("Raft figure 2: a crash of all nodes before the sync loses only what was no
   for (const id of [n1, n2, n3]) assert.deepEqual(cluster.logOf(id), ["1@1:", "2@1:acked", "3@2:"]);
 });
 
-test("Raft figure 2: commit and applied index begin where the catalog stands, and the leader tells the rest", () => {
+test("Raft figure 2: after a restart, the commit and applied indexes start at the catalog's position and catch up from the leader", () => {
   const cluster = clusterWithLeader();
   cluster.at(n3).appliesImmediately = false;
   cluster.propose(n1, "a", "b");

@@ -22,7 +22,7 @@ import {
 const granted = (ofTerm: number) => ({ type: "pre-vote-response", term: term(ofTerm), granted: true }) as const;
 const refused = (ofTerm: number) => ({ type: "pre-vote-response", term: term(ofTerm), granted: false }) as const;
 
-test("PreVote §9.6: a pre-candidate changes neither term nor vote, and stands once a majority would vote for it", () => {
+test("PreVote §9.6: a pre-candidate keeps its term and vote, and becomes a candidate once a majority grants the pre-vote", () => {
   const voters = [n1, n2, n3, n4, n5];
   const solo = new SingleCore({ terms: [1], configuration: configurationOf({ voters }) });
   const asked = solo.campaign();
@@ -37,7 +37,7 @@ test("PreVote §9.6: a pre-candidate changes neither term nor vote, and stands o
   assert.equal(solo.core.status().role, "candidate");
 });
 
-test("PreVote §9.6: a pre-vote is granted only where no leader was heard for an election timeout", () => {
+test("PreVote §9.6: a node grants a pre-vote only after an election timeout without hearing from a leader", () => {
   const solo = new SingleCore({ terms: [1] });
   const ask = () =>
     only(
@@ -58,7 +58,7 @@ test("PreVote §9.6: a leader grants no pre-vote", () => {
   assert.deepEqual([leader.core.status().role, leader.term], ["leader", 1]);
 });
 
-test("PreVote §9.6: a pre-vote request changes nothing on the node that answers it", () => {
+test("PreVote §9.6: a pre-vote request does not change the recipient's state", () => {
   const solo = new SingleCore({ terms: [1] });
   const deadlineMs = solo.core.deadlineMs;
   const effects = solo.receive(n2, { type: "pre-vote-request", term: term(40), last: at(1, 1) });
@@ -67,7 +67,7 @@ test("PreVote §9.6: a pre-vote request changes nothing on the node that answers
   assert.equal(solo.core.deadlineMs, deadlineMs);
 });
 
-test("PreVote §9.6: several may get a pre-vote of one node, for none of them is a vote", () => {
+test("PreVote §9.6: a node may grant pre-votes to several candidates in one term", () => {
   const solo = new SingleCore();
   for (const candidate of [n2, n3]) {
     const answer = solo.receive(candidate, { type: "pre-vote-request", term: term(1), last: at(0, 0) });
@@ -75,7 +75,7 @@ test("PreVote §9.6: several may get a pre-vote of one node, for none of them is
   }
 });
 
-test("PreVote §9.6: a pre-candidate that a majority refuses, or that hears a leader, follows in the same term", () => {
+test("PreVote §9.6: a pre-candidate that is rejected by a majority, or hears from a leader, becomes a follower in the same term", () => {
   const refusedByAll = new SingleCore({ term: 3 });
   refusedByAll.campaign();
   for (const voter of [n2, n3]) refusedByAll.receive(voter, refused(3));
@@ -86,7 +86,7 @@ test("PreVote §9.6: a pre-candidate that a majority refuses, or that hears a le
   assert.deepEqual([led.core.status().role, led.core.status().leader, led.term], ["follower", n2, 3]);
 });
 
-test("PreVote §9.6: an answer to an earlier attempt, for another term, counts for nothing", () => {
+test("PreVote §9.6: a granted pre-vote for a different term is ignored", () => {
   const solo = new SingleCore({ terms: [4] });
   solo.campaign();
   for (const ofTerm of [4, 6]) solo.receive(n2, granted(ofTerm));
@@ -95,7 +95,7 @@ test("PreVote §9.6: an answer to an earlier attempt, for another term, counts f
   assert.equal(solo.core.status().role, "candidate");
 });
 
-test("PreVote §9.6: a node that fell behind in terms learns it from a refusal, instead of asking for ever", () => {
+test("PreVote §9.6: a node with a stale term learns the current term from a rejection", () => {
   const ahead = new SingleCore({ term: 9 });
   const request = { type: "pre-vote-request", term: term(3), last: at(9, 9) } as const;
   const answer = only(messagesOf(ahead.receive(n2, request), "pre-vote-response"));
@@ -106,11 +106,11 @@ test("PreVote §9.6: a node that fell behind in terms learns it from a refusal, 
   assert.deepEqual([behind.core.status().role, behind.term], ["follower", 9]);
 });
 
-test("PreVote §9.6: a node that hears all others but the leader does not depose it while others hear it (bridge)", () => {
+test("PreVote §9.6: nodes cut off only from the leader do not depose it while it has a quorum (bridge)", () => {
   const cluster = clusterWithLeader({ voters: 5 });
   for (const id of [n2, n3]) cluster.cut(n1, id);
   cluster.run(10 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1, "a quorum hears it");
+  assert.equal(cluster.leader?.id, n1, "n1 still has a quorum");
   assert.deepEqual(
     cluster.running.map(({ alive }) => alive.status().term),
     [1, 1, 1, 1, 1],

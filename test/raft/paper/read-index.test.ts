@@ -25,7 +25,7 @@ function readyLeader(): SingleCore {
   return solo;
 }
 
-/** A leader of five voters, whom the question of one makes no majority. */
+/** A leader of five voters, so that the leader and one requesting follower are not a majority. */
 function readyLeaderOfFive(): SingleCore {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
   solo.lead(n2, n4);
@@ -37,7 +37,7 @@ function confirm(solo: SingleCore, from: typeof n2, round: number) {
   return solo.receive(from, { type: "heartbeat-response", term: solo.term, round });
 }
 
-test("ReadIndex §6.4: a read is confirmed at the commit index by a quorum's answers, not before", () => {
+test("ReadIndex §6.4: a read is confirmed at the commit index only once a quorum has responded", () => {
   const solo = readyLeader();
   const asked = solo.step({ type: "read", position: 7 });
   assert.equal(asked.confirmedReads.length, 0);
@@ -47,7 +47,7 @@ test("ReadIndex §6.4: a read is confirmed at the commit index by a quorum's ans
   assert.equal(confirm(solo, n3, request.round).confirmedReads.length, 0);
 });
 
-test("ReadIndex §6.4: a read that comes before an entry of the own term is committed waits for it", () => {
+test("ReadIndex §6.4: a read waits until the leader has committed an entry from its own term", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.lead(n2);
   assert.equal(messagesOf(solo.step({ type: "read", position: 1 }), "heartbeat-request").length, 0);
@@ -75,7 +75,7 @@ test("ReadIndex §6.4: reads that arrive during a round share the next one", () 
   );
 });
 
-test("ReadIndex §6.4: an answer to an older round, late or doubled, confirms no later read", () => {
+test("ReadIndex §6.4: a late or duplicate response to an older round does not confirm a later read", () => {
   const solo = readyLeader();
   solo.step({ type: "read", position: 1 });
   confirm(solo, n2, 1);
@@ -84,7 +84,7 @@ test("ReadIndex §6.4: an answer to an older round, late or doubled, confirms no
   assert.equal(confirm(solo, n3, 2).confirmedReads.length, 1);
 });
 
-test("ReadIndex §6.4: an answer of an older term confirms nothing", () => {
+test("ReadIndex §6.4: a response from an older term confirms nothing", () => {
   const solo = new SingleCore({ terms: [4], term: 4 });
   solo.lead(n2);
   solo.match(n2, 2);
@@ -92,7 +92,7 @@ test("ReadIndex §6.4: an answer of an older term confirms nothing", () => {
   assert.equal(solo.receive(n2, { type: "heartbeat-response", term: term(4), round: 1 }).confirmedReads.length, 0);
 });
 
-test("ReadIndex §6.4: learners do not confirm, and a joint configuration needs both majorities", () => {
+test("ReadIndex §6.4: learners do not confirm reads, and a joint configuration needs both majorities", () => {
   const configuration = configurationOf({ voters: [n1, n3], learners: [n2, n4, n5] });
   const solo = new SingleCore({ configuration });
   solo.lead(n3);
@@ -104,7 +104,7 @@ test("ReadIndex §6.4: learners do not confirm, and a joint configuration needs 
   assert.equal(confirm(solo, n3, 1).confirmedReads.length, 1);
 });
 
-test("ReadIndex §6.4: a single voter confirms at once", () => {
+test("ReadIndex §6.4: a single voter confirms reads immediately", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1] }) });
   assert.deepEqual(solo.step({ type: "read", position: 1 }).confirmedReads, [{ position: 1, readIndex: 1 }]);
 });
@@ -120,7 +120,7 @@ test("ReadIndex §6.4: followers and learners read through the leader", () => {
   }
 });
 
-test("ReadIndex §6.4: an answer from before what is committed here shows that voters have lost that, and confirms nothing", () => {
+test("ReadIndex §6.4: a leader whose log ends before the local commit index reveals lost commits, and the read is refused", () => {
   const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   solo.receive(n2, heartbeat({ term: 2 }));
   solo.step({ type: "read", position: 1 });
@@ -129,7 +129,7 @@ test("ReadIndex §6.4: an answer from before what is committed here shows that v
   assert.deepEqual([committedConflict, confirmedReads, refusedReads], [at(3, 1), [], [1]]);
 });
 
-test("ReadIndex §6.4: a voter that asks confirms by asking: leader and door are a majority of three", () => {
+test("ReadIndex §6.4: a voter's read request counts as its confirmation, which makes a majority of three with the leader", () => {
   const solo = readyLeader();
   const answered = solo.receive(n3, { type: "read-index-request", term: solo.term, position: 5 });
   assert.deepEqual(only(answered.messages).message, {
@@ -141,7 +141,7 @@ test("ReadIndex §6.4: a voter that asks confirms by asking: leader and door are
   });
 });
 
-test("ReadIndex §6.4: a question confirms nothing where it completes no quorum, nor before an entry of the own term", () => {
+test("ReadIndex §6.4: a read request does not confirm itself without a quorum, or before the leader commits in its term", () => {
   const led = (voters: NodeId[], learners: NodeId[]) => {
     const solo = new SingleCore({ configuration: configurationOf({ voters, learners }) });
     solo.lead(...voters.slice(1));
@@ -159,11 +159,11 @@ test("ReadIndex §6.4: a question confirms nothing where it completes no quorum,
   }
 });
 
-test("ReadIndex §6.4: a read without a known leader is refused at once", () => {
+test("ReadIndex §6.4: a read is refused immediately if no leader is known", () => {
   assert.deepEqual(new SingleCore().step({ type: "read", position: 5 }).refusedReads, [5]);
 });
 
-test("ReadIndex §6.4: a read sent to a node that leads no more is refused there, and surfaces as refused", () => {
+test("ReadIndex §6.4: a deposed leader refuses a forwarded read, and the coordinator reports the refusal", () => {
   const former = new SingleCore({ term: 1 });
   const answer = only(
     messagesOf(former.receive(n2, { type: "read-index-request", term: term(1), position: 3 }), "read-index-response"),
@@ -175,7 +175,7 @@ test("ReadIndex §6.4: a read sent to a node that leads no more is refused there
   assert.deepEqual(coordinator.receive(n1, answer).refusedReads, [3]);
 });
 
-test("ReadIndex §6.4: reads that wait when leadership is lost are refused, those of other doors too", () => {
+test("ReadIndex §6.4: losing leadership refuses all pending reads, including forwarded ones", () => {
   const solo = readyLeaderOfFive();
   solo.step({ type: "read", position: 1 });
   solo.receive(n3, { type: "read-index-request", term: solo.term, position: 9 });
@@ -184,7 +184,7 @@ test("ReadIndex §6.4: reads that wait when leadership is lost are refused, thos
   assert.deepEqual(only(messagesOf(deposed, "read-index-response", n3)).readIndex, undefined);
 });
 
-test("ReadIndex §6.4: a door's reads are refused when the leader changes or its process is gone", () => {
+test("ReadIndex §6.4: a coordinator's reads are refused when the leader changes or its process dies", () => {
   const coordinator = new SingleCore();
   coordinator.receive(n2, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 1 });
@@ -193,7 +193,7 @@ test("ReadIndex §6.4: a door's reads are refused when the leader changes or its
   assert.deepEqual(coordinator.step({ type: "peer-refused", peer: n3 }).refusedReads, [2]);
 });
 
-test("ReadIndex §6.4: a lost response is asked for again, and the read refused after three election timeouts", () => {
+test("ReadIndex §6.4: a request without a response is retried, and the read is refused after three election timeouts", () => {
   const coordinator = new SingleCore();
   coordinator.receive(n2, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 1 });
@@ -205,12 +205,12 @@ test("ReadIndex §6.4: a lost response is asked for again, and the read refused 
     asked += messagesOf(effects, "read-index-request", n2).length;
     refused.push(...effects.refusedReads);
   }
-  assert.ok(asked >= 25, `asked again ${asked} times`);
+  assert.ok(asked >= 25, `retried ${asked} times`);
   assert.deepEqual(refused, [1]);
   assert.ok(coordinator.core.deadlineMs - coordinator.nowMs > heartbeatMs, "nothing is left to resend");
 });
 
-test("ReadIndex §6.4: an answer counts that takes three round trips of 400 ms", () => {
+test("ReadIndex §6.4: a response that takes three round trips of 400 ms is still accepted", () => {
   const coordinator = new SingleCore();
   coordinator.receive(n2, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 1 });
@@ -221,7 +221,7 @@ test("ReadIndex §6.4: an answer counts that takes three round trips of 400 ms",
   assert.deepEqual(confirmedReads, [{ position: 1, readIndex: 0 }]);
 });
 
-test("ReadIndex §6.4: a request that comes twice is answered once a round, and a late answer is ignored", () => {
+test("ReadIndex §6.4: a duplicate request gets one response per round, and a duplicate response is ignored", () => {
   const solo = readyLeaderOfFive();
   const request = { type: "read-index-request", term: solo.term, position: 4 } as const;
   solo.receive(n3, request);
@@ -244,13 +244,13 @@ test("ReadIndex §6.4: a leader that was paused while another was elected confir
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, electionTimeoutMs);
   cluster.propose(cluster.leader?.id ?? n1, "newer");
   cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().role, "leader", "it does not know yet");
+  assert.equal(cluster.at(n1).alive.status().role, "leader", "n1 does not know yet that it was deposed");
   const position = cluster.read(n1);
   cluster.run(2 * electionTimeoutMs);
   assert.deepEqual([cluster.at(n1).confirmedReads, cluster.at(n1).refusedReads], [[], [position]]);
 });
 
-test("ReadIndex §6.4: reads go on while leadership is handed over, and none is lost without an answer", () => {
+test("ReadIndex §6.4: every read during a leadership transfer is either confirmed or refused", () => {
   const cluster = clusterWithLeader();
   const positions = [cluster.read(n1), cluster.read(n2), cluster.read(n3)];
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
@@ -266,19 +266,19 @@ test("ReadIndex §6.4: reads go on while leadership is handed over, and none is 
   );
 });
 
-test("ReadIndex §6.4: a position that does not grow ends the process", () => {
+test("ReadIndex §6.4: a read position that does not increase violates an invariant", () => {
   const solo = readyLeader();
   solo.step({ type: "read", position: 2 });
   assert.throws(() => solo.step({ type: "read", position: 2 }), { name: "InvariantError" });
 });
 
-test("ReadIndex §6.4: the commit index of a heartbeat is adopted", () => {
+test("ReadIndex §6.4: a follower adopts the commit index from a heartbeat", () => {
   const solo = new SingleCore({ terms: [1, 1] });
   solo.receive(n2, heartbeat({ term: 1, commit: 2 }));
   assert.equal(solo.core.status().commitIndex, logIndex(2));
 });
 
-test("ReadIndex §6.4: more reads than a leader can keep are refused, and so asked again", () => {
+test("ReadIndex §6.4: a leader refuses reads beyond its limit of pending reads", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   for (let position = 1; position <= 65_536; position += 1) solo.step({ type: "read", position });

@@ -19,7 +19,7 @@ import {
   voteRequest,
 } from "../support/fixtures.ts";
 
-// Raft §5.4: what makes the state machines the same.
+// Raft §5.4: the rules that keep all state machines identical.
 
 test("Raft §5.4.1: a candidate whose log is less up to date gets no vote and no pre-vote", () => {
   const cases = [
@@ -37,14 +37,14 @@ test("Raft §5.4.1: a candidate whose log is less up to date gets no vote and no
   }
 });
 
-test("Raft §5.4.1: a node that lacks a committed entry is not elected, however long it tries", () => {
+test("Raft §5.4.1: a node that lacks a committed entry is not elected, however often it tries", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n3);
   cluster.propose(n1, "committed");
   cluster.settle();
   cluster.crash(n1);
   cluster.heal();
-  // Only n3's timer ever runs out: n2 holds the entry, and refuses.
+  // Only n3's timer fires. n2 has the entry, so it rejects n3.
   for (let attempt = 0; attempt < 5; attempt += 1) {
     cluster.nowMs = cluster.at(n3).alive.deadlineMs;
     cluster.step(n3, { type: "tick" });
@@ -56,9 +56,9 @@ test("Raft §5.4.1: a node that lacks a committed entry is not elected, however 
   assert.deepEqual(cluster.logOf(n3)[1], "2@1:committed");
 });
 
-test("Raft §5.4.1: a new leader holds every entry that was committed (Leader Completeness)", () => {
+test("Raft §5.4.1: a new leader has every committed entry (Leader Completeness)", () => {
   const voters: readonly NodeId[] = [n1, n2, n3, n4, n5];
-  // Each pair of nodes is away while something is committed, and each other node tries to lead after it.
+  // For each pair of nodes: cut the pair off, commit an entry, crash the leader, and let the rest elect a new one.
   for (const away of voters)
     for (const alsoAway of voters.filter((id) => id > away)) {
       const present = voters.filter((id) => id !== away && id !== alsoAway);
@@ -81,16 +81,16 @@ test("Raft §5.4.1: a new leader holds every entry that was committed (Leader Co
     }
 });
 
-test("Raft §5.4.2: an entry of an older term is not committed by counting, but by one of the own term after it", () => {
+test("Raft §5.4.2: an entry from an older term is committed only through a later entry from the leader's term", () => {
   const solo = new SingleCore({ terms: [1, 2], term: 3 });
   solo.lead(n2);
   for (const follower of [n2, n3]) solo.match(follower, 2);
-  assert.equal(solo.core.status().commitIndex, 0, "index 2 is everywhere, and of term 2");
+  assert.equal(solo.core.status().commitIndex, 0, "index 2 is on every node, but is from term 2");
   solo.match(n2, 3);
   assert.equal(solo.core.status().commitIndex, 3);
 });
 
-/** Figure 8 (c): n1 leads term 4 and has brought its entry of term 2 to n3 and n4; n5 holds one of term 3 in its place. */
+/** Figure 8 (c): n1 leads term 4 and has replicated its term 2 entry to n3 and n4. n5 has a term 3 entry there. */
 function figure8(): Cluster {
   const logs = [[1, 2], [1, 2], [1], [1], [1, 3]].map((terms) => entriesOf(terms));
   const cluster = new Cluster({ voters: 5, logs, settings: { maxAppendBytes: 1 } });
@@ -99,7 +99,7 @@ function figure8(): Cluster {
     each.start(0);
   }
   cluster.cut(n5);
-  // The entry of term 4 is lost on its way to the nodes that could store it.
+  // Drops the term 4 entry on its way to the nodes that could store it.
   cluster.filter = ({ to, message }) =>
     message.type !== "append-request" ||
     message.entries.every(({ index }) => index <= 2) ||
@@ -111,7 +111,7 @@ function figure8(): Cluster {
   return cluster;
 }
 
-test("Raft §5.4.2: figure 8 (d): an entry of an older term on a majority is overwritten, and was never committed", () => {
+test("Raft §5.4.2: figure 8 (d): an older term's entry on a majority is not committed and can be overwritten", () => {
   const cluster = figure8();
   assert.ok(cluster.running.every(({ alive }) => alive.status().commitIndex === 0));
   cluster.crash(n1);
@@ -123,7 +123,7 @@ test("Raft §5.4.2: figure 8 (d): an entry of an older term on a majority is ove
   assert.ok(cluster.running.every(({ id }) => cluster.logOf(id)[1] === "2@3:2@3"));
 });
 
-test("Raft §5.4.2: figure 8 (e): once an entry of the own term is committed, no node without it is elected", () => {
+test("Raft §5.4.2: figure 8 (e): once an entry from the leader's term is committed, no node without it is elected", () => {
   const cluster = figure8();
   cluster.filter = () => true;
   cluster.run(5 * heartbeatMs);
@@ -152,7 +152,7 @@ test("Raft §5.4.3: two nodes never apply different entries at one index (State 
       }
     },
   });
-  // Each leader in turn is cut off with entries that only it holds, and comes back to find others in their place.
+  // Each leader in turn is cut off with unreplicated entries, which are overwritten when it returns.
   for (let round = 0; round < 8; round += 1) {
     cluster.runUntil(() => cluster.leader !== undefined, 20 * electionTimeoutMs);
     const leader = cluster.leader?.id ?? n1;
@@ -175,7 +175,7 @@ test("Raft §5.4.3: two nodes never apply different entries at one index (State 
   for (const { id } of cluster.running) assert.deepEqual(cluster.logOf(id), cluster.logOf(n1), id);
 });
 
-test("Raft §5.4.3: an entry that contradicts a committed one changes nothing, and is told", () => {
+test("Raft §5.4.3: an entry that conflicts with a committed entry is reported and changes nothing", () => {
   const solo = new SingleCore();
   const entries = entriesOf([1, 1]);
   solo.receive(n2, { type: "append-request", term: term(1), previous: at(0, 0), entries, commitIndex: at(2, 1).index });

@@ -3,51 +3,61 @@ import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
-/** What a consensus core must survive, and in which claims of its tests that is proved, so that none gets lost. */
+/** The scenarios that a consensus core must survive, each with parts of the titles of the tests that cover it. */
 const scenarios: Readonly<Record<string, readonly string[]>> = {
-  "figure 7: logs converge": ["all followers of figure 7 converge to the leader's log"],
-  "figure 8": ["figure 8 (d): an entry of an older term", "figure 8 (e): once an entry of the own term is committed"],
-  "pre-vote with split vote": ["when votes are split no node wins"],
-  "stuck candidate": ["a stuck candidate of a higher term gets a leader"],
-  "returning partitioned node does not raise the term": ["nodes that return, one after the other and all at once"],
-  "check-quorum: step-down": ["a leader that hears no majority for an election timeout steps down"],
-  "check-quorum: superseding": ["the majority elects another leader meanwhile"],
+  "figure 7: logs converge": ["all followers in figure 7 converge to the leader's log"],
+  "figure 8": [
+    "figure 8 (d): an older term's entry",
+    "figure 8 (e): once an entry from the leader's term is committed",
+  ],
+  "pre-vote with split vote": ["a split vote elects no leader"],
+  "stuck candidate": ["a stuck candidate with a higher term ends up following"],
+  "returning partitioned node does not raise the term": ["nodes that rejoin, singly or together"],
+  "check-quorum: step-down": ["a leader without a majority for an election timeout steps down"],
+  "check-quorum: superseding": ["the majority elects a new leader, and the old leader follows it"],
   "removed server does not disturb": [
-    "a removed server that does not know it",
-    "whatever a removed node of a higher term",
+    "a server that is unaware of its removal",
+    "ignore all messages from a removed node with a higher term",
   ],
-  "leader removes itself": ["a leader that leaves manages the change without counting itself"],
+  "leader removes itself": ["a leader that removes itself replicates the change without counting itself"],
   "joint change survives a leader change": [
-    "a later leader that holds the joint configuration",
-    "Joint: an entry that its",
+    "a later leader that has the joint configuration",
+    "Joint: an uncommitted joint entry is completed",
   ],
-  "learner: never counted": ["not counted for a commitment", "it is not asked for votes", "it confirms no read"],
+  "learner: never counted": [
+    "a learner does not count towards a commit",
+    "a learner is not asked for votes",
+    "a learner does not count towards read confirmation",
+  ],
   "learner: promoted when close, never when slow": ["a learner that has been silent", "a thousand entries behind"],
-  "ReadIndex: no read before an entry of the own term": ["a read that comes before an entry of the own term"],
-  "ReadIndex: duplicates": ["a request that comes twice is answered once a round", "an answer to an older round"],
+  "ReadIndex: no read before a commit in the leader's term": ["a read waits until the leader has committed an entry"],
+  "ReadIndex: duplicates": ["a duplicate request gets one response per round", "response to an older round"],
   "ReadIndex: from a follower": ["followers and learners read through the leader"],
   "ReadIndex: to an old leader": ["a leader that was paused while another was elected confirms no read"],
-  "ReadIndex: during transfer": ["reads go on while leadership is handed over"],
-  "transfer: to an up-to-date node": ["to an up-to-date voter takes no time"],
-  "transfer: to a slow node, with proposals under way": ["a slow target is brought up to date first"],
-  "transfer: to a lost node": ["to a lost node is given up after an election timeout"],
-  "transfer: to a removed node": ["a transfer to a node that was removed changes nothing"],
+  "ReadIndex: during transfer": ["every read during a leadership transfer"],
+  "transfer: to an up-to-date node": ["to an up-to-date voter is immediate"],
+  "transfer: to a slow node, with proposals in flight": ["a slow target is brought up to date first"],
+  "transfer: to a lost node": ["to a crashed node is abandoned after an election timeout"],
+  "transfer: to a removed node": ["a transfer to a removed node changes nothing"],
   "snapshot: follower behind the trimmed log": ["a follower behind the trimmed log is asked to pull one"],
   "snapshot: crash while receiving": [
-    "a crash while receiving begins anew",
-    "a crash between its install and the reset",
+    "a follower that crashes while receiving starts again",
+    "a crash between the install and the log reset",
   ],
   "snapshot: resume": ["a transfer that breaks goes on where it stood"],
-  "snapshot: a second one before the first is stored": ["a second one before the first is stored"],
-  "snapshot: to an unreachable peer must not block others": ["a peer that cannot be reached, or never installs"],
-  "flow control: paused": ["at most maxInflightAppends are under way to one follower"],
-  "flow control: probing": ["while probing, one append is under way at a time"],
+  "snapshot: a second one before the first is stored": ["a second request before the first snapshot is installed"],
+  "snapshot: to an unreachable peer must not block others": ["a peer that is unreachable, or never installs"],
+  "flow control: paused": ["at most maxInflightAppends are in flight per follower"],
+  "flow control: probing": ["while probing, one append is in flight at a time"],
   "flow control: bounded uncommitted bytes": ["proposals beyond the uncommitted limit are refused"],
-  "fast back-up over 50 diverging entries": ["logs that differ in sixty entries of two terms agree"],
-  "reordered, duplicated, late messages": ["not touched by a late or repeated append", "twice, late or out of order"],
+  "fast back-up over 50 diverging entries": ["logs that diverge by sixty entries across two terms converge"],
+  "reordered, duplicated, late messages": [
+    "a late or duplicate append leaves",
+    "duplicate, late or reordered acknowledgements",
+  ],
 };
 
-test("Scenarios: each one is proved by the tests that are named for it", () => {
+test("Scenarios: the tests listed for each scenario exist", () => {
   const files = globSync("{raft,consensus}/**/*.test.ts", { cwd: join(import.meta.dirname, "../..") });
   const titles = files
     .filter((file) => !file.endsWith("scenarios.test.ts"))

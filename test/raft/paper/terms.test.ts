@@ -17,7 +17,7 @@ import {
 
 // Raft §5.1: terms are a logical clock that every message carries.
 
-/** One message of each kind whose term is its sender's. */
+/** One message of each type that carries its sender's current term. */
 function messagesOfTerm(ofTerm: number): RaftMessage[] {
   const its = term(ofTerm);
   return [
@@ -33,7 +33,7 @@ function messagesOfTerm(ofTerm: number): RaftMessage[] {
   ];
 }
 
-test("Raft §5.1: a larger term is adopted from whatever message it comes in, and written down with no vote", () => {
+test("Raft §5.1: a higher term in any message is adopted and persisted, and clears the previous vote", () => {
   for (const message of messagesOfTerm(7)) {
     const solo = new SingleCore({ hardState: { term: term(3), votedFor: n3 } });
     const { hardState } = solo.receive(n2, message);
@@ -43,7 +43,7 @@ test("Raft §5.1: a larger term is adopted from whatever message it comes in, an
   }
 });
 
-test("Raft §5.1: a candidate or a leader that finds its term out of date becomes a follower at once", () => {
+test("Raft §5.1: a candidate or leader that sees a higher term becomes a follower immediately", () => {
   for (const message of messagesOfTerm(7)) {
     const candidate = new SingleCore();
     candidate.campaign();
@@ -52,13 +52,13 @@ test("Raft §5.1: a candidate or a leader that finds its term out of date become
     assert.deepEqual([candidate.core.status().role, candidate.term], ["follower", 7], message.type);
     const leader = new SingleCore();
     leader.lead(n2);
-    // A leader hears itself, so it refuses votes without a look at their term (§6).
+    // A leader counts itself as a live leader, so it ignores vote requests regardless of their term (§6).
     if (message.type === "vote-request") continue;
     assert.equal(leader.receive(n3, message).leadership?.role, "follower", message.type);
   }
 });
 
-test("Raft §5.1: a request with a stale term is rejected, and told the current one", () => {
+test("Raft §5.1: a request with a stale term is rejected with the current term", () => {
   const solo = new SingleCore({ terms: [1, 5] });
   for (const request of [
     appendRequest({ term: 3 }),
@@ -76,7 +76,7 @@ test("Raft §5.1: a request with a stale term is rejected, and told the current 
   assert.deepEqual([solo.core.status().leader, solo.term], [undefined, 5]);
 });
 
-test("Raft §5.1: an answer with a stale term counts for nothing", () => {
+test("Raft §5.1: a response with a stale term is ignored", () => {
   const candidate = new SingleCore({ term: 4 });
   candidate.campaign();
   candidate.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
@@ -93,7 +93,7 @@ test("Raft §5.1: an answer with a stale term counts for nothing", () => {
   assert.equal(stale.confirmedReads.length, 0);
 });
 
-test("Raft §5.1: the term outlives a restart, and nothing moves it back", () => {
+test("Raft §5.1: the term survives a restart and never decreases", () => {
   const solo = new SingleCore({ hardState: { term: term(7), votedFor: n1 } });
   for (const message of messagesOfTerm(6)) solo.receive(n2, message);
   assert.equal(solo.term, 7);

@@ -18,7 +18,7 @@ import {
   voteRequest,
 } from "../support/fixtures.ts";
 
-test("Transfer §3.10: to an up-to-date voter takes no time, in spite of the lease", () => {
+test("Transfer §3.10: a transfer to an up-to-date voter is immediate, despite the lease", () => {
   const cluster = clusterWithLeader();
   cluster.step(n1, { type: "transfer-leadership", to: n3 });
   cluster.settle();
@@ -29,7 +29,7 @@ test("Transfer §3.10: to an up-to-date voter takes no time, in spite of the lea
   );
 });
 
-test("Transfer §3.10: the target stands at once, without a pre-vote, and says on whose behalf", () => {
+test("Transfer §3.10: the target campaigns immediately, skips the pre-vote, and flags its vote requests as a transfer", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
   const stood = solo.receive(n2, { type: "timeout-now", term: term(1) });
@@ -44,7 +44,7 @@ test("Transfer §3.10: the target stands at once, without a pre-vote, and says o
   );
 });
 
-test("Transfer §3.10: a vote that it asks for is granted in spite of the live leader, and only to a voter", () => {
+test("Transfer §3.10: a transfer vote is granted despite a live leader, but only to a voter", () => {
   for (const [from, isGranted] of [
     [n3, true],
     [n4, false],
@@ -60,7 +60,7 @@ test("Transfer §3.10: a vote that it asks for is granted in spite of the live l
   }
 });
 
-test("Transfer §3.10: without a name it goes to the voter that is furthest", () => {
+test("Transfer §3.10: without a target, leadership goes to the most up-to-date voter", () => {
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   solo.lead(n2);
   solo.propose("a");
@@ -75,7 +75,7 @@ test("Transfer §3.10: without a name it goes to the voter that is furthest", ()
   assert.equal(messagesOf(effects, "timeout-now", n3).length, 1);
 });
 
-test("Transfer §3.10: where no voter was heard of late, it goes to the one that was furthest", () => {
+test("Transfer §3.10: if no voter has responded recently, leadership goes to the one last known to be most up to date", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   solo.match(n3, 1);
@@ -84,7 +84,7 @@ test("Transfer §3.10: where no voter was heard of late, it goes to the one that
   assert.equal(messagesOf(effects, "timeout-now", n3).length, 1);
 });
 
-test("Transfer §3.10: the target is told to stand only once it is known to hold the whole log", () => {
+test("Transfer §3.10: timeout-now is sent only once the target is known to have the whole log", () => {
   const solo = new SingleCore();
   solo.lead(n2);
   solo.propose("a");
@@ -94,7 +94,7 @@ test("Transfer §3.10: the target is told to stand only once it is known to hold
   assert.equal(messagesOf(solo.match(n2, 2), "timeout-now", n2).length, 1);
 });
 
-test("Transfer §3.10: a slow target is brought up to date first, with proposals under way", () => {
+test("Transfer §3.10: a slow target is brought up to date first, including proposals in flight", () => {
   const cluster = clusterWithLeader();
   cluster.stalledDisks.add(n2);
   cluster.propose(n1, "a", "b");
@@ -108,7 +108,7 @@ test("Transfer §3.10: a slow target is brought up to date first, with proposals
   assert.deepEqual(cluster.logOf(n2).slice(0, 3), ["1@1:", "2@1:a", "3@1:b"]);
 });
 
-test("Transfer §3.10: meanwhile proposals are refused, and no entry is lost", () => {
+test("Transfer §3.10: proposals are refused during a transfer", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n2);
   cluster.propose(n1, "before");
@@ -117,7 +117,7 @@ test("Transfer §3.10: meanwhile proposals are refused, and no entry is lost", (
   assert.equal(cluster.propose(n1, "during").refusedProposals, "not-leader");
 });
 
-test("Transfer §3.10: to a lost node is given up after an election timeout, and the leader goes on", () => {
+test("Transfer §3.10: a transfer to a crashed node is abandoned after an election timeout, and the leader continues", () => {
   const cluster = clusterWithLeader();
   cluster.crash(n2);
   cluster.propose(n1, "a");
@@ -127,7 +127,7 @@ test("Transfer §3.10: to a lost node is given up after an election timeout, and
   assert.equal(cluster.propose(n1, "b").refusedProposals, undefined);
 });
 
-test("Transfer §3.10: a lost timeout-now is sent again", () => {
+test("Transfer §3.10: a lost timeout-now is resent", () => {
   const cluster = clusterWithLeader();
   let lost = 0;
   cluster.filter = ({ message }) => message.type !== "timeout-now" || lost++ > 0;
@@ -136,7 +136,7 @@ test("Transfer §3.10: a lost timeout-now is sent again", () => {
   assert.equal(cluster.leader?.id, n2);
 });
 
-test("Transfer §3.10: to a learner, a outsider or itself changes nothing", () => {
+test("Transfer §3.10: a transfer to a learner, a non-member or the leader itself changes nothing", () => {
   for (const to of [n4, "n9" as typeof n4, n1]) {
     const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
     cluster.step(n1, { type: "transfer-leadership", to });
@@ -146,7 +146,7 @@ test("Transfer §3.10: to a learner, a outsider or itself changes nothing", () =
   }
 });
 
-test("Transfer §3.10: another target takes the place of the first", () => {
+test("Transfer §3.10: a second transfer replaces the first", () => {
   const cluster = clusterWithLeader();
   cluster.cut(n2);
   cluster.propose(n1, "a");
@@ -156,19 +156,19 @@ test("Transfer §3.10: another target takes the place of the first", () => {
   assert.equal(cluster.leader?.id, n3);
 });
 
-test("Transfer §3.10: a follower asked to hand over passes it on to its leader", () => {
+test("Transfer §3.10: a follower forwards a transfer request to its leader", () => {
   const cluster = clusterWithLeader();
   cluster.step(n2, { type: "transfer-leadership", to: n3 });
   cluster.settle();
   assert.equal(cluster.leader?.id, n3);
 });
 
-test("Transfer §3.10: a follower that knows no leader does nothing", () => {
+test("Transfer §3.10: a follower with no known leader ignores a transfer request", () => {
   const effects = new SingleCore().step({ type: "transfer-leadership", to: n3 });
   assert.equal(effects.messages.length + effects.messagesAfterSync.length, 0);
 });
 
-test("Transfer §3.10: a request that is lost changes nothing, and the next one counts", () => {
+test("Transfer §3.10: a lost transfer request changes nothing, and a retry succeeds", () => {
   const cluster = clusterWithLeader();
   cluster.filter = ({ message }) => message.type !== "transfer-request";
   cluster.step(n2, { type: "transfer-leadership", to: n2 });
@@ -181,7 +181,7 @@ test("Transfer §3.10: a request that is lost changes nothing, and the next one 
   assert.equal(cluster.leader?.id, n2);
 });
 
-test("Transfer §3.10: a request that finds no leader, is old, or comes from a outsider is ignored", () => {
+test("Transfer §3.10: a request that reaches a non-leader, has a stale term, or comes from a non-member is ignored", () => {
   const request = { type: "transfer-request", term: term(1), to: n2 } as const;
   assert.equal(new SingleCore({ term: 1 }).receive(n2, request).messages.length, 0);
   const solo = new SingleCore({ term: 1 });
@@ -196,7 +196,7 @@ test("Transfer §3.10: a request that finds no leader, is old, or comes from a o
   assert.deepEqual([solo.core.status().role, solo.term], ["leader", 2]);
 });
 
-test("Transfer §3.10: a learner that is told to stand does not", () => {
+test("Transfer §3.10: a learner ignores timeout-now", () => {
   const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
   cluster.step(n4, {
     type: "message",

@@ -1,8 +1,10 @@
+/** Builds simulated Raft clusters that check the safety properties after every step. */
+
 import { Cluster, type ClusterSetup } from "./cluster.ts";
 import { heartbeatMs, n1 } from "./fixtures.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 
-/** A cluster whose every step is checked, that n1 leads, with an entry of its term committed and known to all. */
+/** A checked cluster led by n1. Every node knows that an entry from n1's term is committed. */
 export function clusterWithLeader(setup: Omit<ClusterSetup, "onSent" | "stepped"> = {}): Cluster {
   const cluster = checkedCluster(setup);
   cluster.elect(n1);

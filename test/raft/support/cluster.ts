@@ -1,3 +1,5 @@
+/** An in-memory cluster of Raft cores, in which a test controls time, message delivery and disk syncs. */
+
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { membersOf } from "../../../node/raft/configuration.ts";
@@ -23,11 +25,11 @@ export interface InFlightMessage {
 export interface ClusterSetup {
   readonly voters?: number;
   readonly configuration?: Configuration;
-  /** Nodes that run, and are in no configuration yet. */
+  /** Nodes that are running but are not in any configuration yet. */
   readonly nonMembers?: readonly NodeId[];
   readonly seed?: number;
   readonly settings?: Partial<RaftOptions>;
-  /** How each node's writes reach its disk; whole and at once if left out. */
+  /** How each node's writes reach its disk. By default each write is atomic. */
   readonly writesOf?: (node: NodeId, disk: Disk) => DiskWrites;
   /** The logs the nodes start with, n1 first. */
   readonly logs?: readonly (readonly Entry[])[];
@@ -37,16 +39,16 @@ export interface ClusterSetup {
 }
 
 /**
- * Several cores on one virtual clock. Messages take no time, and go nowhere through a cut or a filter; disks sync as
- * soon as they are looked at, unless held.
+ * Several cores on one virtual clock. Messages arrive instantly unless a cut or the filter drops them. Disks sync
+ * whenever the cluster settles, unless they are stalled.
  */
 export class Cluster {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly inFlight: InFlightMessage[] = [];
-  /** Everything that was ever sent, lost or not. */
+  /** Every message ever sent, including dropped ones. */
   readonly sent: InFlightMessage[] = [];
   nowMs = 0;
-  /** Messages it refuses are lost. */
+  /** Messages for which this returns false are dropped. */
   filter: (envelope: InFlightMessage) => boolean = () => true;
   /** Disks of these nodes do not sync. */
   readonly stalledDisks = new Set<NodeId>();
@@ -103,10 +105,10 @@ export class Cluster {
     target.step(this.nowMs, { type: "message", from: envelope.from, message: envelope.message });
   }
 
-  /** Delivers and syncs until nothing is left to do at this moment. */
+  /** Delivers messages and syncs disks until nothing is pending, without advancing time. */
   settle(): void {
     for (let round = 0; ; round += 1) {
-      assert.ok(round < 10_000, "the cluster never comes to rest");
+      assert.ok(round < 10_000, "the cluster never settles");
       const next = this.inFlight.shift();
       if (next !== undefined) {
         this.deliver(next);
@@ -117,7 +119,7 @@ export class Cluster {
     }
   }
 
-  /** Lets `ms` pass, with every tick that falls due, and settles after each. */
+  /** Advances time by `ms`, running every tick that falls due and settling after each. */
   run(ms: number): void {
     const endMs = this.nowMs + ms;
     this.settle();
@@ -132,7 +134,7 @@ export class Cluster {
     this.nowMs = endMs;
   }
 
-  /** Runs until `isDone`, and says how long it took. */
+  /** Runs until `isDone`, and returns the elapsed time. */
   runUntil(isDone: () => boolean, limitMs: number): number {
     const startMs = this.nowMs;
     while (!isDone()) {
@@ -142,7 +144,7 @@ export class Cluster {
     return this.nowMs - startMs;
   }
 
-  /** Makes `id` the leader by letting only its timer run out. */
+  /** Makes `id` the leader by firing only its election timer. */
   elect(id: NodeId): SimNode {
     const winner = this.at(id);
     this.nowMs = Math.max(this.nowMs, winner.alive.deadlineMs);
@@ -169,24 +171,24 @@ export class Cluster {
     return this.step(id, { type: "propose", commands: texts.map(bytes) });
   }
 
-  /** The leader `id` appends a command that `proposer` waits for. */
+  /** Makes the leader `id` append a command on behalf of `proposer`. */
   proposeFor(proposer: NodeId, id: NodeId, text: string): Effects {
     return this.step(id, { type: "propose", commands: [bytes(text)], proposers: [proposer] });
   }
 
-  /** Asks `id` for a read; its position. */
+  /** Starts a read on `id`, and returns the read's position. */
   read(id: NodeId): number {
     this.#position += 1;
     this.step(id, { type: "read", position: this.#position });
     return this.#position;
   }
 
-  /** Asks `id` to make these the members. */
+  /** Requests a membership change on `id`, and returns the reason if it is refused. */
   change(id: NodeId, voters: readonly NodeId[], learners: readonly NodeId[] = []): Effects["refusedMembership"] {
     return this.step(id, { type: "change-membership", voters, learners }).refusedMembership;
   }
 
-  /** Cuts both ways between `id` and the others (all, if none are given). */
+  /** Cuts both directions between `id` and `others` (all nodes by default). */
   cut(id: NodeId, ...others: NodeId[]): void {
     for (const other of others.length > 0 ? others : this.nodes.keys()) {
       this.#cuts.add(`${id} ${other}`);
@@ -211,7 +213,7 @@ export class Cluster {
     this.at(id).start(this.nowMs);
   }
 
-  /** The texts of the commands that `id` has applied or holds, as `index@term:text`. */
+  /** The untrimmed log of `id`, with each entry as `index@term:text`. */
   logOf(id: NodeId): string[] {
     return this.at(id).memory.map(({ index, term, data }) => `${index}@${term}:${new TextDecoder().decode(data)}`);
   }

@@ -1,3 +1,5 @@
+/** Builders for Raft entries, messages and options, and a harness that drives a single core. */
+
 import assert from "node:assert/strict";
 import { type LogIndex, logIndex, type NodeId, type Term, term } from "../../../node/base/ids.ts";
 import { encodeConfiguration } from "../../../node/raft/configuration.ts";
@@ -41,7 +43,7 @@ export function entry(
   return { ...at(index, entryTerm), kind, data: bytes(text) };
 }
 
-/** A log from `first` on, one entry for each of `terms`. */
+/** A log that starts at index `first`, with one entry for each of `terms`. */
 export function entriesOf(terms: readonly number[], first = 1): Entry[] {
   return terms.map((each, offset) => entry(first + offset, each));
 }
@@ -61,7 +63,7 @@ export function configurationEntry(index: number, entryTerm: number, parts: Part
   return { ...at(index, entryTerm), kind: "configuration", data: encodeConfiguration(configurationOf(parts)) };
 }
 
-/** Deterministic chance (mulberry32). */
+/** A seeded random number generator (mulberry32). */
 export function seeded(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
@@ -74,7 +76,7 @@ export function seeded(seed: number): () => number {
 
 export type Setup = Partial<RaftOptions> & { readonly terms?: readonly number[]; readonly term?: number };
 
-/** Options for one node of n1, n2, n3 with a log of `terms` from index 1 on; nothing of it is applied. */
+/** Options for one of n1, n2 and n3, with an unapplied log of `terms` that starts at index 1. */
 export function optionsOf({ terms = [], term: entryTerm, ...rest }: Setup = {}): RaftOptions {
   const entries = rest.entries ?? entriesOf(terms);
   return {
@@ -101,7 +103,7 @@ export function optionsOf({ terms = [], term: entryTerm, ...rest }: Setup = {}):
   };
 }
 
-/** One core alone, on a clock of its own; every append is reported as synced at once unless `sync` is false. */
+/** A single core with its own clock. Every append is reported as synced immediately, unless `sync` is false. */
 export class SingleCore {
   readonly core: Raft;
   readonly id: NodeId;
@@ -117,7 +119,7 @@ export class SingleCore {
     this.step({ type: "applied", index: options.applied });
   }
 
-  /** The effects of the input; those of the syncs that follow are merged into them. */
+  /** Returns the effects of the input, merged with those of the resulting sync. */
   step(input: Input): Effects {
     const effects = this.core.step(this.nowMs, input);
     this.seen.push(effects);
@@ -140,7 +142,7 @@ export class SingleCore {
     return this.step({ type: "propose", commands: texts.map(bytes) });
   }
 
-  /** Lets time pass up to the next deadline, and ticks. */
+  /** Advances time to the next deadline, and ticks. */
   tick(): Effects {
     this.nowMs = Math.max(this.nowMs, this.core.deadlineMs);
     return this.step({ type: "tick" });
@@ -150,12 +152,12 @@ export class SingleCore {
     this.nowMs += ms;
   }
 
-  /** Lets the election timeout pass: the node asks for pre-votes. */
+  /** Fires the election timeout, so that the node requests pre-votes. */
   campaign(): Effects {
     return this.tick();
   }
 
-  /** Makes this node the leader of the next term by the votes of `voters`, and commits nothing yet. */
+  /** Makes this node the leader of the next term with the votes of `voters`. Nothing is committed yet. */
   lead(...voters: NodeId[]): Effects {
     this.campaign();
     const next = term(this.core.status().term + 1);
@@ -170,7 +172,7 @@ export class SingleCore {
     return effects;
   }
 
-  /** `from` answers that it holds everything up to `index`. */
+  /** Delivers an append response in which `from` acknowledges everything up to `index`. */
   match(from: NodeId, index: number): Effects {
     const matchIndex: LogIndex = logIndex(index);
     return this.receive(from, { type: "append-response", term: this.term, result: { type: "matched", matchIndex } });
@@ -181,7 +183,7 @@ export class SingleCore {
   }
 }
 
-/** All messages of one kind in the effects, to one node if given. */
+/** The messages of one type in the effects, optionally only those addressed to `to`. */
 export function messagesOf<Type extends RaftMessage["type"]>(
   effects: Pick<Effects, "messages" | "messagesAfterSync">,
   type: Type,
@@ -193,7 +195,7 @@ export function messagesOf<Type extends RaftMessage["type"]>(
     .filter((message): message is MessageOf<Type> => message.type === type);
 }
 
-/** The one element there must be. */
+/** Asserts that there is exactly one element, and returns it. */
 export function only<T>(elements: readonly T[]): T {
   assert.equal(elements.length, 1, `exactly one expected: ${JSON.stringify(elements)}`);
   return elements[0] as T;
@@ -220,7 +222,7 @@ export function voteRequest(parts: {
 export function heartbeat(parts: {
   readonly term: number;
   readonly commit?: number;
-  /** Of the entry at `commit`; the leader's own if left out. */
+  /** The term of the entry at `commit`. Defaults to the leader's term. */
   readonly commitTerm?: number;
   readonly round?: number;
 }): MessageOf<"heartbeat-request"> {

@@ -1,13 +1,15 @@
+/** The default disk model of the simulated Raft cluster. */
+
 import type { Term } from "../../../node/base/ids.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
 import type { Entry, LogPosition } from "../../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
 
-/** A disk on which each write of the core happens at once and whole, in the order in which they were asked for. */
+/** A disk that performs each write of the core atomically and in order. */
 export class IdealDiskWrites implements DiskWrites {
   readonly #disk: Disk;
   #queue: PendingWrite[] = [];
-  /** The synced log as it was before entries from `from` on were last written over others. */
+  /** The synced log before the last overwrite, which started at index `from`. */
   #replaced: { readonly from: number; readonly entries: readonly Entry[] } | undefined;
 
   constructor(disk: Disk) {
@@ -55,7 +57,7 @@ export class IdealDiskWrites implements DiskWrites {
     this.#replaced = undefined;
   }
 
-  /** What was last written over older entries is gone, so that those are back; false when nothing was written so. */
+  /** Undoes the last overwrite, so that the older entries reappear. Returns false if there is none to undo. */
   revert(): boolean {
     const disk = this.#disk;
     const replaced = this.#replaced;

@@ -1,39 +1,41 @@
+/** A disk model that writes in the same steps as the real log store, and can lose synced data. */
+
 import { logIndex, type Term } from "../../../node/base/ids.ts";
 import { type WriteBatch, WriteQueue } from "../../../node/consensus/log/write-queue.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
 import type { Configuration, Entry, LogPosition } from "../../../node/raft/types.ts";
 import type { Disk, DiskWrites, PendingWrite } from "./sim-node.ts";
 
-/** What a power cut, or a disk that lies, may take away besides what was not synced. */
+/** What a power cut or a disk that ignores syncs may lose, in addition to unsynced data. */
 export interface Loss {
-  /** So many of the last writes of the log, though each was synced. */
+  /** How many of the latest log writes are lost, although each was synced. */
   readonly logWrites: number;
-  /** The newest slot of the hard-state file. */
+  /** Whether the newest slot of the hard-state file is lost. */
   readonly slot: boolean;
-  /** So many of the last writes of the catalog, which are not synced one by one. */
+  /** How many of the latest catalog writes are lost. They are not synced individually. */
   readonly catalogWrites: number;
 }
 
 type Slot = Pick<Disk, "hardState" | "acknowledged" | "commitIndex">;
 type Catalog = { readonly applied: LogPosition; readonly configuration: Configuration };
 
-/** So many former states can come back. */
+/** How many previous states are kept for a loss to revert to. */
 const maxPrevious = 6;
 
 /**
- * The disk as the real stores write it: what waits is merged by the driver's own queue, and each write reaches the disk in the
- * steps of `node/storage/log/log-store.ts`, between any two of which the process may die.
+ * Writes as the real stores do. The driver's own queue merges pending writes, and each batch reaches the disk in the
+ * steps of `node/storage/log/log-store.ts`. The process may crash between any two steps.
  */
 export class LogStoreDiskWrites implements DiskWrites {
   readonly #disk: Disk;
   #queue = new WriteQueue();
   #inFlight: { readonly batch: WriteBatch; readonly steps: Iterator<void> } | undefined;
-  /** Of each write that waits: the first index that it touches, and how many entries it has. */
+  /** The first index and the entry count of each pending write. */
   #touched: { readonly from: number; readonly count: number }[] = [];
   #otherSlot: Slot;
   #previousLogs: (readonly Entry[])[] = [];
   #previousCatalogs: Catalog[] = [];
-  /** False while the catalog takes no more entries: votes go ahead of them then. */
+  /** False while the catalog applies backpressure. Votes then overtake entries. */
   hasCapacity = true;
 
   constructor(disk: Disk) {
@@ -92,7 +94,7 @@ export class LogStoreDiskWrites implements DiskWrites {
     this.#previousCatalogs = [];
   }
 
-  /** After `drop`: takes away what `loss` says, as far as there is something older to come back. */
+  /** Call after `drop`. Reverts the writes that the `Loss` specifies, as far as previous states are available. */
   lose({ logWrites, slot, catalogWrites }: Loss): void {
     const disk = this.#disk;
     const log = logWrites > 0 ? (this.#previousLogs.at(-logWrites) ?? this.#previousLogs[0]) : undefined;
@@ -138,7 +140,7 @@ export class LogStoreDiskWrites implements DiskWrites {
     return { index, term };
   }
 
-  /** A change of the claim alone is one write: the other slot keeps the claim before. */
+  /** Changing only the acknowledged position takes one write, so the other slot keeps the previous position. */
   #writeSlot(change: Partial<Slot>): void {
     this.#otherSlot = slotOf(this.#disk);
     Object.assign(this.#disk, change);

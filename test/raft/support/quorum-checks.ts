@@ -1,10 +1,12 @@
+/** Quorum checks for the safety checker, independent of the quorum code under test. */
+
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { decodeConfiguration } from "../../../node/raft/configuration.ts";
 import type { Configuration, Effects } from "../../../node/raft/types.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** The configuration that the node's own log had when this step began. */
+/** The latest configuration in the node's log before this step. */
 export function configurationBefore(node: SimNode, effects: Effects): Configuration {
   const appendedFrom = effects.append[0]?.index ?? Number.POSITIVE_INFINITY;
   const newest = node.memory.findLast(({ kind, index }) => kind === "configuration" && index < appendedFrom);

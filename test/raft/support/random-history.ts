@@ -1,3 +1,5 @@
+/** The cluster, faults, actions and final checks that the randomized Raft tests share. */
+
 import assert from "node:assert/strict";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import { isJoint, membersOf } from "../../../node/raft/configuration.ts";
@@ -8,14 +10,14 @@ import { LogStoreDiskWrites } from "./log-store-disk.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 import type { Disk, SimNode } from "./sim-node.ts";
 
-/** What one seed plays with; drawn anew for each, so that some do without a kind of fault altogether (swarm). */
+/** The fault rates of one seed. Each seed draws its own, so some omit a kind of fault entirely (swarm testing). */
 interface Faults {
   readonly drop: number;
   readonly duplicate: number;
   readonly crash: number;
-  /** How often something rare happens: cuts, pauses, trims, transfers, refused connections. */
+  /** The rate of rare events: cuts, pauses, trims, transfers and refused connections. */
   readonly rare: number;
-  /** How often a change of members is asked for. */
+  /** The rate of membership change requests. */
   readonly change: number;
   /** This node may lose the end of its synced log when it crashes. */
   readonly lossyNode: NodeId | undefined;
@@ -24,16 +26,17 @@ interface Faults {
 export interface HistorySetup {
   readonly seed: number;
   readonly voters: number;
-  /** Nodes besides, that may become members; without any the members stay as they are. */
+  /** Extra nodes that may become members. With none, the membership never changes. */
   readonly spares: number;
   /**
-   * Disks write in the steps of the real stores, and any may lose synced writes of the log, a slot of the hard state, and the end
-   * of the catalog: `one` after the other, so that the group always recovers, or `many` at a time, so that it must only stay safe.
+   * Makes disks write in the steps of the real stores. Any disk may then lose synced log writes, a hard-state slot, and
+   * the latest catalog writes. With `one`, only one disk at a time loses data, and the group must recover. With `many`,
+   * several may, and the group must only stay safe.
    */
   readonly diskLoss?: "one" | "many";
 }
 
-/** One random history: a group, its faults, and what can be done to it. The seed decides everything. */
+/** One random history: a group, its faults, and the possible actions. The seed determines everything. */
 export class RandomHistory {
   readonly checker = new SafetyChecker();
   readonly cluster: Cluster;
@@ -74,7 +77,7 @@ export class RandomHistory {
     this.#isChanging = spares > 0;
     this.#diskLoss = diskLoss;
     for (const each of this.cluster.nodes.values()) each.appliesImmediately = !isLazy;
-    // A node that never was a member may know of no other at all.
+    // A node that was never a member may start with an empty configuration.
     if (!areLearners && random() < 0.5)
       for (const other of others) {
         this.cluster.at(other).disk.configuration = configurationOf({});
@@ -86,7 +89,7 @@ export class RandomHistory {
     return this.random() < probability;
   }
 
-  /** A whole number from 0, below `limit`. */
+  /** A random integer in [0, `limit`). */
   randomInt(limit: number): number {
     return Math.floor(this.random() * limit);
   }
@@ -103,7 +106,7 @@ export class RandomHistory {
     return [...this.cluster.nodes.values()].filter(({ core }) => core === undefined);
   }
 
-  /** All that take themselves for leaders, deposed ones too. */
+  /** All nodes that consider themselves leader, including deposed ones. */
   get leaders(): SimNode[] {
     return this.cluster.running.filter(({ alive }) => alive.status().role === "leader");
   }
@@ -119,7 +122,7 @@ export class RandomHistory {
     return writes;
   }
 
-  /** Crashes a node whose disk writes as the real stores do, and perhaps loses something. */
+  /** Crashes a node whose disk writes as the real stores do, possibly losing synced data. */
   #crashWithLoss(victim: SimNode, writes: LogStoreDiskWrites): void {
     const areOthersIntact = [...this.cluster.nodes.values()].every(
       (each) => each === victim || (each.hasAcknowledgedLog && !each.disk.isAckRecordLost),
@@ -131,7 +134,7 @@ export class RandomHistory {
     if (logWrites > 0 || slot) this.losses += 1;
   }
 
-  /** Catalogs take no more entries for a while, or do again. */
+  /** Randomly turns each catalog's backpressure on or off. */
   toggleBackpressure(): void {
     for (const writes of this.#logStoreDisks.values()) writes.hasCapacity = this.happens(0.7);
   }
@@ -148,7 +151,7 @@ export class RandomHistory {
     target.trim(logIndex(Math.max(0, target.disk.applied.index - this.randomInt(5))));
   }
 
-  /** From any node that has applied enough: the leader only says that one is needed. */
+  /** Installs each needed snapshot from any node that has applied enough. The leader only says that one is needed. */
   installSnapshots(): void {
     for (const each of this.cluster.running) {
       const { snapshotNeeded } = each;
@@ -159,13 +162,13 @@ export class RandomHistory {
     }
   }
 
-  /** Asks for other members: one more or less, another place for one, or anything. */
+  /** Requests a random membership change: adds or removes a node, changes a role, or picks an arbitrary set. */
   change(target: SimNode): void {
     if (!this.#isChanging) return;
     for (let attempt = 0; attempt < 4; attempt += 1) {
       const { configuration, last } = target.alive.status();
       const { voters, learners } = this.#drawMembers(configuration);
-      // With a node whose disk forgets, fewer than three voters may never have a leader again.
+      // With a lossy disk, a group of fewer than three voters may never elect a leader again.
       if (voters.length < (this.faults.lossyNode === undefined ? 1 : 3)) continue;
       this.cluster.change(target.id, voters, learners);
       if (target.alive.status().last.index > last.index) return;
@@ -189,7 +192,7 @@ export class RandomHistory {
     };
   }
 
-  /** All faults end. */
+  /** Clears all faults. */
   #heal(): void {
     const { cluster } = this;
     cluster.heal();
@@ -201,7 +204,7 @@ export class RandomHistory {
     }
   }
 
-  /** When all faults end and no client wants anything, one leads, and every voter may lead after it. */
+  /** Clears all faults, and asserts that without proposals a leader emerges and every node recovers its lost acks. */
   assertRecoversIdle(): void {
     const { cluster } = this;
     this.#heal();
@@ -210,8 +213,8 @@ export class RandomHistory {
       return !lostAcks && leader !== undefined && leader === cluster.leader?.id;
     };
     for (let iteration = 0; !cluster.running.every(isRecovered); iteration += 1) {
-      assert.ok(iteration < 1000, `the quiet group does not recover: ${this.#describeNodes()}`);
-      // Every node reads until it is answered, before it calls itself ready.
+      assert.ok(iteration < 1000, `the idle group does not recover: ${this.#describeNodes()}`);
+      // A real node retries a read until it succeeds before it reports itself ready.
       for (const { id, alive } of cluster.running) if (alive.status().lostAcks) cluster.read(id);
       cluster.run(20);
       this.installSnapshots();
@@ -219,7 +222,7 @@ export class RandomHistory {
     this.checker.checkLogs(cluster.running);
   }
 
-  /** When all faults end, but disks may have lost what no other has: nothing is asked for but safety. */
+  /** Clears all faults, and asserts only safety, because the disks may have lost every copy of an entry. */
   assertStaysSafe(): void {
     this.#heal();
     for (let iteration = 0; iteration < 100; iteration += 1) {
@@ -235,13 +238,16 @@ export class RandomHistory {
     return this.cluster.running
       .map(({ id, alive, disk }) => {
         const { role, term, last, lostAcks } = alive.status();
-        const lost = lostAcks ? `, promised ${disk.acknowledged.index}@${disk.acknowledged.term}` : "";
+        const lost = lostAcks ? `, acknowledged ${disk.acknowledged.index}@${disk.acknowledged.term}` : "";
         return `${id} ${role} in ${term}, log to ${last.index}@${last.term}${lost}`;
       })
       .join("; ");
   }
 
-  /** When all faults end, the group elects a leader, ends a change under way, commits, and answers a read everywhere. */
+  /**
+   * Clears all faults, and asserts that the group elects a leader, completes any membership change, commits, and serves
+   * a read on every member.
+   */
   assertRecovers(): void {
     const { cluster } = this;
     this.#heal();
@@ -258,7 +264,7 @@ export class RandomHistory {
       cluster.run(100);
       const isRead = each.confirmedReads.some((read) => read.position === position);
       assert.ok(isRead, `${each.id} cannot read`);
-      assert.equal(each.alive.status().lostAcks, false, `${each.id} is not refilled`);
+      assert.equal(each.alive.status().lostAcks, false, `${each.id} has not recovered its lost entries`);
     }
   }
 

@@ -1,10 +1,13 @@
+/** Drives a random history with independent, randomly chosen actions. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { n1 } from "./fixtures.ts";
 import type { RandomHistory } from "./random-history.ts";
 
 /**
- * Anything may happen next: messages lost, doubled, late and out of order; disks that sync late and forget what was not
- * synced; crashes, restarts, cuts, pauses, trims, snapshots, transfers, changes of members, refused connections.
+ * Performs `steps` random actions. Messages are lost, duplicated, delayed and reordered. Disks sync late and lose
+ * unsynced writes. There are also crashes, restarts, cuts, pauses, trims, snapshots, transfers, membership changes and
+ * refused connections.
  */
 export function randomWalk(history: RandomHistory, steps: number): void {
   const walker = new RandomWalker(history);
@@ -16,7 +19,7 @@ export function randomWalk(history: RandomHistory, steps: number): void {
 
 class RandomWalker {
   readonly #history: RandomHistory;
-  /** These do nothing and hear nothing, and do not know that time passes. */
+  /** Paused nodes get neither messages nor ticks. */
   readonly #paused = new Set<NodeId>();
 
   constructor(history: RandomHistory) {
@@ -43,7 +46,7 @@ class RandomWalker {
     const history = this.#history;
     const { inFlight } = history.cluster;
     if (inFlight.length === 0) return;
-    // Mostly in order, sometimes anything that ever waited.
+    // Usually the oldest message, sometimes any message in flight.
     const index = history.happens(0.7) ? 0 : history.randomInt(inFlight.length);
     const [envelope] = history.happens(history.faults.duplicate) ? [inFlight[index]] : inFlight.splice(index, 1);
     if (envelope === undefined || history.happens(history.faults.drop)) return;

@@ -1,3 +1,5 @@
+/** Checks Raft's safety properties against the steps of a simulated cluster. */
+
 import assert from "node:assert/strict";
 import type { LogIndex, NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConsensusCore, Effects, Entry, Input } from "../../../node/raft/types.ts";
@@ -5,24 +7,24 @@ import type { InFlightMessage } from "./cluster.ts";
 import { assertQuorum, configurationBefore } from "./quorum-checks.ts";
 import type { SimNode } from "./sim-node.ts";
 
-/** What one core has shown since its start. */
+/** What has been observed of one core since it started. */
 interface CoreHistory {
   term: Term | undefined;
   commitIndex: LogIndex | undefined;
-  /** What it had when it last led: within one term that only grows. */
+  /** Its log when it was last seen as leader. Within one term, that log only grows. */
   led: { readonly term: Term; readonly entries: readonly Entry[] } | undefined;
 }
 
-/** What must hold after every step, whatever happens to the group (Raft figure 3, and this core's promises). */
+/** Asserts the invariants that must hold after every step: Raft figure 3, and this core's own guarantees. */
 export class SafetyChecker {
   readonly #leaders = new Map<Term, NodeId>();
   readonly #votes = new Map<string, NodeId>();
-  /** Every entry that any node ever took for committed, and the first term in which one did. */
+  /** Every entry that any node has considered committed, and the earliest term in which one did. */
   readonly #committed = new Map<number, { readonly entry: Entry; readonly term: Term }>();
   #highestCommitted = 0;
   readonly #histories = new WeakMap<ConsensusCore, CoreHistory>();
   readonly #reads = new Map<string, number>();
-  /** All nodes, where quorums are to be checked against their disks. */
+  /** All nodes. If set, quorums are checked against their disks. */
   nodes: ReadonlyMap<NodeId, SimNode> | undefined;
   confirmedReads = 0;
   elections = 0;
@@ -44,13 +46,16 @@ export class SafetyChecker {
     else history.led = undefined;
     for (const { position, readIndex } of effects.confirmedReads) {
       const floor = this.#reads.get(`${node.id} ${position}`);
-      assert.ok(floor !== undefined, `read ${position} of ${node.id} was never asked`);
-      assert.ok(readIndex >= floor, `Linearizable: read at ${readIndex}, ${floor} was committed before it was asked`);
+      assert.ok(floor !== undefined, `read ${position} of ${node.id} was never requested`);
+      assert.ok(
+        readIndex >= floor,
+        `Linearizable: read at ${readIndex}, ${floor} was committed before it was requested`,
+      );
       this.confirmedReads += 1;
     }
   }
 
-  /** A message left its node: whatever it promises is promised now. */
+  /** Records a sent message. A vote is binding from the moment it is sent. */
   sent({ from, to, message }: InFlightMessage): void {
     if (message.type !== "vote-response" || !message.granted) return;
     const key = `${from} ${message.term}`;
@@ -74,7 +79,10 @@ export class SafetyChecker {
     history.term = term;
   }
 
-  /** What is committed never changes and never goes back; a leader commits only what a quorum has on disk. */
+  /**
+   * Committed entries never change, the commit index never decreases, and a leader commits only what a quorum has on
+   * disk.
+   */
   #checkCommit(node: SimNode, history: CoreHistory, effects: Effects): void {
     const { commitIndex, role } = node.alive.status();
     const before = history.commitIndex ?? 0;
@@ -99,11 +107,11 @@ export class SafetyChecker {
     if (known === undefined || term < known.term) this.#committed.set(entry.index, { entry, term });
   }
 
-  /** What is handed out is synced here, and no write that is still under way takes it back. */
+  /** Delivered entries must be synced locally, and no in-flight write may overwrite them. */
   #checkDelivered(node: SimNode, effects: Effects): void {
     let expected = node.alive.status().applied + 1;
     for (const each of effects.committed) {
-      assert.ok(each.index >= expected, `${node.id} is handed ${each.index}, ${expected} expected`);
+      assert.ok(each.index >= expected, `${node.id} is delivered ${each.index}, ${expected} expected`);
       expected = each.index + 1;
       assert.equal(node.diskTermAt(each.index), each.term, `${node.id} applies ${each.index} before it is synced`);
       assert.ok(
@@ -133,7 +141,7 @@ export class SafetyChecker {
     this.elections += 1;
     this.#leaders.set(term, node.id);
     for (const [index, { entry, term: committedIn }] of this.#committed) {
-      // A vote may come so late that who wins by it leads a term long past.
+      // A vote may arrive so late that the winner leads a term that has long been superseded.
       if (index <= node.memoryBase.index || committedIn >= term) continue;
       const held = node.memoryAt(index);
       if (held === undefined || !isSame(held, entry))
@@ -144,7 +152,7 @@ export class SafetyChecker {
     assertQuorum(configurationBefore(node, effects), [...voters, node.id], `${node.id} leads term ${term}`);
   }
 
-  /** A leader appends a configuration only when all before it are committed. */
+  /** A leader appends a configuration only when all earlier configurations are committed. */
   #checkChange(node: SimNode, index: LogIndex): void {
     this.changes += 1;
     for (const entry of node.memory) {
@@ -155,7 +163,7 @@ export class SafetyChecker {
     }
   }
 
-  /** LogMatching: where two logs have an entry of one term, they are equal up to there. */
+  /** Log Matching: two logs that share an entry's index and term are identical up to that entry. */
   checkLogs(nodes: readonly SimNode[]): void {
     for (const [index, one] of nodes.entries())
       for (const other of nodes.slice(index + 1)) {
@@ -172,6 +180,6 @@ export class SafetyChecker {
 }
 
 function isSame(a: Entry, b: Entry): boolean {
-  if (a === b) return true; // mostly, as messages carry the very entries
+  if (a === b) return true; // the usual case, because messages carry the same objects
   return a.index === b.index && a.term === b.term && a.kind === b.kind && Buffer.compare(a.data, b.data) === 0;
 }

@@ -1,3 +1,5 @@
+/** Drives a random history through many short leader terms, to reach states that random walks seldom find. */
+
 import type { NodeId } from "../../../node/base/ids.ts";
 import { isVoter } from "../../../node/raft/configuration.ts";
 import type { InFlightMessage } from "./cluster.ts";
@@ -6,10 +8,9 @@ import type { RandomHistory } from "./random-history.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /**
- * One short reign after another: a node stands for election before a court of a few, and if it wins, does a little in
- * its reach. Who is not at court hears nothing; messages that were not delivered stay, and may come much later. So logs
- * diverge, leaders live on that were deposed long ago, and entries sit on majorities without being committed: what
- * random walks seldom find.
+ * Runs `count` short terms. In each, a node campaigns among a random subset of reachable nodes and, if it wins,
+ * performs a few actions. Unreachable nodes receive nothing, and undelivered messages may arrive much later. As a
+ * result logs diverge, deposed leaders keep acting as leaders, and entries reach a majority without being committed.
  */
 export function runShortTerms(history: RandomHistory, count: number): void {
   let phase = drawPhase(history);
@@ -21,11 +22,11 @@ export function runShortTerms(history: RandomHistory, count: number): void {
   }
 }
 
-/** What several reigns have in common. */
+/** Settings shared by several consecutive terms. */
 interface Phase {
-  /** Mostly these take turns. */
+  /** The nodes that campaign most often. */
   readonly preferred: readonly NodeId[];
-  /** Its disk hardly ever syncs. */
+  /** A node whose disk hardly ever syncs. */
   readonly slowDisk: NodeId | undefined;
 }
 
@@ -34,7 +35,7 @@ function drawPhase(history: RandomHistory): Phase {
   return { preferred, slowDisk: history.happens(0.3) ? history.pick(history.ids) : undefined };
 }
 
-/** More messages than this are not kept for later. */
+/** The maximum number of undelivered messages kept for later terms. */
 const maxBacklog = 200;
 
 class ShortTerm {
@@ -42,7 +43,7 @@ class ShortTerm {
   readonly #phase: Phase;
   readonly #candidate: SimNode | undefined;
   readonly #reachable: ReadonlySet<NodeId>;
-  /** What was under way before: it may come late, or never. */
+  /** Messages in flight before this term. They arrive late or never. */
   readonly #earlierMessages: ReadonlySet<InFlightMessage>;
 
   constructor(history: RandomHistory, phase: Phase, previousCandidate: NodeId | undefined) {
@@ -68,7 +69,7 @@ class ShortTerm {
     return history.pick(electable.length > 0 && history.happens(0.7) ? electable : eligible);
   }
 
-  /** The candidate's id, successful or not. */
+  /** Returns the candidate's id, whether or not it won. */
   run(): NodeId | undefined {
     const history = this.#history;
     const candidate = this.#candidate;
@@ -85,7 +86,7 @@ class ShortTerm {
     return candidate.id;
   }
 
-  /** No other node looks at the clock, so leaders of before stay what they were. */
+  /** Only the candidate gets ticks, so previous leaders do not step down. */
   #campaign(candidate: SimNode): void {
     const history = this.#history;
     const { cluster } = history;
@@ -93,7 +94,7 @@ class ShortTerm {
     if (history.happens(0.7)) cluster.nowMs += 1100;
     for (let attempt = 0; attempt < 3; attempt += 1) {
       const { deadlineMs } = candidate.alive;
-      // A leader without followers is never due.
+      // A leader without followers has no deadline.
       if (Number.isFinite(deadlineMs)) cluster.nowMs = Math.max(cluster.nowMs, deadlineMs);
       cluster.step(candidate.id, { type: "tick" });
       while (this.#deliver(isElection) || this.#syncAny());
@@ -101,7 +102,7 @@ class ShortTerm {
     }
   }
 
-  /** Lets the court do all that it has to do. */
+  /** Delivers messages and syncs disks among the reachable nodes. */
   #settle(): void {
     for (let iteration = 0; iteration < 100 && (this.#deliver() || this.#syncAny()); iteration += 1);
   }
@@ -130,7 +131,7 @@ class ShortTerm {
     else if (kind > 0.99) cluster.step(participant.id, { type: "peer-refused", peer: history.pick(history.ids) ?? n1 });
   }
 
-  /** Lets time pass until the node is due, unless that is far. */
+  /** Ticks the node, first advancing time to its deadline if that is near. */
   #tick(target: SimNode): void {
     const { cluster } = this.#history;
     const { deadlineMs } = target.alive;
@@ -138,7 +139,7 @@ class ShortTerm {
     cluster.step(target.id, { type: "tick" });
   }
 
-  /** Reads from all that take themselves for leaders; those of before may find old answers in the post. */
+  /** Starts a read on every node that considers itself leader. Deposed leaders may then receive stale responses. */
   #readFromLeaders(): void {
     const history = this.#history;
     for (const leader of history.leaders) {
@@ -155,7 +156,7 @@ class ShortTerm {
     this.#history.cluster.restart(target.id);
   }
 
-  /** One message of this reign from court to court, mostly the oldest. */
+  /** Delivers one message of this term between reachable nodes, usually the oldest. */
   #deliver(filter: (envelope: InFlightMessage) => boolean = () => true): boolean {
     const history = this.#history;
     const isDeliverable = (envelope: InFlightMessage) =>
@@ -188,7 +189,7 @@ class ShortTerm {
   }
 }
 
-/** Whether the logs of most do not keep them from voting for it. */
+/** Whether the candidate's log is up to date enough to get votes from a majority. */
 function isElectable(candidate: SimNode, all: readonly SimNode[]): boolean {
   const { last, lostAcks } = candidate.alive.status();
   const behind = all.filter(({ alive }) => {

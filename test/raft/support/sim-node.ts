@@ -1,3 +1,5 @@
+/** One node of the simulated Raft cluster: a real core with an in-memory disk and state machine. */
+
 import { type LogIndex, logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { decodeConfiguration } from "../../../node/raft/configuration.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";
@@ -19,18 +21,18 @@ export interface Disk {
   hardState: HardState;
   base: LogPosition;
   entries: Entry[];
-  /** The catalog: where it stands, and the configuration at that point. */
+  /** The catalog's applied position, and the configuration at that position. */
   applied: LogPosition;
   configuration: Configuration;
-  /** The last position that may have been acknowledged; stays where it is while the log ends before it. */
+  /** The last position that may have been acknowledged. It does not change while the log ends before it. */
   acknowledged: LogPosition;
-  /** The record of that was damaged: it may have been later. */
+  /** The record of `acknowledged` was damaged, so the real position may be later. */
   isAckRecordLost: boolean;
-  /** What was known to be committed when the promise was written. */
+  /** The commit index when `acknowledged` was written. */
   commitIndex: LogIndex;
 }
 
-/** What one step wrote, and what waits for it. */
+/** The writes of one step, and the messages that wait for them. */
 export interface PendingWrite {
   readonly hardState: HardState | undefined;
   readonly append: readonly Entry[];
@@ -38,25 +40,25 @@ export interface PendingWrite {
   readonly messages: readonly Envelope[];
 }
 
-/** How writes reach the disk: in turn, and each only when `next` is called. */
+/** How writes reach the disk: in order, and only when `next` is called. */
 export interface DiskWrites {
   push(write: PendingWrite): void;
-  /** Goes on with the oldest write: the write once it is done, undefined when none waits. */
+  /** Advances the oldest write. Returns the write once it is done, or undefined if none is pending. */
   next(): PendingWrite | "in flight" | undefined;
-  /** The process died: what waits is gone. */
+  /** Discards the pending writes, as a crash does. */
   drop(): void;
-  /** After `drop`: older entries are back in the place of those last written over them; false when there are none. */
+  /** Call after `drop`. Undoes the last overwrite, so that older entries reappear. Returns false if there is none. */
   revert(): boolean;
-  /** The catalog is about to move on from here, in a write that is not synced by itself. */
+  /** Called with the catalog's current state before an unsynced write changes it. */
   applying?(catalog: Pick<Disk, "applied" | "configuration">): void;
-  /** Writes a later term, without a vote, at once. */
+  /** Writes a later term immediately, without a vote. */
   raiseTerm(term: HardState["term"]): void;
-  /** A start has emptied the log. */
+  /** Called when the log was reset at startup. */
   logReset(): void;
-  /** The catalog is durable as it is. */
+  /** Called when the catalog's current state becomes durable. */
   catalogSynced?(): void;
   readonly isIdle: boolean;
-  /** The first index that a write under way touches; Infinity when none does. */
+  /** The first index that a pending write touches, or Infinity if there is none. */
   readonly from: number;
 }
 
@@ -64,25 +66,25 @@ export interface SimHooks {
   send(from: NodeId, envelope: Envelope): void;
   /** After every step, before its writes are synced. */
   stepped(node: SimNode, input: Input, effects: Effects): void;
-  /** A write is on disk; before anything that waited for it leaves. */
+  /** Called when a write is on disk, before the messages that waited for it are sent. */
   synced(node: SimNode, write: PendingWrite): void;
 }
 
 /**
- * One core with a disk that forgets what was not synced. Writes queue until `sync`; loads are answered at once from
- * what is synced; committed entries are applied at once, and durable there.
+ * One core with a disk that loses unsynced writes in a crash. Writes queue until `sync`. Loads are served immediately
+ * from the synced log. Committed entries are applied immediately and durably.
  */
 export class SimNode {
   readonly id: NodeId;
   readonly disk: Disk;
   core: Raft | undefined;
-  /** The log as the running core has written it, synced or not: entries after `memoryBase`. */
+  /** The running core's log after `memoryBase`, including unsynced entries. */
   memory: Entry[] = [];
   memoryBase: LogPosition = at(0, 0);
   snapshotNeeded: Effects["snapshotNeeded"];
   readonly confirmedReads: { readonly position: number; readonly readIndex: LogIndex }[] = [];
   readonly refusedReads: number[] = [];
-  /** False: the state machine applies nothing until `apply`. */
+  /** If false, the state machine applies nothing until `apply` is called. */
   appliesImmediately = true;
   readonly #hooks: SimHooks;
   readonly #settings: Partial<RaftOptions>;
@@ -120,7 +122,7 @@ export class SimNode {
     const { disk } = this;
     const acknowledgedTerm = this.diskTermAt(disk.acknowledged.index);
     if (acknowledgedTerm !== disk.acknowledged.term) disk.commitIndex = logIndex(0);
-    // Other entries than the promised ones are there: what can be believed ends before them.
+    // The log has a different entry at the acknowledged position, so only the entries before it can be trusted.
     if (acknowledgedTerm !== undefined && acknowledgedTerm !== disk.acknowledged.term)
       disk.entries = disk.entries.filter(({ index }) => index < disk.acknowledged.index);
     const isHeld = disk.applied.index >= disk.base.index && this.diskTermAt(disk.applied.index) === disk.applied.term;
@@ -160,7 +162,7 @@ export class SimNode {
     });
   }
 
-  /** The process dies: whatever was not synced is gone. */
+  /** Kills the process. Unsynced writes are lost. */
   crash(): void {
     this.core = undefined;
     this.#writes.drop();
@@ -168,19 +170,19 @@ export class SimNode {
     this.snapshotNeeded = undefined;
   }
 
-  /** Crashes, and the end of the synced log is gone as well. */
+  /** Crashes, and also loses the last `count` synced entries. */
   crashAndLose(count: number): void {
     this.crash();
     this.disk.entries.splice(Math.max(0, this.disk.entries.length - count));
   }
 
-  /** Crashes, and the disk is then as `lose` makes it. */
+  /** Crashes, and then lets `lose` damage the disk. */
   crashAnd(lose: () => void): void {
     this.crash();
     lose();
   }
 
-  /** Crashes, and what was last written over older entries is gone, so that those are back. False when nothing was written so. */
+  /** Crashes, and undoes the last overwrite, so that older entries reappear. Returns false if there is none. */
   crashAndRevert(): boolean {
     this.crash();
     return this.#writes.revert();
@@ -220,7 +222,7 @@ export class SimNode {
     this.step(this.#nowMs, { type: "applied", index: last.index });
   }
 
-  /** Goes on with the oldest pending write, and lets go what waited for it once it is done; false when there was none. */
+  /** Advances the oldest pending write and, once it is done, sends its messages. Returns false if none is pending. */
   sync(): boolean {
     if (this.core === undefined) return false;
     const write = this.#writes.next();
@@ -233,7 +235,7 @@ export class SimNode {
     return true;
   }
 
-  /** Trims the log through what is applied, once no write waits. */
+  /** Trims the log through an applied index. Does nothing while writes are pending. */
   trim(through: LogIndex): void {
     const { disk } = this;
     if (!this.#writes.isIdle) return;
@@ -247,12 +249,12 @@ export class SimNode {
     this.step(this.#nowMs, { type: "trimmed", through });
   }
 
-  /** The catalog of `source`, whole and durable, takes the place of this one, and the core begins anew on it. */
+  /** Atomically and durably replaces the catalog with that of `source`, and restarts the core on it. */
   installSnapshotOf(source: SimNode): void {
     this.install({ ...source.disk, term: source.alive.status().term });
   }
 
-  /** `term`: that of the source; the leaders that committed what is in the snapshot led in no later one. */
+  /** `term` is the source's term. No leader that committed an entry of the snapshot had a later term. */
   install(snapshot: Pick<Disk, "applied" | "configuration"> & Pick<HardState, "term">): void {
     const { disk } = this;
     this.snapshotNeeded = undefined;
@@ -265,7 +267,7 @@ export class SimNode {
     this.start(this.#nowMs);
   }
 
-  /** The entry as the running core has it; undefined where it is trimmed or not there. */
+  /** The running core's entry at `index`, or undefined if it is trimmed or does not exist. */
   memoryAt(index: number): Entry | undefined {
     return this.memory[index - this.memoryBase.index - 1];
   }
@@ -274,12 +276,12 @@ export class SimNode {
     return this.#writes.from;
   }
 
-  /** Whether the log reaches what was promised of it. */
+  /** Whether the log reaches the acknowledged position. */
   get hasAcknowledgedLog(): boolean {
     return isUpToDateWith(this.diskLast, this.disk.acknowledged);
   }
 
-  /** Whether the entry is synced here, or was, and the node is bound by that. */
+  /** Whether the entry is synced, or was synced and the node is still bound by its acknowledgement. */
   hasOnDisk(position: LogPosition): boolean {
     const { base, acknowledged, isAckRecordLost } = this.disk;
     if (isAckRecordLost || (!this.hasAcknowledgedLog && isUpToDateWith(acknowledged, position))) return true;
@@ -309,7 +311,7 @@ export class SimNode {
   }
 }
 
-/** An empty disk of a founded node. */
+/** The initial disk of a founding node. */
 export function blankDisk(configuration: Configuration, terms: readonly Entry[] = []): Disk {
   const last = terms.at(-1);
   return {
