@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { catchHandlers, countAt } from "../scripts/catch-handlers.ts";
 
-/** What runs in each handler of `source`, from where it is found on. */
+/** The line of each handler in `source`, and the first word that runs in it. */
 function bodies(source: string): string[] {
   return catchHandlers(source).map(({ line, offset }) => `${line}: ${/^\s*(\w+)/.exec(source.slice(offset))?.[1]}`);
 }
 
-test("Catch handlers: blocks and functions handed to .catch, or to .then as the second, are found, words of comments are not", () => {
+test("Catch handlers: catch blocks, .catch callbacks and second arguments of .then are found; comments are ignored", () => {
   const source = `
 // a learner catches up; catch { nothing }
 const tell = (error: unknown): never => told(error);
@@ -42,11 +42,11 @@ promise.then(
   ]);
 });
 
-test("Catch handlers: a function from elsewhere is counted where it stands", () => {
+test("Catch handlers: a function declared in another file is counted there, not here", () => {
   for (const name of ["imported", "options.onFatal"]) assert.deepEqual(bodies(`promise.catch(${name});`), []);
 });
 
-test("Catch handlers: the innermost range counts, and what no range has was never run", () => {
+test("Catch handlers: the count comes from the innermost range, and is 0 outside all ranges", () => {
   const ranges = [
     { startOffset: 0, endOffset: 100, count: 5 },
     { startOffset: 10, endOffset: 50, count: 3 },

@@ -6,7 +6,7 @@ import { documents, wrapText } from "../scripts/documents.ts";
 
 const root = join(import.meta.dirname, "..");
 
-test("Documents: all text has one width; `npm run format` gives it", () => {
+test("Documents: all text is wrapped to the same width (run `npm run format` to fix)", () => {
   const others = documents(root).filter((file) => {
     const text = readFileSync(join(root, file), "utf8");
     return text !== wrapText(text);
@@ -14,7 +14,7 @@ test("Documents: all text has one width; `npm run format` gives it", () => {
   assert.deepEqual(others, []);
 });
 
-test("Documents: paragraphs and items are filled up; tables, code and what stands between backquotes stay as they are", () => {
+test("Documents: paragraphs and list items are rewrapped; tables, code blocks and code spans are not broken", () => {
   const word = "replica ".repeat(14).trim();
   const table = `| ${word} ${word} |`;
   const code = `\`\`\`sh\n${word} ${word}\n\`\`\``;

@@ -7,7 +7,7 @@ import { version } from "../node/base/version.ts";
 
 const root = new URL("../", import.meta.url);
 
-test("Kubernetes: the nodes take the configuration of the manifests without a remark, and are as many", () => {
+test("Kubernetes: the manifests' configuration is valid without warnings, and lists one node for each pod", () => {
   const folder = new URL("cluster-config/kubernetes/", root);
   const secrets = { DEPOSITO_SECRET: "s".repeat(16), DEPOSITO_ADMIN_TOKEN: "t".repeat(16) };
   const { plan, warnings, problems } = checkConfig({ config: fileURLToPath(new URL("cluster.json", folder)) }, secrets);

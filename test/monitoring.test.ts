@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 const folder = fileURLToPath(new URL("../cluster-config/monitoring/", import.meta.url));
 const tool = "promtool";
 
-test("Alerts: each is raised by what it is for, and none by a group in order", (t) => {
+test("Alerts: each alert fires on its condition, and none fires for a healthy cluster", (t) => {
   const checked = spawnSync(tool, ["test", "rules", "alerts.test.yaml"], { cwd: folder, encoding: "utf8" });
   if (checked.error !== undefined) return t.skip(`NOT RUN: there is no ${tool}`);
   assert.equal(checked.status, 0, checked.stdout + checked.stderr);

@@ -8,7 +8,7 @@ import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { temporaryFolder } from "./support/serve.ts";
 
-/** Installs nothing, as this project needs nothing. */
+/** A fake npm that installs nothing, since the test project has no dependencies. */
 const npm = `#!/bin/sh
 mkdir -p node_modules && echo '{ "packages": {} }' > node_modules/.package-lock.json
 `;
@@ -18,14 +18,14 @@ setInterval(() => undefined, 1000);
 console.log("running");
 `;
 
-/** Goes on when it is told to end, as npm does in the middle of an installation. */
+/** A fake npm that ignores SIGINT and SIGTERM, as npm does in the middle of an installation. */
 const slowNpm = `#!/bin/sh
 trap '' INT TERM
 echo $$ > npm.pid.new && mv npm.pid.new npm.pid
 exec sleep 600
 `;
 
-/** Begins a script in a folder whose packages `npm` is to install. */
+/** Starts a script in a temporary project whose packages the given fake `npm` has to install first. */
 function start(t: TestContext, npm: string) {
   const root = temporaryFolder(t);
   for (const folder of ["bin", "scripts"]) mkdirSync(join(root, folder));
@@ -41,14 +41,14 @@ function start(t: TestContext, npm: string) {
   return { root, run, ended: once(run, "exit") };
 }
 
-test("Scripts: one that was started by the run that installs the packages is told to end like any other", async (t) => {
+test("Scripts: a script receives SIGTERM even if the same run installed the packages first", async (t) => {
   const { run, ended } = start(t, npm);
   await Promise.race([once(run.stdout, "data"), ended]);
   run.kill("SIGTERM");
   assert.deepEqual(await ended, [7, null]);
 });
 
-test("Scripts: Ctrl-C during the installation ends npm, too, before the next start installs anew", async (t) => {
+test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", async (t) => {
   const { root, run, ended } = start(t, slowNpm);
   const file = join(root, "npm.pid");
   while (!existsSync(file)) await Promise.race([once(run.stderr, "data"), delay(20)]);

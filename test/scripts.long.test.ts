@@ -12,8 +12,8 @@ const { scripts } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"))
 
 for (const [name, command] of Object.entries(scripts)) {
   const args = /^exec node (\S+) (\S+)/.exec(command)?.slice(1);
-  if (args === undefined) continue; // what npm runs by itself
-  test(`Scripts: npm run ${name} answers --help, and an option that it does not know, with its usage`, () => {
+  if (args === undefined) continue; // npm runs these directly
+  test(`Scripts: npm run ${name} prints its usage for --help and for an unknown option`, () => {
     const run = (option: string) => spawnSync(process.execPath, [...args, option], { cwd: root, encoding: "utf8" });
     const helped = run("--help");
     assert.deepEqual([helped.status, helped.stderr], [0, ""]);
@@ -29,11 +29,11 @@ for (const [args, why] of [
   [["test", "test/catch-handlers.test.ts", "test/raffft"], /^No test file matches test\/raffft\.\n\n/],
   [
     ["simulate", "--seeds", "1", "--duration", "1", "--without", "slow disc"],
-    /^--without slow disc: there is no such fault/,
+    /^--without slow disc: unknown fault; use one of/,
   ],
   [["simulate", "--mutant", "nonsense"], /^--mutant nonsense: no mutant has that in its name\.\n\n/],
 ] as const)
-  test(`Scripts: npm run ${args.join(" ")} names what there is not, instead of leaving it out`, () => {
+  test(`Scripts: npm run ${args.join(" ")} reports the argument that matches nothing, instead of ignoring it`, () => {
     const { status, stdout, stderr } = spawnSync(process.execPath, ["scripts/run.mjs", ...args], {
       cwd: root,
       encoding: "utf8",
@@ -42,8 +42,8 @@ for (const [args, why] of [
     assert.match(stderr, why);
   });
 
-test("Scripts: .ci/run ends what hangs, and begins nothing more once its time is over", {
-  skip: process.platform === "linux" ? false : "NOT RUN: it needs the timeout of Linux",
+test("Scripts: .ci/run kills a step that hangs, and starts no more steps after its time limit", {
+  skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
 }, (t) => {
   const folder = temporaryFolder(t);
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o700 });
@@ -55,7 +55,7 @@ test("Scripts: .ci/run ends what hangs, and begins nothing more once its time is
   const environment = { ...process.env, PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
   const { status, stdout } = spawnSync(join(folder, ".ci/run"), { encoding: "utf8", env: environment });
   assert.equal(status, 1);
-  // Behind the packages and the tests; on a slow machine the packages may be late already, and there are no others.
+  // Skip the install and test steps. On a slow machine the install may already time out, and no other steps follow.
   const others = (stdout.match(/^[✔✖] .*$/gm) ?? []).slice(2);
   assert.ok(
     others.every((line) => line.includes(" was not begun: ")),
@@ -63,8 +63,8 @@ test("Scripts: .ci/run ends what hangs, and begins nothing more once its time is
   );
 });
 
-test("Scripts: .ci/run gives the tests its programs, passes without the others, and lists what could not run", {
-  skip: process.platform === "linux" ? false : "NOT RUN: it needs the timeout of Linux",
+test("Scripts: .ci/run puts the installed programs on PATH, passes without the others, and lists what could not run", {
+  skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
 }, (t) => {
   const folder = temporaryFolder(t);
   const write = (name: string, text: string) => writeFileSync(join(folder, name), text, { mode: 0o700 });

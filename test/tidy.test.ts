@@ -4,7 +4,7 @@ import { join, relative } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 
-// What the linters cannot say about the source, each rule as one test.
+// Rules about the source that the linters cannot express, one test for each.
 
 const root = fileURLToPath(new URL("..", import.meta.url));
 
@@ -19,7 +19,7 @@ const sources: readonly SourceFile[] = ["node", "cli", "scripts", "test", "bench
 );
 
 function readSources(folder: string): SourceFile[] {
-  if (!existsSync(join(root, folder))) return []; // not every folder exists from the start
+  if (!existsSync(join(root, folder))) return []; // a folder may be missing
   return readdirSync(join(root, folder), { recursive: true })
     .map(String)
     .filter((name) => /\.(tsx?|mjs)$/.test(name))
@@ -30,7 +30,7 @@ function readSources(folder: string): SourceFile[] {
     }));
 }
 
-/** `path:line: text` for each line of the chosen files that matches. */
+/** Returns `path:line: text` for each matching line of the chosen files. */
 function findings(pattern: RegExp, isChosen: (path: string) => boolean): string[] {
   const chosen = sources.filter(({ path }) => isChosen(path));
   assert.ok(chosen.length > 0, "the rule applies to no file");
@@ -39,7 +39,7 @@ function findings(pattern: RegExp, isChosen: (path: string) => boolean): string[
   );
 }
 
-test("Tidy: the source is found", () => {
+test("Tidy: the source files are found", () => {
   assert.ok(
     sources.some(({ path }) => path.startsWith("node/raft/")),
     "node/raft/ was not read",
@@ -56,7 +56,7 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
   assert.deepEqual(crowded, []);
 });
 
-test("Tidy: no line of a node's log names a node twice", () => {
+test("Tidy: no log call passes a `node` field, which would name a node twice in one line", () => {
   const named = /[lL]ogger\.\w+\(\s*\{[^}]*[{,]\s*node\s*[:,}]|[lL]ogger\.\w+\(\s*\{\s*node\s*[:,}]/;
   const twice = sources.filter(({ path, lines }) => path.startsWith("node/") && named.test(lines.join("\n")));
   assert.deepEqual(
@@ -65,7 +65,7 @@ test("Tidy: no line of a node's log names a node twice", () => {
   );
 });
 
-test("Tidy: nothing is left to do in a comment", () => {
+test("Tidy: no comment marks unfinished work", () => {
   const marks = new RegExp(`\\b(${["TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK"].join("|")})\\b`);
   assert.deepEqual(
     findings(marks, () => true),
@@ -73,8 +73,8 @@ test("Tidy: nothing is left to do in a comment", () => {
   );
 });
 
-test("Tidy: the product is written in the field's words", () => {
-  // orphaned blob, garbage collection, pending deletion, stale report, lost response, randomness
+test("Tidy: the product uses standard terminology", () => {
+  // Write instead: orphaned blob, garbage collection, pending deletion, stale report, lost response, randomness.
   const others = /\b(litter|sweep(s|ers?)?|doomed (replica|row|blob|cop)\w*|late words?|lost answers?|draws? lots)\b/i;
   assert.deepEqual(
     findings(others, (path) => /^(node|client|cli|console)\//.test(path)),
@@ -82,7 +82,7 @@ test("Tidy: the product is written in the field's words", () => {
   );
 });
 
-test("Tidy: time and chance reach the pure parts only as arguments", () => {
+test("Tidy: raft/ and catalog/ get time and randomness only as arguments", () => {
   const impure =
     /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|crypto\.random\w+|randomUUID|set(Timeout|Interval|Immediate)|process\.(hrtime|nextTick))\b/;
   assert.deepEqual(
@@ -91,7 +91,7 @@ test("Tidy: time and chance reach the pure parts only as arguments", () => {
   );
 });
 
-test("Tidy: the pure parts never wait", () => {
+test("Tidy: raft/ is synchronous", () => {
   const waiting = /\b(async|await|new Promise)\b/;
   assert.deepEqual(
     findings(waiting, (path) => path.startsWith("node/raft/")).filter((line) => !/:\d+: (\/\/|\/?\*)/.test(line)),
@@ -99,7 +99,7 @@ test("Tidy: the pure parts never wait", () => {
   );
 });
 
-test("Tidy: elsewhere in node/ they come from base/ or the composition root", () => {
+test("Tidy: the rest of node/ gets time and randomness from base/ or the composition root", () => {
   const clockless = /\b(Math\.random|Date\.now)\b/;
   assert.deepEqual(
     findings(
@@ -112,7 +112,7 @@ test("Tidy: elsewhere in node/ they come from base/ or the composition root", ()
 
 test("Tidy: a switch over the type of a union has no default, so that a new member is not forgotten", () => {
   const defaults = sources.flatMap(({ path, lines }) => {
-    let indent: string | undefined; // of the switch that the line is in
+    let indent: string | undefined; // of the enclosing switch
     return lines.flatMap((line, at) => {
       indent = /^( *)switch \(.*\btype\) \{$/.exec(line)?.[1] ?? indent;
       if (indent === undefined) return [];
@@ -135,7 +135,7 @@ test("Tidy: only node/storage/system/leveldb-database.ts opens LevelDB", () => {
   );
 });
 
-test("Tidy: only node/storage/system/ touches files, node/config/settings-file.ts what people write, and two others the package's own", () => {
+test("Tidy: only node/storage/system/ imports fs, apart from the readers of settings files and of the package's own files", () => {
   const files = /from "(node:)?fs(\/promises)?"/;
   assert.deepEqual(
     findings(
@@ -148,10 +148,10 @@ test("Tidy: only node/storage/system/ touches files, node/config/settings-file.t
   );
 });
 
-test("Tidy: only `varyBy` adds to `Vary`, since `startResponse` replaces a field that was set in another way", () => {
+test("Tidy: only `varyBy` adds to `Vary`, since `startResponse` overwrites a header that was set in another way", () => {
   const other = /["'`]vary["'`]|\bvary\??:|\.vary( \S*=|\()/i;
   const isComment = /:\d+: (\/\/|\/?\*)/;
-  // The tus library writes its own head, so what `varyBy` has gathered is handed to it.
+  // The tus library writes its own response head, so the values that `varyBy` collected are passed to it.
   const isHandedOn = /^node\/api\/http\/uploads\/tus\.ts:.*\("Vary", vary\);$/;
   assert.deepEqual(
     findings(other, (path) => path.startsWith("node/") && !/^node\/api\/(response|exchange)\.ts$/.test(path)).filter(
@@ -172,7 +172,7 @@ test("Tidy: a class that implements a record with getters guards against being s
   );
 });
 
-test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, unless the change is no client's", () => {
+test("Tidy: the service proposes clients' changes through `propose.ts`, which feeds the audit log", () => {
   const others =
     /^node\/service\/(request\/(propose|propose-once|batch-proposer)|access\/(authentication|client-admin|key-use-recorder|reseal-secrets|signers)|cluster\/members)\.ts$/;
   assert.deepEqual(
@@ -181,7 +181,7 @@ test("Tidy: the depot proposes through `propose.ts`, which feeds the audit log, 
   );
 });
 
-test("Tidy: no test is left alone or left out", () => {
+test("Tidy: no test is marked only, skip or todo", () => {
   const narrowed = /\b(test|it|describe|suite)\.(only|skip|todo)\(/;
   assert.deepEqual(
     findings(narrowed, (path) => path.endsWith(".test.ts")),
@@ -189,7 +189,7 @@ test("Tidy: no test is left alone or left out", () => {
   );
 });
 
-test("Tidy: the lint rules and the type checker are not switched off in place", () => {
+test("Tidy: no inline directive disables the linters or the type checker", () => {
   const directive = new RegExp(`@ts-${"(ignore|nocheck)"}|(oxlint|eslint|biome)-(disable|ignore)`);
   assert.deepEqual(
     findings(directive, (path) => path !== "test/tidy.test.ts"),
@@ -198,7 +198,7 @@ test("Tidy: the lint rules and the type checker are not switched off in place", 
 });
 
 test("Tidy: package-lock.json names every optional package of every platform, or `npm ci` would refuse it", () => {
-  // npm leaves out what the registry at hand lacks, and then calls its own file incomplete.
+  // npm omits packages that the configured registry lacks, and then rejects its own lock file as incomplete.
   interface Locked {
     readonly optionalDependencies?: Readonly<Record<string, string>>;
   }

@@ -18,7 +18,7 @@ function failing(error: Error): CatalogStore {
   return { ...reader, put: () => undefined, write: async () => undefined, snapshot };
 }
 
-test("Watched catalog: damage is told by whichever read meets it, and thrown all the same", async () => {
+test("Damage guard: every read that hits damage reports it and still throws", async () => {
   const damage = new DepositoError("catalog-damaged", "a wrong checksum");
   const told: unknown[] = [];
   const catalog = withDamageGuard(failing(damage), (error) => told.push(error));
@@ -31,7 +31,7 @@ test("Watched catalog: damage is told by whichever read meets it, and thrown all
   assert.deepEqual(told, [damage, damage, damage, damage]);
 });
 
-test("Watched catalog: a disk that takes no more is told of, also where a frozen view was asked for", async () => {
+test("Damage guard: a full disk is reported, also when opening a snapshot", async () => {
   const full = new DepositoError("storage-failed", "no space left on device");
   const told: unknown[] = [];
   const refusing = { ...failing(full), snapshot: () => Promise.reject(full) };
@@ -41,7 +41,7 @@ test("Watched catalog: a disk that takes no more is told of, also where a frozen
   assert.deepEqual(told, [full, full]);
 });
 
-test("Watched catalog: any other failure is only thrown", async () => {
+test("Damage guard: any other error is thrown but not reported", async () => {
   const told: unknown[] = [];
   const closed = new DepositoError("no-quorum", "closed");
   const catalog = withDamageGuard(failing(closed), (error) => told.push(error));
@@ -50,7 +50,7 @@ test("Watched catalog: any other failure is only thrown", async () => {
   assert.deepEqual(told, []);
 });
 
-test("Watched catalog: what is read and written passes through", async () => {
+test("Damage guard: reads and writes pass through", async () => {
   const rows = [{ key, value: Buffer.of(9) }];
   const written: unknown[] = [];
   const reader = { get: () => Buffer.of(9), range: async () => rows };

@@ -13,7 +13,7 @@ import { ReplicationGroup } from "./support/replication-group.ts";
 
 const yearMs = 365 * 86_400_000;
 
-/** How far the time by which files end is from that of the first node, where the others are so far from it. */
+/** The offset of the cluster clock from the clock of n1, given the other nodes' offsets from n1. */
 function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
   const clock = new ManualClock();
   const gossipOf = (node: NodeId) => {
@@ -29,7 +29,7 @@ function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
   return clusterClock({ cluster: { members: () => members }, gossipOf, clock }).wallMs() - clock.wallMs();
 }
 
-test("Rules: a leader whose clock is years ahead ends no file before the others would", () => {
+test("Rules: a leader whose clock is years ahead expires no file before the other nodes would", () => {
   assert.equal(
     aheadOf(
       new Map([
@@ -42,7 +42,7 @@ test("Rules: a leader whose clock is years ahead ends no file before the others 
   assert.equal(aheadOf(new Map([[n2, -yearMs]])), -yearMs);
 });
 
-test("Rules: the leader's clock counts beside one that is wrong, about the same, or not told", () => {
+test("Rules: the leader's clock is used if one other clock is wrong, or the others are close or unreported", () => {
   assert.equal(
     aheadOf(
       new Map([
@@ -73,7 +73,7 @@ test("Rules: the leader's clock counts beside one that is wrong, about the same,
   assert.equal(aheadOf(new Map()), 0);
 });
 
-test("Rules: a clock that is set years ahead counts at no moment, also before the next frame of a peer", () => {
+test("Rules: a clock that jumps years ahead is never used, not even before the next frame from a peer", () => {
   const clock = new ManualClock();
   const rightMs = clock.wallMs();
   const gossipOf = (node: NodeId) => {
@@ -88,7 +88,7 @@ test("Rules: a clock that is set years ahead counts at no moment, also before th
   assert.equal(agreed.wallMs(), rightMs);
 });
 
-test("Clocks: with one node down and one clock 40 days behind, a new file has the later time", async (t) => {
+test("Clocks: with one node reporting no time and one clock 40 days behind, a new file gets the later time", async (t) => {
   const group = await ReplicationGroup.start(t, 3);
   const node = await group.leader();
   const [behind] = group.nodes.filter(({ id }) => id !== node.id);
@@ -107,7 +107,7 @@ test("Clocks: with one node down and one clock 40 days behind, a new file has th
   }
 });
 
-test("Clocks: a later stamp ends no lock and expires no file", () => {
+test("Clocks: moving a timestamp forward expires neither a lock nor a file", () => {
   const catalog = new TestCatalog();
   const nowMs = 5000;
   const apply = (command: Parameters<TestCatalog["apply"]>[0]) => catalog.apply(withLaterTimestamps(command, yearMs));

@@ -10,7 +10,7 @@ import { fastTimings, ReplicationGroup } from "./support/replication-group.ts";
 
 const hourMs = 3_600_000;
 
-test("Level: while nodes are upgraded one by one nothing new comes into the log, and all of them take it afterwards", async (t) => {
+test("Level: new commands are refused during a rolling upgrade, and every node accepts them afterwards", async (t) => {
   const group = await ReplicationGroup.start(t, 3, {}, fastTimings, hourMs, (mixed) => {
     mixed.createWrites = firstReleaseFounding;
     for (const id of mixed.ids) mixed.levels.set(id, firstLevel);
@@ -30,7 +30,7 @@ test("Level: while nodes are upgraded one by one nothing new comes into the log,
   }
   const raised = { type: "raise-level", level: currentLevel } as const;
   assert.deepEqual(await (await group.leader()).replicated.propose(raised), { type: "done" });
-  await group.until("all follow further rules", () =>
+  await group.until("all nodes are at the current level", () =>
     group.nodes.every(({ replicated }) => readLevel(replicated.catalog) === currentLevel),
   );
   for (const { replicated } of group.nodes) assert.deepEqual(await replicated.propose(seal), { type: "done" });
@@ -45,12 +45,12 @@ test("Level: while nodes are upgraded one by one nothing new comes into the log,
   }
 });
 
-test("Level: a node that missed the raise, and cannot follow, ends and says so", async (t) => {
+test("Level: a node that does not support the raised level exits with an explanation", async (t) => {
   const group = await ReplicationGroup.start(t, 3);
   const { id, replicated } = await group.leader();
   const behind = group.ids.find((each) => each !== id);
   assert.ok(behind !== undefined);
-  // As a node of the next build would order it.
+  // Proposed the way a node of the next release would.
   void replicated.propose({ type: "raise-level", level: currentLevel + 1 }).catch(() => undefined);
   const error = await group.node(behind).died;
   assert.ok(hasCode(error, "data-directory-foreign"));

@@ -43,7 +43,7 @@ async function valueOf(registry: Metrics, line: string): Promise<number | undefi
   return metricValue(await registry.metrics(), line);
 }
 
-test("Metrics: the leader tells what it knows of each follower, any other node of none", async () => {
+test("Metrics: only the leader reports the progress of each follower", async () => {
   let now = status;
   const { registry } = counting(() => now);
   assert.equal(await valueOf(registry, 'deposito_raft_peer_match_index{peer="n2"}'), 95);
@@ -59,7 +59,7 @@ test("Metrics: the leader tells what it knows of each follower, any other node o
   assert.match(text, /^deposito_raft_lost_promises 1$/m);
 });
 
-test("Metrics: queues are shown with their numbers and bytes, as they stand", async () => {
+test("Metrics: queues report their current length and size in bytes", async () => {
   const { registry } = counting();
   const names = ["proposals_pending", "log_unwritten_entries", "log_unwritten_bytes", "apply_queue_entries"];
   const values = await Promise.all(names.map((name) => valueOf(registry, `deposito_${name}`)));
@@ -69,7 +69,7 @@ test("Metrics: queues are shown with their numbers and bytes, as they stand", as
   assert.equal(await valueOf(registry, "deposito_apply_queue_bytes"), 800);
 });
 
-test("Metrics: the size of the log is shown, and the transfers under way in both directions", async () => {
+test("Metrics: the log size and the snapshot transfers in flight in both directions are reported", async () => {
   const { registry } = counting();
   assert.equal(await valueOf(registry, "deposito_log_entries"), 11);
   assert.equal(await valueOf(registry, "deposito_log_bytes"), 1200);
@@ -77,12 +77,14 @@ test("Metrics: the size of the log is shown, and the transfers under way in both
   assert.equal(await valueOf(registry, "deposito_snapshot_installing"), 1);
 });
 
-test("Metrics: a real group tells term, role, commit, applied, log, followers, elections, queues and syncs", async (t) => {
+test("Metrics: a real cluster reports term, role, commit, applied, log, followers, elections, queues and syncs", async (t) => {
   const group = await ReplicationGroup.start(t, 3);
   const leader = await group.leader();
   for (let count = 0; count < 5; count++) await leader.replicated.propose(registerClient());
   const { term: ofTerm, last } = leader.replicated.raft();
-  await group.until("all have it all", () => group.nodes.every(({ replicated }) => replicated.applied === last.index));
+  await group.until("all nodes have caught up", () =>
+    group.nodes.every(({ replicated }) => replicated.applied === last.index),
+  );
   const wanted: readonly (readonly [string, number])[] = [
     ["deposito_raft_term", ofTerm],
     ["deposito_raft_is_leader", 1],
@@ -112,12 +114,12 @@ test("Metrics: a real group tells term, role, commit, applied, log, followers, e
     assert.equal(metricValue(text, `deposito_raft_peer_match_index{peer="${id}"}`), last.index);
 });
 
-test("Consensus report: it has what the gauges show, and how long the last 64 writes of the log took", () => {
+test("Consensus report: it contains the gauge values and the duration of the last 64 log writes", () => {
   const { metrics } = counting();
   assert.deepEqual(metrics.report().syncs, { meanMs: 0, longestMs: 0 });
   metrics.logSynced(900, 1);
   for (let count = 0; count < 63; count++) metrics.logSynced(2, 1);
-  metrics.logSynced(6, 1); // the first one is out
+  metrics.logSynced(6, 1); // evicts the first sample
   metrics.leadershipChanged({ role: "leader", term: term(3), leader: n1 });
   assert.deepEqual(metrics.report(), {
     role: "leader",
@@ -134,11 +136,11 @@ test("Consensus report: it has what the gauges show, and how long the last 64 wr
   });
 });
 
-test("Metrics: elections are counted once each, whichever of their steps are seen", async () => {
+test("Metrics: each election is counted once, whichever of its steps are observed", async () => {
   const { registry, metrics } = counting();
   const changes: readonly (readonly [Role, number, NodeId | undefined])[] = [
     ["follower", 1, n2],
-    ["pre-candidate", 1, undefined], // asks only
+    ["pre-candidate", 1, undefined], // a pre-vote is not an election
     ["candidate", 2, undefined],
     ["candidate", 3, undefined],
     ["leader", 3, n1],
@@ -152,7 +154,7 @@ test("Metrics: elections are counted once each, whichever of their steps are see
   assert.equal(await valueOf(registry, "deposito_raft_leader_changes_total"), 3);
 });
 
-test("Metrics: snapshots are counted on both sides, failed transfers too", async () => {
+test("Metrics: snapshots are counted on both sides, including failed transfers", async () => {
   const { registry, metrics } = counting();
   const rows = [{ key: Buffer.alloc(10), value: Buffer.alloc(90) }];
   const chunk = { session: "s", applied: logIndex(1), term: term(1), rows };
@@ -169,7 +171,7 @@ test("Metrics: snapshots are counted on both sides, failed transfers too", async
   assert.equal(await valueOf(registry, "deposito_snapshots_installed_total"), 1);
 });
 
-test("Metrics: writes of log and catalog are timed in seconds and counted in entries", async () => {
+test("Metrics: log and catalog writes are measured in seconds and in entries", async () => {
   const { registry, metrics } = counting();
   metrics.logSynced(4, 3);
   metrics.applied(8, 5);

@@ -9,11 +9,11 @@ import { others, register, registerMany, rotate } from "./support/clients.ts";
 import { registerClient } from "./support/node-disk.ts";
 import { ReplicationGroup, type RunningNode } from "./support/replication-group.ts";
 
-/** No test lasts so long: what waits for this to pass hangs. */
+/** Longer than any test, so code that waits for this timeout hangs the test. */
 const hourMs = 3_600_000;
 
 describe("replicated catalog: three nodes", () => {
-  test("what is proposed on any node is shown on every node after its barrier", async (t) => {
+  test("a change proposed on any node is visible on every node after a read barrier", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     for (const proposer of group.nodes) {
       const clientId = await register(proposer);
@@ -24,7 +24,7 @@ describe("replicated catalog: three nodes", () => {
     }
     assert.deepEqual([...new Set(group.nodes.map(({ replicated }) => replicated.clusterName))], ["test"]);
     for (const { replicated } of group.nodes) {
-      await group.until("it is ready", () => replicated.readiness().ready);
+      await group.until("the node is ready", () => replicated.readiness().ready);
       assert.deepEqual(replicated.readiness().reasons, []);
       const lives = (members: readonly MemberInfo[]) => members.map(({ id, incarnation }) => [id, incarnation]);
       assert.deepEqual(lives(replicated.roster().members), lives(group.founding.members));
@@ -33,7 +33,7 @@ describe("replicated catalog: three nodes", () => {
     assert.match(await (group.nodes[0] as RunningNode).metrics.metrics(), /deposito_log_sync_seconds_count [1-9]/);
   });
 
-  test("a command that no node could decode is refused where it is proposed, on the leader too", async (t) => {
+  test("a command that no node could decode is refused by the proposing node, even if that is the leader", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const clientId = await register(group.nodes[0] as RunningNode);
     for (const { replicated } of group.nodes)
@@ -44,7 +44,7 @@ describe("replicated catalog: three nodes", () => {
     for (const node of group.nodes) await register(node);
   });
 
-  test("a node that has caught up is not ready before most of the others know it", async (t) => {
+  test("a caught-up node is not ready until it is connected to a majority", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     group.isGossipEnabled = false;
     const [{ id }] = group.nodes as [RunningNode];
@@ -53,38 +53,38 @@ describe("replicated catalog: three nodes", () => {
     await replicated.barrier();
     assert.equal(replicated.readiness().ready, false);
     await group.until(
-      "it says why",
+      "the node reports the reason",
       () => replicated.readiness().reasons.join() === "too few other nodes are connected",
     );
     group.isGossipEnabled = true;
-    await group.until("it is ready", () => replicated.readiness().ready);
+    await group.until("the node is ready", () => replicated.readiness().ready);
   });
 
-  test("a node that was added and never came keeps no other from being ready", async (t) => {
+  test("a node that was added but never started does not keep other nodes from being ready", async (t) => {
     const group = await ReplicationGroup.start(t, 1);
     const { id, replicated } = await group.leader();
     const absent = { ...group.founding.members[0], id: "n2" as NodeId, incarnation: newIncarnation() } as MemberInfo;
     assert.deepEqual(await replicated.propose({ type: "add-member", member: absent }), { type: "done" });
     await group.stop(id);
     const again = await group.startNode(id);
-    await group.until("it is ready", () => again.replicated.readiness().ready);
+    await group.until("the node is ready", () => again.replicated.readiness().ready);
   });
 
-  test("exactly once: proposals that arrive twice and late are applied once, with one outcome", async (t) => {
+  test("exactly once: duplicated and delayed proposals are applied once, with one outcome", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [coordinator] = others(group, leader.id);
     assert.ok(coordinator);
     let sent = 0;
-    // The late copies arrive in the opposite order: the first rotation's comes last of all.
+    // The delayed copies arrive in reverse order, so the copy of the first rotation is the last of the rotations.
     group.deliveryDelays = (_from, _to, { type }) => (type === "proposals" ? [0, 0, 800 - 150 * sent++] : [0]);
     const start = leader.replicated.applied;
     const outcomes: Outcome[] = [];
     const clientId = newClientId();
-    // A second registration of the same client would be refused, so the outcome tells whether it happened twice.
+    // Registering the same client again would be refused, so the outcome shows whether it was applied twice.
     outcomes.push(await coordinator.replicated.propose(registerClient(clientId)));
     for (const digit of ["1", "2", "3"]) outcomes.push(await coordinator.replicated.propose(rotate(clientId, digit)));
-    await group.until("the late copies are applied, too", () => leader.replicated.applied >= start + 3 * sent);
+    await group.until("the delayed copies are applied too", () => leader.replicated.applied >= start + 3 * sent);
     await group.caughtUp(leader.id);
     assert.deepEqual(
       outcomes.map(({ type }) => type),
@@ -92,7 +92,7 @@ describe("replicated catalog: three nodes", () => {
     );
     for (const { replicated } of group.nodes) {
       await replicated.barrier();
-      // A late copy of an earlier rotation would have brought its secret back.
+      // A delayed copy of an earlier rotation would have restored the old secret.
       assert.equal(readClient(replicated.catalog, clientId)?.secretHash, "3".repeat(64));
     }
   });
@@ -111,7 +111,7 @@ describe("replicated catalog: three nodes", () => {
     assert.equal(lost, 2);
   });
 
-  test("proposals that cannot be decoded are dropped, and harm neither leader nor log", async (t) => {
+  test("proposals that cannot be decoded are dropped without harming the leader or the log", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [coordinator] = others(group, leader.id);
@@ -124,7 +124,7 @@ describe("replicated catalog: three nodes", () => {
     );
   });
 
-  test("when the leader is cut off the others go on, and it answers no read and no change before it is back", async (t) => {
+  test("when the leader is partitioned the others continue, and it serves no read or write until it reconnects", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: 2000 });
     const old = await group.leader();
     const clientId = await register(old);
@@ -139,7 +139,7 @@ describe("replicated catalog: three nodes", () => {
     assert.equal(readClient(old.replicated.catalog, clientId)?.secretHash, "1".repeat(64));
   });
 
-  test("a leader that stops hands over at once, without waiting for an election timeout", async (t) => {
+  test("a stopping leader hands over immediately, without waiting for an election timeout", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const old = await group.leader();
     await old.replicated.handOverLeadership(10_000);
@@ -148,7 +148,7 @@ describe("replicated catalog: three nodes", () => {
     await register(await group.leader());
   });
 
-  test("a node that was restarted has everything, and catches up with what it missed", async (t) => {
+  test("a restarted node keeps its data and catches up on the changes that it missed", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [down, coordinator] = others(group, leader.id);
@@ -163,7 +163,7 @@ describe("replicated catalog: three nodes", () => {
     assert.ok(readClient(back.replicated.catalog, meanwhile));
   });
 
-  test("all nodes stopped at once come back with everything", async (t) => {
+  test("no data is lost when all nodes are stopped and restarted together", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     await registerMany(leader, 100);
@@ -176,7 +176,7 @@ describe("replicated catalog: three nodes", () => {
     }
   });
 
-  test("stopping answers every request that waits: nothing hangs until its deadline", async (t) => {
+  test("stopping fails every pending request instead of leaving it to time out", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: hourMs });
     const leader = await group.leader();
     for (const { id } of others(group, leader.id)) group.disconnect(id);
@@ -188,7 +188,7 @@ describe("replicated catalog: three nodes", () => {
 });
 
 describe("replicated catalog: one node", () => {
-  test("it elects itself, answers, and stops without looking for a node to hand over to", async (t) => {
+  test("the node elects itself, serves requests, and stops without attempting a handover", async (t) => {
     const group = await ReplicationGroup.start(t, 1);
     const [node] = group.nodes;
     assert.ok(node);

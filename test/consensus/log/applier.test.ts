@@ -28,18 +28,18 @@ interface Bench {
   readonly checkpoints: Checkpoints;
   readonly batches: AppliedBatch[];
   readonly durable: LogPosition[];
-  /** Entries of each write that was told. */
+  /** The entry count of each `onDecided` call. */
   readonly written: number[];
   readonly fatal: unknown[];
   /** Called with each batch. */
   hook: (batch: AppliedBatch) => void;
-  /** A node needs the log from its beginning. */
+  /** Whether a peer needs the log from its first entry. */
   isHeld: boolean;
   /** Resolves once everything up to `index` is applied. */
   until(index: number): Promise<void>;
 }
 
-/** An applier on a real catalog. `wrap` stands between the two. */
+/** Runs `work` with an applier on a real catalog. `wrap` can intercept the applier's calls to the catalog. */
 function bench(
   scope: TestContext,
   work: (bench: Bench) => Promise<void>,
@@ -101,7 +101,7 @@ function bench(
 }
 
 describe("applier", () => {
-  test("entries are applied in order, never across a checkpoint, and each is told after the catalog shows it", async (t) => {
+  test("entries are applied in order, no batch spans a checkpoint, and each is reported once the catalog has it", async (t) => {
     await bench(t, async (b) => {
       const clientId = newClientId();
       const id = newCommandId();
@@ -118,7 +118,7 @@ describe("applier", () => {
     });
   });
 
-  test("what is queued in the very turn in which an apply ends is applied, too", async (t) => {
+  test("entries queued in the tick in which a batch finishes are applied too", async (t) => {
     await bench(t, async (b) => {
       b.hook = ({ applied }) => {
         if (applied === 2) queueMicrotask(() => b.applier.enqueue([commandEntry(3)]));
@@ -128,7 +128,7 @@ describe("applier", () => {
     });
   });
 
-  test("the catalog is synced now and then, and the log trimmed as far as that goes, less what is kept", async (t) => {
+  test("the catalog is synced periodically, and the log is trimmed up to the sync, minus the retained entries", async (t) => {
     const syncs: boolean[] = [];
     const watch = (catalog: CatalogStore): CatalogStore => ({
       get: (key) => catalog.get(key),
@@ -153,11 +153,11 @@ describe("applier", () => {
     );
   });
 
-  test("the log is not trimmed while it must be kept; the next time makes up for it", async (t) => {
+  test("the log is not trimmed while a peer needs it, and the next trim catches up", async (t) => {
     await bench(t, async (b) => {
       b.isHeld = true;
       b.applier.enqueue(commandEntries(2, 13));
-      await b.until(13); // comes after the write of what was applied up to 12
+      await b.until(13); // entries up to 12 are written by then
       assert.deepEqual(b.durable, []);
       b.isHeld = false;
       b.applier.enqueue(commandEntries(14, 20));
@@ -167,7 +167,7 @@ describe("applier", () => {
     });
   });
 
-  test("between two long applies others have their turn", async (t) => {
+  test("the applier yields to the event loop between two slow batches", async (t) => {
     await bench(t, async (b) => {
       let turns = 0;
       b.hook = () => {
@@ -180,7 +180,7 @@ describe("applier", () => {
     });
   });
 
-  test("a gap is a bug and ends the process; nothing is applied afterwards", async (t) => {
+  test("a gap in the entries is a fatal bug, and nothing is applied afterwards", async (t) => {
     await bench(t, async (b) => {
       b.applier.enqueue([commandEntry(3)]);
       await b.until(3);
@@ -191,7 +191,7 @@ describe("applier", () => {
     });
   });
 
-  test("a write that fails ends the process; nothing is applied afterwards", async (t) => {
+  test("a failed write is fatal, and nothing is applied afterwards", async (t) => {
     const failure = new DepositoError("storage-failed", "no space left");
     const failing = (catalog: CatalogStore): CatalogStore => ({
       get: (key) => catalog.get(key),

@@ -12,14 +12,14 @@ function queueOf(count: number, limits = { maxUnappliedEntries: 4, maxUnappliedB
   return queue;
 }
 
-test("Apply queue: there is room below both limits only", () => {
+test("Apply queue: backpressure starts when either limit is reached", () => {
   assert.equal(queueOf(3).backpressure, undefined);
   assert.ok(queueOf(4).backpressure instanceof Promise);
   assert.ok(queueOf(3, { maxUnappliedEntries: 100, maxUnappliedBytes: 30 }).backpressure instanceof Promise);
   assert.deepEqual(queueOf(3).depth, { count: 3, sizeBytes: 30 });
 });
 
-test("Apply queue: what waits for room is told once there is some, not before", async () => {
+test("Apply queue: waiters resume only once the queue is below its limits", async () => {
   const queue = queueOf(6);
   let told = 0;
   const waiting = [queue.backpressure, queue.backpressure].map(async (room) => {
@@ -38,14 +38,14 @@ test("Apply queue: what waits for room is told once there is some, not before", 
   assert.equal(queue.first?.index, 4);
 });
 
-test("Apply queue: the end makes room", async () => {
+test("Apply queue: release() resumes all waiters", async () => {
   const ended = queueOf(6);
   const waiting = ended.backpressure;
   ended.release();
   await waiting;
 });
 
-test("Apply queue: entries that change many files are taken apart, however long they are", () => {
+test("Apply queue: large entries are split across batches, and even an oversized entry is taken", () => {
   const queue = new ApplyQueue({ maxUnappliedEntries: 100, maxUnappliedBytes: 1 << 20 });
   queue.push([1, 2, 3].map((index) => entry(index, 1, Buffer.alloc(8000))));
   queue.push([entry(4, 1, Buffer.alloc(500_000)), ...entries(5, 40)]);

@@ -9,12 +9,12 @@ import { ReplicationGroup, type RunningNode, slowTimings } from "../support/repl
 
 const limits = { syncEveryEntries: 64, keepEntries: 64, maxUnappliedEntries: 128 };
 
-/** The number behind one line of a node's metrics. */
+/** The current value of one of the node's metrics. */
 async function metricOf({ metrics }: RunningNode, name: string): Promise<number> {
   return metricValue(await metrics.metrics(), name) ?? assert.fail(`no ${name}`);
 }
 
-/** So many changes, few at a time; what `look` saw after each round. */
+/** Proposes `count` changes in batches of 50, and calls `look` after each batch. */
 async function load(node: RunningNode, count: number, look: () => Promise<void>): Promise<void> {
   for (let done = 0; done < count; done += 50) {
     await Promise.all(Array.from({ length: 50 }, () => node.replicated.propose(registerClient())));
@@ -30,7 +30,7 @@ async function leaderAndFollower(t: TestContext) {
   return { group, leader, follower };
 }
 
-/** The node's catalog writes nothing until the returned function is called. */
+/** Blocks the node's catalog writes until the returned function is called. */
 function holdCatalogWrites(t: TestContext, { stores }: RunningNode): () => void {
   const { catalog } = stores;
   const { write } = catalog;
@@ -43,7 +43,7 @@ function holdCatalogWrites(t: TestContext, { stores }: RunningNode): () => void 
 }
 
 describe("bounded memory under load", () => {
-  test("with a follower that is silent: what waits for it, and the log that is kept, do not grow", async (t) => {
+  test("a disconnected follower makes neither the leader's queues nor its log grow", async (t) => {
     const { group, leader, follower } = await leaderAndFollower(t);
     group.disconnect(follower.id);
     let sentEntries = 0;
@@ -59,17 +59,17 @@ describe("bounded memory under load", () => {
       seen.unapplied = Math.max(seen.unapplied, await metricOf(leader, "deposito_apply_queue_entries"));
       seen.proposals = Math.max(seen.proposals, await metricOf(leader, "deposito_proposals_pending"));
     });
-    // Kept: what followers a little behind may need, and what was applied since the last sync of the catalog.
+    // The log holds the entries retained for lagging followers, plus those applied since the last catalog sync.
     assert.ok(seen.kept <= 64 + 64 + 64 + 50, `${seen.kept} entries kept`);
     assert.ok(seen.unwritten <= 50 && seen.unapplied <= 128 + 50, JSON.stringify(seen));
-    assert.equal(seen.proposals, 0, "all that were made are answered");
-    assert.ok(sentEntries <= 64 * 50, `${sentEntries} entries sent in vain`);
+    assert.equal(seen.proposals, 0, "every proposal has its outcome");
+    assert.ok(sentEntries <= 64 * 50, `${sentEntries} entries were sent to the disconnected follower`);
     group.deliveryDelays = () => [0];
     group.reconnect(follower.id);
-    await group.until("it has caught up", () => follower.replicated.applied >= leader.replicated.applied);
+    await group.until("the follower has caught up", () => follower.replicated.applied >= leader.replicated.applied);
   });
 
-  test("with a follower whose catalog is slow: it stops taking entries, and the others go on", async (t) => {
+  test("a follower with a slow catalog stops accepting entries, and the other nodes continue", async (t) => {
     const { group, leader, follower } = await leaderAndFollower(t);
     const open = holdCatalogWrites(t, follower);
     let most = 0;
@@ -82,15 +82,15 @@ describe("bounded memory under load", () => {
     } finally {
       open();
     }
-    assert.ok(most >= 128, `${most} entries waited: the catalog was never slow`);
-    assert.ok(most < 600, `${most} entries waited`);
-    await group.until("it has caught up", () => follower.replicated.applied >= leader.replicated.applied);
+    assert.ok(most >= 128, `only ${most} entries were queued: the catalog was never slow`);
+    assert.ok(most < 600, `${most} entries were queued`);
+    await group.until("the follower has caught up", () => follower.replicated.applied >= leader.replicated.applied);
     await follower.replicated.barrier();
     assert.ok(readClient(follower.replicated.catalog, clientId));
     assert.deepEqual(follower.fatal, []);
   });
 
-  test("a node that stops while its catalog is slow does not wait for room", async (t) => {
+  test("a node with a slow catalog stops without waiting for backpressure to ease", async (t) => {
     const { group, leader, follower } = await leaderAndFollower(t);
     const open = holdCatalogWrites(t, follower);
     await load(leader, 500, async () => undefined);

@@ -7,7 +7,7 @@ import { others, register, registerMany, rotate } from "../support/clients.ts";
 import { ReplicationGroup } from "../support/replication-group.ts";
 
 describe("replicated catalog: damage", () => {
-  test("a catalog that differs from a majority is found by its digest, and made anew from a peer", async (t) => {
+  test("a catalog that differs from the majority is detected by its digest and replaced from a peer", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { checkpointEntries: 8 });
     const leader = await group.leader();
     const clientId = await register(leader);
@@ -16,10 +16,10 @@ describe("replicated catalog: damage", () => {
     assert.ok(damaged && good);
     const raw = good.stores.catalog.get(clientKey(clientId));
     assert.ok(raw);
-    // Another label in one node's row, with a checksum that is right: only the digest can tell.
+    // Change the label in one node's row, with a valid checksum, so that only the digest can detect it.
     const planted = Buffer.from(Buffer.from(raw).toString("latin1").replace("a client", "b client"), "latin1");
     await damaged.stores.catalog.write([{ key: clientKey(clientId), value: planted }], { sync: true });
-    // A digest counts what changes: the row is taken out of it as it is on each disk.
+    // The digest is incremental: updating the row subtracts the old value as each node has it on disk.
     await leader.replicated.propose(rotate(clientId, "1"));
     await registerMany(leader, 16);
     await group.caughtUp(leader.id);
@@ -30,7 +30,7 @@ describe("replicated catalog: damage", () => {
     };
     gossip();
     assert.ok(hasCode(await damaged.died, "catalog-damaged"));
-    assert.deepEqual([leader.fatal, good.fatal], [[], []], "one against two is not believed");
+    assert.deepEqual([leader.fatal, good.fatal], [[], []], "one node does not outvote two");
 
     await damaged.stores.markCatalogDamaged();
     await group.stop(damaged.id);
@@ -43,7 +43,7 @@ describe("replicated catalog: damage", () => {
     assert.deepEqual(healed.fatal, []);
   });
 
-  test("a damaged row is reported by its first reader, not only answered with an error", async (t) => {
+  test("the first read of a damaged row reports a fatal error as well as throwing", async (t) => {
     const group = await ReplicationGroup.start(t, 1);
     const [node] = group.nodes;
     assert.ok(node);

@@ -15,7 +15,7 @@ function at(index: number, lane: number): CatalogMeta {
 }
 
 describe("checkpoints", () => {
-  test("a digest is kept at multiples of 64 only, so that all nodes have one at the same indexes", () => {
+  test("digests are recorded only at multiples of 64, so that all nodes have them at the same indexes", () => {
     const checkpoints = new Checkpoints();
     assert.equal(checkpoints.nextAfter(logIndex(1)), 64);
     assert.equal(checkpoints.nextAfter(logIndex(64)), 128);
@@ -25,29 +25,29 @@ describe("checkpoints", () => {
     assert.deepEqual(checkpoints.latest, { index: 64, digest: ours });
   });
 
-  test("equal digests agree; an index this node has no digest of is unknown", () => {
+  test("equal digests agree; an index without a local digest is unknown", () => {
     const checkpoints = new Checkpoints();
     checkpoints.record(at(64, 1));
     assert.equal(checkpoints.compare(n2, { index: logIndex(64), digest: ours }, 2), "agree");
     assert.equal(checkpoints.compare(n2, { index: logIndex(128), digest: ours }, 2), "unknown");
   });
 
-  test("one other node with another digest differs; a majority of one mind outvotes", () => {
+  test("one peer with another digest differs; a majority with the same other digest outvotes this node", () => {
     const checkpoints = new Checkpoints();
     checkpoints.record(at(64, 1));
     assert.equal(checkpoints.compare(n2, { index: logIndex(64), digest: theirs }, 2), "differ");
-    assert.equal(checkpoints.compare(n2, { index: logIndex(64), digest: theirs }, 2), "differ", "said twice is once");
+    assert.equal(checkpoints.compare(n2, { index: logIndex(64), digest: theirs }, 2), "differ", "a peer counts once");
     assert.equal(checkpoints.compare(n3, { index: logIndex(64), digest: theirs }, 2), "outvoted");
   });
 
-  test("two others of different minds do not outvote", () => {
+  test("two peers that also differ from each other do not outvote this node", () => {
     const checkpoints = new Checkpoints();
     checkpoints.record(at(64, 1));
     checkpoints.compare(n2, { index: logIndex(64), digest: theirs }, 2);
     assert.equal(checkpoints.compare(n3, { index: logIndex(64), digest: "f".repeat(32) }, 2), "differ");
   });
 
-  test("in a group of two, one against one is no majority", () => {
+  test("in a cluster of two, one peer is not a majority", () => {
     const checkpoints = new Checkpoints();
     checkpoints.record(at(64, 1));
     assert.equal(checkpoints.compare(n2, { index: logIndex(64), digest: theirs }, 1), "differ");

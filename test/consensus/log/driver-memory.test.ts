@@ -6,7 +6,7 @@ import { acknowledgement, entry, envelope } from "../support/scripted-core.ts";
 import { buildDriver } from "../support/scripted-driver.ts";
 
 describe("driver: bounded memory", () => {
-  test("while the catalog has no room, entries are not written nor acknowledged; what promises nothing leaves", async () => {
+  test("under backpressure, entries are neither written nor acknowledged; messages that need no sync are sent", async () => {
     const { log, step, sent, gates, driver } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
     gates.backpressure = promise;
@@ -33,7 +33,7 @@ describe("driver: bounded memory", () => {
     assert.equal(await log.finishNext(), "persist term 2 vote -");
   });
 
-  test("a vote is written and told while entries before it, and with it, wait for the catalog; acknowledgements wait", async () => {
+  test("under backpressure, a vote is written and sent ahead of queued entries, while acknowledgements wait", async () => {
     const { log, step, sent, gates } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
     gates.backpressure = promise;
@@ -54,7 +54,7 @@ describe("driver: bounded memory", () => {
     assert.deepEqual(sent, [envelope(2), envelope(3), acknowledgement(2)]);
   });
 
-  test("what needs no room does not wait behind entries that come after it", async () => {
+  test("a write without entries is not held up by later entries that are under backpressure", async () => {
     const { log, step, sent, gates } = buildDriver();
     gates.backpressure = new Promise(() => undefined);
     step({ hardState: { term: term(2), votedFor: undefined }, messagesAfterSync: [acknowledgement(1)] });
@@ -64,7 +64,7 @@ describe("driver: bounded memory", () => {
     assert.deepEqual([sent, log.started.length], [[acknowledgement(1)], 1]);
   });
 
-  test("each time there is room again, all that waits is written, whatever was queued meanwhile", async () => {
+  test("each time backpressure eases, all queued entries are written, including those queued in the meantime", async () => {
     const { log, step, gates } = buildDriver();
     for (const index of [2, 4, 6]) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -79,7 +79,7 @@ describe("driver: bounded memory", () => {
     }
   });
 
-  test("while a disk stands still, the same answer to each beat of the leader waits once", async () => {
+  test("while the disk is stalled, identical responses to the leader's heartbeats are queued only once", async () => {
     const { log, step, sent } = buildDriver();
     step({ append: [entry(2)] });
     for (let beat = 0; beat < 1000; beat++) step({ messagesAfterSync: [acknowledgement(2)] });
@@ -90,7 +90,7 @@ describe("driver: bounded memory", () => {
     assert.deepEqual(sent, [acknowledgement(2), acknowledgement(3)]);
   });
 
-  test("a node that stops while it waits for room writes nothing more", async () => {
+  test("a node that stops under backpressure writes nothing more", async () => {
     const { log, step, gates, driver } = buildDriver();
     const { promise, resolve } = Promise.withResolvers<void>();
     gates.backpressure = promise;
@@ -101,12 +101,12 @@ describe("driver: bounded memory", () => {
     assert.deepEqual(log.started, []);
   });
 
-  test("proposals are refused while too much waits for the own disk, and taken again afterwards", async () => {
+  test("proposals are refused while too many bytes are unwritten, and accepted again afterwards", async () => {
     const { core, log, step, driver } = buildDriver();
     step({ append: [entry(2, 1, Buffer.alloc(64 << 20))] });
     const propose = () => driver.step({ type: "propose", commands: [Buffer.from("x")] }).refusedProposals;
     assert.equal(propose(), "too-many-uncommitted");
-    assert.equal(core.inputs.length, 1, "the core was not asked");
+    assert.equal(core.inputs.length, 1, "the proposal did not reach the core");
     await log.finishNext();
     await turn();
     assert.equal(propose(), undefined);

@@ -13,7 +13,7 @@ import { entry, envelope, numbersOf, tick } from "../support/scripted-core.ts";
 import { buildDriver, noEvents } from "../support/scripted-driver.ts";
 
 describe("driver: persist, then send", () => {
-  test("a message that depends on a write leaves only after its sync, any other at once", async () => {
+  test("a message that depends on a write is sent only after the sync; any other is sent immediately", async () => {
     const { log, step, sent } = buildDriver();
     step({ append: [entry(2)], messages: [envelope(1)], messagesAfterSync: [envelope(2)] });
     await turn();
@@ -23,7 +23,7 @@ describe("driver: persist, then send", () => {
     assert.deepEqual(numbersOf(sent), [1, 2]);
   });
 
-  test("a message after sync waits for the writes of every earlier step, though its own step wrote nothing", async () => {
+  test("a message after sync waits for the writes of all earlier steps, even if its own step wrote nothing", async () => {
     const { log, step, sent } = buildDriver();
     step({ hardState: { term: term(2), votedFor: undefined } });
     step({ messagesAfterSync: [envelope(1)] });
@@ -34,7 +34,7 @@ describe("driver: persist, then send", () => {
     assert.deepEqual(numbersOf(sent), [1]);
   });
 
-  test("the commit index is written with what comes next, and alone only after a second", async () => {
+  test("the commit index is written with the next write, or by itself after one second", async () => {
     const { core, log, clock, step } = buildDriver();
     step({ append: [entry(2)] });
     await log.finishNext();
@@ -47,7 +47,7 @@ describe("driver: persist, then send", () => {
     assert.equal(await log.finishNext(), "persist commit 2");
   });
 
-  test("the core is told what was synced, after the sync, and before later writes begin", async () => {
+  test("the core is notified of a write after its sync, and before later writes start", async () => {
     const { core, log, step } = buildDriver();
     step({ append: [entry(2), entry(3)] });
     await turn();
@@ -57,7 +57,7 @@ describe("driver: persist, then send", () => {
     assert.deepEqual(core.inputs.at(-1), { type: "log-persisted", last: { index: 3, term: 1 } });
   });
 
-  test("what is stepped while a sync is under way is written by one sync: newest term, all entries, all messages", async () => {
+  test("steps taken during a sync share the next sync: the newest term, all entries and all messages", async () => {
     const { log, step, sent, synced } = buildDriver();
     step({ append: [entry(2)] });
     step({ append: [entry(3)], messagesAfterSync: [envelope(1)] });
@@ -77,7 +77,7 @@ describe("driver: persist, then send", () => {
     assert.deepEqual(synced, [1, 2]);
   });
 
-  test("writes are never merged across a rewrite: what was to be acknowledged is written first", async () => {
+  test("writes are never merged across an overwrite: entries to be acknowledged are written first", async () => {
     const { log, step, sent } = buildDriver();
     step({ hardState: { term: term(1), votedFor: undefined } });
     step({ append: [entry(2), entry(3)], messagesAfterSync: [envelope(1)] });
@@ -92,7 +92,7 @@ describe("driver: persist, then send", () => {
     assert.deepEqual(numbersOf(sent), [1, 2]);
   });
 
-  test("a gap between merged writes is a bug, and ends the process", async () => {
+  test("a gap between merged writes is a fatal bug", async () => {
     const { log, step, fatal } = buildDriver();
     step({ hardState: { term: term(1), votedFor: undefined } });
     step({ append: [entry(2)] });
@@ -103,11 +103,11 @@ describe("driver: persist, then send", () => {
   });
 
   for (const turns of [0, 1, 2, 3, 4])
-    test(`what is queued ${turns} turns after a write was synced is written, too`, async () => {
+    test(`entries queued ${turns} microtasks after a sync are written too`, async () => {
       const { core, log, driver, step } = buildDriver();
       core.onStep = (input) => {
         if (input.type !== "log-persisted" || input.last.index !== 2) return;
-        // Some of these come after the driver found nothing more to write, and before it noted that it has stopped writing.
+        // Some of these delays land after the driver has found its queue empty, but before it marks itself idle.
         const stepLater = (left: number): void =>
           queueMicrotask(() => {
             if (left > 0) return stepLater(left - 1);
@@ -124,7 +124,7 @@ describe("driver: persist, then send", () => {
 });
 
 describe("driver: failures", () => {
-  test("after a failed write nothing is sent, stepped or written, and it is told once", async () => {
+  test("after a failed write nothing is sent, stepped or written, and the failure is reported once", async () => {
     const { core, log, driver, step, sent, fatal } = buildDriver();
     step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
     step({ append: [entry(3)], messagesAfterSync: [envelope(2)] });
@@ -138,7 +138,7 @@ describe("driver: failures", () => {
     assert.deepEqual([sent, core.inputs.length, log.started.length, fatal.length], [[], 2, 1, 1]);
   });
 
-  test("a write that fails while the node stops is told as well", async () => {
+  test("a write that fails during shutdown is reported too", async () => {
     const { log, driver, step, sent, fatal } = buildDriver();
     step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
     const stopped = driver.stop();
@@ -148,7 +148,7 @@ describe("driver: failures", () => {
     assert.deepEqual([fatal, sent], [[failure], []]);
   });
 
-  test("once stopped, a write that succeeds lets nothing out", async () => {
+  test("a write that succeeds after the stop sends no message", async () => {
     const { core, log, driver, step, sent } = buildDriver();
     step({ append: [entry(2)], messagesAfterSync: [envelope(1)] });
     step({ append: [entry(3)] });
@@ -158,7 +158,7 @@ describe("driver: failures", () => {
     assert.deepEqual([sent, core.inputs.length, log.started.length], [[], 2, 1]);
   });
 
-  test("a broken invariant of the core ends the process", () => {
+  test("an invariant violation in the core is fatal", () => {
     const { core, driver, fatal } = buildDriver();
     const bug = new InvariantError("two leaders");
     core.script.push(bug);
@@ -166,7 +166,7 @@ describe("driver: failures", () => {
     assert.deepEqual(fatal, [bug]);
   });
 
-  test("a failed read of the log ends the process, unless the node has stopped and closed it", async () => {
+  test("a failed log read is fatal, unless the node has stopped and closed the log", async () => {
     const running = buildDriver();
     const stopped = buildDriver();
     for (const { log, step } of [running, stopped]) {
@@ -179,8 +179,8 @@ describe("driver: failures", () => {
   });
 });
 
-describe("driver: the rest of a step", () => {
-  test("entries that were asked for come back as an input", async () => {
+describe("driver: other effects of a step", () => {
+  test("requested entries are loaded and passed to the core as an input", async () => {
     const { core, log, step } = buildDriver();
     log.onRead = async () => [entry(2)];
     step({ loads: [{ to: "n2" as NodeId, from: logIndex(2), maxBytes: 1 }] });
@@ -188,7 +188,7 @@ describe("driver: the rest of a step", () => {
     assert.deepEqual(core.inputs.at(-1), { type: "entries-loaded", to: "n2", entries: [entry(2)] });
   });
 
-  test("trimming waits its turn between writes, and the core is told afterwards", async () => {
+  test("a trim is queued in order with the writes, and the core is notified afterwards", async () => {
     const { core, log, driver, step } = buildDriver();
     step({ append: [entry(2)] });
     const trimmed = driver.trim({ index: logIndex(1), term: term(1) });
@@ -198,7 +198,7 @@ describe("driver: the rest of a step", () => {
     assert.ok(core.inputs.some((input) => input.type === "trimmed" && input.through === 1));
   });
 
-  test("once all is there again that was promised, the log is told, behind what was written before", async () => {
+  test("the recovery of lost acknowledgements is recorded in the log, after the earlier writes", async () => {
     const heard: string[] = [];
     const { core, log, step } = buildDriver({
       lostAcks: true,
@@ -211,7 +211,7 @@ describe("driver: the rest of a step", () => {
     assert.deepEqual(heard, ["refilled"]);
   });
 
-  test("each kind of news goes to its event", () => {
+  test("each kind of effect triggers its event", () => {
     const heard: string[] = [];
     const { step } = buildDriver({
       events: {
@@ -232,12 +232,12 @@ describe("driver: the rest of a step", () => {
     assert.deepEqual(heard, ["committed 1", "confirmed 7", "snapshot of n3", "leader", "refused 8"]);
   });
 
-  test("the core is ticked at its deadline, as it stands then, and never after the end", async () => {
+  test("the core is ticked at its current deadline, and never after the stop", async () => {
     const { core, clock, driver } = buildDriver();
     core.deadlineMs = clock.monotonicMs() + 100;
     driver.start();
     clock.advance(50);
-    core.deadlineMs += 50; // it heard of its leader meanwhile
+    core.deadlineMs += 50; // as if a heartbeat had arrived
     clock.advance(60);
     assert.deepEqual(core.inputs, []);
     core.onStep = () => {
@@ -245,7 +245,7 @@ describe("driver: the rest of a step", () => {
     };
     clock.advance(40);
     assert.deepEqual(core.inputs, [tick]);
-    core.deadlineMs = clock.monotonicMs() + 5; // sooner than the timer that runs
+    core.deadlineMs = clock.monotonicMs() + 5; // earlier than the running timer
     core.onStep = ({ type }) => {
       if (type === "tick") core.deadlineMs = Number.POSITIVE_INFINITY;
     };
@@ -265,7 +265,7 @@ describe("driver: the rest of a step", () => {
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
 
-/** A clock whose process is busy for `busyMs`, in which no timer fires. */
+/** A clock for a process that was blocked for `busyMs`, during which no timer fired. */
 class BusyClock extends ManualClock {
   busyMs = 0;
 
@@ -274,7 +274,7 @@ class BusyClock extends ManualClock {
   }
 }
 
-/** n1 with the real core, one of three voters. */
+/** The driver of n1, one of three voters, with the real Raft core. */
 function driverOfThree() {
   const [log, clock] = [new GatedLog(), new BusyClock()];
   const sent: Envelope[] = [];
@@ -313,7 +313,7 @@ function driverOfThree() {
 }
 
 describe("driver with the Raft core", () => {
-  test("a leader that was busy for long takes in what has arrived meanwhile, before it counts who has answered", async () => {
+  test("a leader that was blocked for long processes the received messages before it checks its quorum", async () => {
     const { log, clock, driver } = driverOfThree();
     const hear = (message: RaftMessage) => driver.step({ type: "message", from: n2, message });
     driver.start();
@@ -325,7 +325,7 @@ describe("driver with the Raft core", () => {
     await turn();
 
     clock.busyMs += 600;
-    clock.advance(50); // the heartbeat is due, and the answers to the last one lie in the socket
+    clock.advance(50); // a heartbeat is due, and the responses to the last one are still in the socket
     hear({ type: "heartbeat-response", term: term(2), round: 0 });
     await turn();
     assert.equal(driver.core.status().role, "leader");
@@ -334,10 +334,10 @@ describe("driver with the Raft core", () => {
       clock.advance(50);
       await turn();
     }
-    assert.equal(driver.core.status().role, "follower", "no answer has come");
+    assert.equal(driver.core.status().role, "follower", "no response has arrived");
   });
 
-  test("a vote leaves only after it is synced; a leader's appends leave while its own disk writes (§5.2, dissertation §10.2.1)", async () => {
+  test("a vote is sent only after its sync; a leader sends appends in parallel with its own write (§5.2, dissertation §10.2.1)", async () => {
     const { log, clock, sent, driver } = driverOfThree();
     const appends = () => sent.filter(({ to, message }) => to === n3 && message.type === "append-request");
     const last = { index: logIndex(1), term: term(1) };
@@ -349,7 +349,7 @@ describe("driver with the Raft core", () => {
     await turn();
     assert.deepEqual(sent, [{ to: n2, message: { type: "vote-response", term: term(2), granted: true } }]);
 
-    clock.advance(2000); // no node is heard: it stands for election itself
+    clock.advance(2000); // no message arrives, so the node starts an election
     driver.step({ type: "message", from: n3, message: { type: "pre-vote-response", term: term(3), granted: true } });
     assert.equal(await log.finishNext(), "persist term 3 vote n1");
     await turn();

@@ -13,7 +13,7 @@ import { idleFollower, nodeStatus } from "../../support/node-status.ts";
 
 const at = (index: number) => ({ index: logIndex(index), term: term(1) });
 
-/** A retention that has seen `through` entries of 100 bytes applied, one at a time, beside a catalog of 4,000. */
+/** A retention that has seen `through` entries of 100 bytes applied one at a time. The catalog has 4,000 bytes. */
 function retention(through: number, limits: Partial<RetentionLimits> = {}) {
   const needs: LogDemand[] = [];
   const disk = { catalogBytes: 4000, freeBytes: 1 << 30 };
@@ -33,18 +33,18 @@ function retention(through: number, limits: Partial<RetentionLimits> = {}) {
 const present = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
 const away = (after: number): LogDemand => ({ after: logIndex(after), isActive: false });
 
-test("Log retention: the last entries are kept for followers that are a little behind", async () => {
+test("Log retention: the last entries are kept for slightly lagging followers", async () => {
   const { kept } = retention(100);
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(90));
-  assert.equal(await kept.trimThrough(logIndex(100)), undefined, "once");
+  assert.equal(await kept.trimThrough(logIndex(100)), undefined, "nothing is trimmed twice");
 });
 
-test("Log retention: only what is durable in the catalog is trimmed, though more is applied", async () => {
+test("Log retention: only entries that are durable in the catalog are trimmed, even if more are applied", async () => {
   const { kept } = retention(100);
   assert.deepEqual(await kept.trimThrough(logIndex(50)), at(40));
 });
 
-test("Log retention: what a node that is there will need is kept, and no more", async () => {
+test("Log retention: exactly the entries that an active peer needs are kept", async () => {
   const { kept, needs } = retention(100);
   needs.push(present(70), present(30));
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(30));
@@ -52,7 +52,7 @@ test("Log retention: what a node that is there will need is kept, and no more", 
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
 });
 
-test("Log retention: for a node that is there the log may outgrow the catalog some times over, and always has some room", async () => {
+test("Log retention: for an active peer the log may grow to a multiple of the catalog, or to a fixed size if that is larger", async () => {
   const small = retention(400, { activePeerBytes: 10_000 });
   small.needs.push(present(0));
   assert.deepEqual(await small.kept.trimThrough(logIndex(400)), at(240), "16,000 bytes");
@@ -61,7 +61,7 @@ test("Log retention: for a node that is there the log may outgrow the catalog so
   assert.deepEqual(await least.kept.trimThrough(logIndex(400)), at(100));
 });
 
-test("Log retention: for a node that is away the log is kept up to a share of the catalog, which it would pull instead", async () => {
+test("Log retention: for a peer that is away the log is kept up to a fraction of the catalog, which it could pull instead", async () => {
   const { kept, needs, disk } = retention(100);
   needs.push(away(0));
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(80));
@@ -70,16 +70,16 @@ test("Log retention: for a node that is away the log is kept up to a share of th
   assert.equal(await kept.trimThrough(logIndex(200)), undefined);
 });
 
-test("Log retention: the log never takes more room than it leaves free", async () => {
+test("Log retention: the log never uses more space than it leaves free", async () => {
   const { kept, needs, disk } = retention(100);
   needs.push(present(0));
   disk.freeBytes = 3000;
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
   disk.freeBytes = 500;
-  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(95), "not even for those that are a little behind");
+  assert.deepEqual(await kept.trimThrough(logIndex(100)), at(95), "not even for slightly lagging followers");
 });
 
-test("Log retention: while the disk cannot say what is free, nothing is trimmed", async () => {
+test("Log retention: nothing is trimmed while the free space cannot be read", async () => {
   const { kept } = retention(100);
   const blind = new LogRetention({
     demands: () => [],
@@ -94,18 +94,18 @@ test("Log retention: while the disk cannot say what is free, nothing is trimmed"
   assert.notEqual(await kept.trimThrough(logIndex(100)), undefined);
 });
 
-test("Log retention: much to trim is trimmed in several goes", async () => {
+test("Log retention: a large backlog is trimmed in several passes", async () => {
   const { kept } = retention(100_000);
   assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(32_769));
   assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(65_538));
 });
 
-test("Log retention: with many entries to keep not every batch is remembered", async () => {
+test("Log retention: when many entries are kept, only some batch boundaries are tracked", async () => {
   const { kept } = retention(1000, { keepEntries: 640 });
-  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(360), "every tenth");
+  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(360), "every tenth is tracked");
 });
 
-test("Log retention: every node knows what the others lack, also who pulls a catalog elsewhere, or starts on one", () => {
+test("Log retention: gossip shows what each peer needs, also when a snapshot is pulled from another node", () => {
   const [n2, n3, n4, n5, n6] = ["n2", "n3", "n4", "n5", "n6"] as [NodeId, NodeId, NodeId, NodeId, NodeId];
   const nowMs = 1_000_000;
   const said = (node: NodeId, silentMs: number, serving = 0): ReturnType<Gossip["of"]> => ({
@@ -128,7 +128,7 @@ test("Log retention: every node knows what the others lack, also who pulls a cat
   );
 });
 
-test("Held by others: what a majority has applied without this node, of those that are there", () => {
+test("Applied by others: the index that a majority of voters has applied, counting only live peers", () => {
   const [n1, n2, n3, n4, n5] = ["n1", "n2", "n3", "n4", "n5"] as [NodeId, NodeId, NodeId, NodeId, NodeId];
   const applied = new Map([
     [n1, 90],

@@ -11,8 +11,8 @@ import { ReplicationGroup, type RunningNode } from "../support/replication-group
 const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 
 /**
- * Stops the nodes, remembers their catalogs, and starts them again. What is returned is called once they are stopped for good:
- * as after a power cut the catalogs have lost all that came since, and the logs that have it are gone.
+ * Stops the nodes, copies their catalogs, and restarts them. Call the returned function once they are stopped again: it
+ * rolls the catalogs back to the copies, as a power cut would, and destroys the logs that hold the later changes.
  */
 async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
   const earlier = temporaryFolder(t);
@@ -32,7 +32,7 @@ async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly
   };
 }
 
-/** A stopped group whose `lost` nodes have forgotten all that was acknowledged, a client among it. */
+/** A stopped group whose `lost` nodes have lost all acknowledged entries, including the one that adds `clientId`. */
 async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
   const group = await ReplicationGroup.start(t, 3);
   const forget = await willForget(t, group, lost);
@@ -46,7 +46,7 @@ async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
   return { group, clientId };
 }
 
-/** Resolves when `voter` has refused so many pre-votes. */
+/** Resolves when `voter` has refused `count` pre-votes. */
 function refusals(group: ReplicationGroup, voter: NodeId, count: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   let seen = 0;
@@ -64,8 +64,8 @@ async function registers(node: RunningNode): Promise<void> {
   assert.equal((await node.replicated.propose(registerClient())).type, "done");
 }
 
-describe("a voter whose log lost promised entries, on real stores", () => {
-  test("votes for no node that lacks one of them, is refilled by one that has all, and counts again", async (t) => {
+describe("a voter whose log lost acknowledged entries, on real stores", () => {
+  test("it votes for no node that lacks one of the entries, recovers them from a node that has all, and rejoins the quorum", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [damagedId, lackingId] = group.ids.filter((id) => id !== leader.id) as [NodeId, NodeId];
@@ -87,25 +87,25 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     assert.equal(lacking.replicated.raft().leader, undefined);
 
     await group.startNode(leader.id);
-    await group.until("it is refilled", () => !damaged.replicated.raft().lostAcks);
+    await group.until("the lost entries are recovered", () => !damaged.replicated.raft().lostAcks);
     await damaged.replicated.barrier();
     assert.ok(readClient(damaged.replicated.catalog, clientId));
     await group.stop((await group.leader()).id);
     await registers(await group.leader());
   });
 
-  test("and another one: the third, which has all of them, leads with their votes and refills both", async (t) => {
+  test("with two such voters, the intact third is elected with their votes and restores both logs", async (t) => {
     const { group, clientId } = await stoppedGroup(t, [n2, n3]);
     for (const id of group.ids) await group.startNode(id);
     assert.equal((await group.leader()).id, n1);
-    await group.until("both are refilled", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
+    await group.until("both logs are recovered", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
     await group.stop(n1);
     const next = await group.leader();
     await registers(next);
     assert.ok(readClient(next.replicated.catalog, clientId));
   });
 
-  test("in a quiet group: entries that it alone had keep it from nothing once it has one of a later term", async (t) => {
+  test("in an idle group, losing entries that no other node had is harmless once an entry of a later term arrives", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const former = await group.leader();
     await registers(former);
@@ -114,30 +114,33 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     group.deliveryDelays = (from, to) => (from === former.id || to === former.id ? [] : [0]);
     const before = former.replicated.raft().last.index;
     for (let count = 0; count < 40; count++) former.replicated.propose(registerClient()).catch(() => undefined);
-    await group.until("it has what no other node has", () => former.stores.log.size.entries > before + 20);
+    await group.until(
+      "the old leader has entries that no other node has",
+      () => former.stores.log.size.entries > before + 20,
+    );
     const leads = ({ replicated }: RunningNode) => replicated.raft().role === "leader";
-    await group.until("another leads", () => others.some(leads));
+    await group.until("another node leads", () => others.some(leads));
     const leader = others.find(leads) ?? assert.fail();
     await group.stop(former.id);
     writeFileSync(join(levelDbFolder(group.folderOf(former.id), "log"), "CURRENT"), "");
 
-    // It hears of the new term, and is restarted before an entry of that arrives.
+    // The node learns of the new term, and is restarted before an entry of that term arrives.
     group.deliveryDelays = (_from, to, frame) =>
       to === former.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
     const first = await group.startNode(former.id);
     const { term } = leader.replicated.raft();
-    await group.until("it hears the leader", () => first.replicated.raft().leader === leader.id);
+    await group.until("the node knows the new leader", () => first.replicated.raft().leader === leader.id);
     assert.equal(first.replicated.raft().lostAcks, true);
     await group.stop(former.id);
     group.deliveryDelays = () => [0];
     const second = await group.startNode(former.id);
-    await group.until("it is refilled", () => !second.replicated.raft().lostAcks);
-    assert.equal(leader.replicated.raft().term, term, "and no leader was deposed for it");
+    await group.until("the lost entries are recovered", () => !second.replicated.raft().lostAcks);
+    assert.equal(leader.replicated.raft().term, term, "the recovery deposed no leader");
     await group.stop(leader.id);
     await registers(await group.leader());
   });
 
-  test("with a damaged slot of its hard state: its leader goes on, and says how much it can have promised", async (t) => {
+  test("with a damaged hard-state slot, the leader stays in office and reports how much the voter may have acknowledged", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     await registers(leader);
@@ -146,13 +149,13 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     const { term } = leader.replicated.raft();
     damage(join(group.folderOf(id), "hard-state"), 100);
     const damaged = await group.startNode(id);
-    await group.until("it counts again", () => !damaged.replicated.raft().lostAcks);
+    await group.until("the voter has recovered", () => !damaged.replicated.raft().lostAcks);
     assert.deepEqual([leader.replicated.raft().role, leader.replicated.raft().term], ["leader", term]);
     await group.stop(id);
-    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false, "the disk remembers");
+    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false, "the recovery survives a restart");
   });
 
-  test("is in doubt still when it is restarted before all is refilled, and never again after that", async (t) => {
+  test("the loss is remembered across a restart until all entries are recovered, and not after that", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const id = n3 === leader.id ? n2 : n3;
@@ -162,7 +165,7 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     await group.stop(id);
     forget();
 
-    // The first entry of what it lacks arrives, and no other.
+    // Only the first of the missing entries arrives.
     const refilling = Promise.withResolvers<void>();
     let from = 0;
     group.onArrival = (to, frame) => {
@@ -177,9 +180,9 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     assert.equal(before.replicated.raft().lostAcks, true);
     await group.stop(id);
     const after = await group.startNode(id);
-    assert.equal(after.replicated.raft().lostAcks, true, "the disk remembers");
+    assert.equal(after.replicated.raft().lostAcks, true, "the loss survives a restart");
     group.onArrival = (_to, frame) => frame;
-    await group.until("it is refilled", () => !after.replicated.raft().lostAcks);
+    await group.until("the lost entries are recovered", () => !after.replicated.raft().lostAcks);
     const clientId = newClientId();
     await leader.replicated.propose(registerClient(clientId));
     await after.replicated.barrier();
@@ -188,12 +191,14 @@ describe("a voter whose log lost promised entries, on real stores", () => {
     assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false);
   });
 
-  test("and with it a majority, while the node that has all is away: none is elected, and both say so and what to do", async (t) => {
+  test("if a majority lost entries and the intact node is down, no leader is elected, and both voters report what to do", async (t) => {
     const { group } = await stoppedGroup(t, [n2, n3]);
     for (const id of [n2, n3]) await group.startNode(id);
     const says = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
-    await group.until("both say it", () =>
-      group.nodes.every((node) => /no node can be elected: n2, n3 lost entries.*docs\/operations\.md/.test(says(node))),
+    await group.until("both nodes report the problem", () =>
+      group.nodes.every((node) =>
+        /no node can be elected: n2, n3 lost log entries.*docs\/operations\.md/.test(says(node)),
+      ),
     );
     for (const { replicated } of group.nodes) {
       assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);

@@ -6,7 +6,7 @@ import { ProposalBatcher } from "../../../node/consensus/log/proposal-batcher.ts
 import { n1, n2, n3 } from "../../raft/support/fixtures.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-/** Rounds of a leader whose log takes every command; each round is told as the commands in it. */
+/** The batcher of a leader that accepts every command. `appended` lists the commands of each batch. */
 function build(options: { readonly refuses?: boolean } = {}) {
   const clock = new ManualClock();
   const appended: string[] = [];
@@ -24,12 +24,12 @@ function build(options: { readonly refuses?: boolean } = {}) {
   return { clock, appended, rounds, add };
 }
 
-/** More turns of the event loop than anything gathers. */
+/** Waits for more event loop ticks than the batcher ever does. */
 async function turns(): Promise<void> {
   for (let count = 0; count < 20; count += 1) await turn();
 }
 
-test("Rounds: commands of several doors that come at the same time are one append, and no timer is waited for", async () => {
+test("Proposal batcher: concurrent commands from several coordinators share one append, without waiting for a timer", async () => {
   const { appended, add } = build();
   add("a", "b");
   add("c");
@@ -37,7 +37,7 @@ test("Rounds: commands of several doors that come at the same time are one appen
   assert.deepEqual(appended, ["a b c"]);
 });
 
-test("Rounds: where the turns of the event loop are long, few of them are waited for", async () => {
+test("Proposal batcher: it waits for fewer event loop ticks when ticks are slow", async () => {
   const { clock, appended, add } = build();
   add("a");
   await turn();
@@ -47,7 +47,7 @@ test("Rounds: where the turns of the event loop are long, few of them are waited
   assert.deepEqual(appended, ["a"]);
 });
 
-test("Rounds: while commands come singly each waits for one turn, and once several have come, for more again", async () => {
+test("Proposal batcher: single commands wait one tick; after a batch of several, the next command waits longer", async () => {
   const { appended, rounds, add } = build();
   const isAppendedNextTurn = async (...commands: string[]) => {
     const before = appended.length;
@@ -64,7 +64,7 @@ test("Rounds: while commands come singly each waits for one turn, and once sever
   assert.deepEqual(found, [false, true, true, false, true]);
 });
 
-test("Rounds: what comes while a round is under way is the next one, once a majority has all of the former", async () => {
+test("Proposal batcher: commands that arrive while a batch is in flight are appended once it is fully committed", async () => {
   const { appended, rounds, add } = build();
   add("a", "b");
   await turns();
@@ -78,21 +78,21 @@ test("Rounds: what comes while a round is under way is the next one, once a majo
   assert.deepEqual(appended, ["a b", "c d"]);
 });
 
-test("Rounds: a majority that is slower than this node's disk is not waited for longer than some milliseconds", async () => {
+test("Proposal batcher: after the local sync, a slow majority delays the next batch by only a few milliseconds", async () => {
   const { clock, appended, rounds, add } = build();
   add("a");
   await turns();
   add("b");
   clock.advance(60_000);
   await turns();
-  assert.deepEqual(appended, ["a"], "the disk is slow: what waits for it had better be one write");
+  assert.deepEqual(appended, ["a"], "while the disk is slow, queued commands should share one write");
   rounds.synced(logIndex(1));
   clock.advance(10);
   await turns();
   assert.deepEqual(appended, ["a", "b"]);
 });
 
-test("Rounds: a lot of bytes is a round at once, whatever is under way", async () => {
+test("Proposal batcher: a queue that reaches the byte limit is flushed even with a batch in flight", async () => {
   const { appended, add } = build();
   add("a");
   await turns();
@@ -101,7 +101,7 @@ test("Rounds: a lot of bytes is a round at once, whatever is under way", async (
   assert.deepEqual(appended, ["a", "b large   "]);
 });
 
-test("Rounds: after a round that was refused, as by a node that does not lead, the next one waits for nothing", async () => {
+test("Proposal batcher: a refused batch, as on a node that is not the leader, does not delay the next one", async () => {
   const { appended, add } = build({ refuses: true });
   add("a");
   await turns();
@@ -110,7 +110,7 @@ test("Rounds: after a round that was refused, as by a node that does not lead, t
   assert.deepEqual(appended, ["a", "b"]);
 });
 
-test("Rounds: a round that this node will not see committed, since another one leads, holds up no other", async () => {
+test("Proposal batcher: a batch abandoned after a leader change does not delay the next one", async () => {
   const { appended, rounds, add } = build();
   add("a");
   await turns();
@@ -120,7 +120,7 @@ test("Rounds: a round that this node will not see committed, since another one l
   assert.deepEqual(appended, ["a", "b"]);
 });
 
-test("Rounds: each append names the proposers of its own commands, once each", async () => {
+test("Proposal batcher: each append lists the proposers of its commands, once each", async () => {
   const named: (readonly string[])[] = [];
   const rounds = new ProposalBatcher(new ManualClock(), 1 << 20, (_commands, proposers) => void named.push(proposers));
   for (const proposer of [n2, n1, n2]) rounds.add([Buffer.from("a")], proposer);
@@ -130,7 +130,7 @@ test("Rounds: each append names the proposers of its own commands, once each", a
   assert.deepEqual(named, [[n2, n1], [n3]]);
 });
 
-test("Rounds: a lone round sets no timer, and a command that comes after the patience does not wait for it", async (t) => {
+test("Proposal batcher: a single batch sets no timer, and a command that arrives after the pipeline delay does not wait", async (t) => {
   const { clock, appended, rounds, add } = build();
   const timers = t.mock.method(clock, "after").mock;
   add("a");

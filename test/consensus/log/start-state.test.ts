@@ -16,7 +16,7 @@ const entries = commandEntries(2, 20);
 interface Disk {
   readonly path: string;
   readonly founding: Founding;
-  /** Does `work` in one process of the node. */
+  /** Opens the stores, runs `work` and closes them, like one run of the node's process. */
   live(work: (stores: OpenedStores & { readonly catalog: CatalogStore }) => Promise<void>): Promise<void>;
 }
 
@@ -36,7 +36,7 @@ async function apply(catalog: CatalogStore, through: number): Promise<void> {
   await catalog.write(applyEntries(catalog, meta, due).writes, { sync: true });
 }
 
-/** Puts a catalog at `through` in the place of the present one, as a snapshot of a peer does. */
+/** Replaces the current catalog with one applied up to `through`, like a snapshot from a peer. */
 async function install(
   stores: OpenedStores & { readonly catalog: CatalogStore },
   through: number,
@@ -54,8 +54,8 @@ function indexesOf(list: readonly Entry[]): readonly number[] {
 
 const at = (index: number) => ({ index: logIndex(index), term: term(1) });
 
-describe("what a node starts from", () => {
-  test("a founded node: nothing after the founding catalog", async (t) => {
+describe("start state", () => {
+  test("a newly founded node has no entries after the founding catalog", async (t) => {
     await disk(t).live(async ({ catalog, log }) => {
       assert.equal(catalogReachesLog(catalog, log), true);
       const state = await readStartState(catalog, log);
@@ -65,7 +65,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("entries that were logged and not applied are handed to the core, all others stay on disk", async (t) => {
+  test("logged but unapplied entries are passed to the core; all others stay on disk", async (t) => {
     const { live } = disk(t);
     await live(async ({ catalog, log }) => {
       await persist(log, 12);
@@ -79,7 +79,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a crash between installing a snapshot and resetting the log: the log goes on after the snapshot", async (t) => {
+  test("after a crash between installing a snapshot and resetting the log, the log continues after the snapshot", async (t) => {
     const { live } = disk(t);
     await live(async (stores) => {
       await persist(stores.log, 8);
@@ -94,7 +94,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a snapshot that was installed at this very start, beyond the log: the log is reset to it", async (t) => {
+  test("a snapshot installed during this start that is ahead of the log resets the log", async (t) => {
     const { live } = disk(t);
     await live(async ({ log }) => persist(log, 8));
     await live(async (stores) => {
@@ -108,7 +108,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a snapshot of a later term, installed at this very start: the node is in that term, and stays in it", async (t) => {
+  test("a snapshot of a later term installed during this start moves the node to that term, durably", async (t) => {
     const { live } = disk(t);
     const [ninth, tenth] = entries.slice(7, 9).map((entry) => ({ ...entry, term: term(4) })) as [Entry, Entry];
     const inFourth = { term: 4, votedFor: undefined };
@@ -125,7 +125,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a crash between installing a snapshot of a later term and syncing that term: the node starts in it", async (t) => {
+  test("after a crash between installing a snapshot of a later term and syncing the term, the node starts in that term", async (t) => {
     const { live } = disk(t);
     const ninth = { ...(entries[7] as Entry), term: term(4) };
     await live(async (stores) => {
@@ -138,7 +138,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a snapshot inside the log leaves the log as it is", async (t) => {
+  test("a snapshot within the range of the log leaves the log unchanged", async (t) => {
     const { live } = disk(t);
     await live(async (stores) => {
       await persist(stores.log, 12);
@@ -150,7 +150,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a trimmed log goes on where it was trimmed", async (t) => {
+  test("a trimmed log starts at the trim point", async (t) => {
     const { live } = disk(t);
     await live(async ({ catalog, log }) => {
       await persist(log, 12);
@@ -164,7 +164,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a damaged log: the catalog stands for what was applied, and the node knows that promises are lost", async (t) => {
+  test("with a damaged log, the node starts from the catalog and knows that it lost acknowledged entries", async (t) => {
     const { path, live } = disk(t);
     await live(async ({ catalog, log }) => {
       await persist(log, 12);
@@ -180,10 +180,10 @@ describe("what a node starts from", () => {
 
   const losses: readonly (readonly [string, (path: string, stores: OpenedStores) => Promise<void>])[] = [
     ["damaged", () => Promise.resolve()],
-    ["condemned", (_path, stores) => stores.markCatalogDamaged()],
+    ["flagged", (_path, stores) => stores.markCatalogDamaged()],
   ];
   for (const [how, lose] of losses)
-    test(`a ${how} catalog is none, and one from a peer goes on with the log that is here`, async (t) => {
+    test(`a ${how} catalog is discarded, and a catalog from a peer continues with the local log`, async (t) => {
       const { path, founding, live } = disk(t);
       await live(async (stores) => {
         await persist(stores.log, 12);
@@ -211,7 +211,7 @@ describe("what a node starts from", () => {
       }
     });
 
-  test("a catalog that ends before the log begins cannot be started from", async (t) => {
+  test("a node cannot start from a catalog that ends before the log starts", async (t) => {
     await disk(t).live(async ({ catalog, log }) => {
       await persist(log, 12);
       await log.reset(at(12));
@@ -221,7 +221,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a log that contradicts the catalog is older than it, and is reset", async (t) => {
+  test("a log that contradicts the catalog is treated as older and is reset", async (t) => {
     await disk(t).live(async ({ catalog, log }) => {
       const reset: unknown[] = [];
       const other = {
@@ -233,7 +233,7 @@ describe("what a node starts from", () => {
     });
   });
 
-  test("a log that ends before it says so is a bug", async (t) => {
+  test("a log that ends before its reported last index is a bug", async (t) => {
     await disk(t).live(async ({ catalog, log }) => {
       const short = {
         recovered: { ...log.recovered, termRuns: [at(2)], lastIndex: 5 as LogIndex },

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { newIncarnation } from "../../../node/base/ids.ts";
 import { AckWatermark } from "../../../node/consensus/membership/ack-watermark.ts";
 
-test("Promises: what former starts of an incarnation told must have been on disk, whatever this one has written since", () => {
+test("Ack watermark: a peer's count for this incarnation is compared with the count found at startup, not the current one", () => {
   const incarnation = newIncarnation();
   const promises = new AckWatermark(incarnation, { hardStateWrites: { now: 90, found: 80 } });
   assert.deepEqual(promises.current, { incarnation, writes: 90 });

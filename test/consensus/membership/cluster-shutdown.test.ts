@@ -6,11 +6,11 @@ import { others, register } from "../support/clients.ts";
 import { registerClient } from "../support/node-disk.ts";
 import { ReplicationGroup } from "../support/replication-group.ts";
 
-/** No test lasts so long: what waits for this to pass hangs. */
+/** Longer than any test, so code that waits for this timeout hangs the test. */
 const hourMs = 3_600_000;
 
-describe("replicated catalog: the whole group stops", () => {
-  test("a leader whose majority is gone hands over to none, and answers at once what waits for a majority", async (t) => {
+describe("replicated catalog: the whole cluster stops", () => {
+  test("a leader whose majority has stopped skips the handover, and immediately fails requests that need a majority", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: hourMs });
     const leader = await group.leader();
     const gone = others(group, leader.id);
@@ -23,7 +23,7 @@ describe("replicated catalog: the whole group stops", () => {
     await leader.replicated.handOverLeadership(hourMs);
   });
 
-  test("one that is gone does not matter, and one that came back counts again", async (t) => {
+  test("one stopped peer does not prevent the handover, and a peer that reconnects counts again", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [one, two] = others(group, leader.id);
@@ -35,6 +35,6 @@ describe("replicated catalog: the whole group stops", () => {
     await leader.replicated.handOverLeadership(10_000);
     assert.notEqual(leader.replicated.raft().role, "leader");
     await leader.replicated.barrier();
-    assert.ok(readClient(leader.replicated.catalog, clientId), "it still answers");
+    assert.ok(readClient(leader.replicated.catalog, clientId), "the node still serves reads");
   });
 });

@@ -32,7 +32,7 @@ function member(id: string, port: number): MemberInfo {
   };
 }
 
-/** The group of `members` as one of them tells of it. */
+/** The roster that a member reports for a cluster of `members`. */
 function rosterOf(
   founding: Founding,
   members: readonly (MemberInfo & { readonly state?: MemberState; readonly life?: LogIndex })[] = founding.members,
@@ -50,20 +50,20 @@ function catalogOf(founding: Founding): CatalogView {
   return { get: (wanted) => writes.find(({ key }) => keyText(key) === keyText(wanted))?.value };
 }
 
-/** Seeds that can hear each other through `hellos`. */
+/** Seed nodes that reach each other through `hellos`. */
 class Seeds {
   readonly hellos = new Map<number, Hello>();
   readonly said: string[] = [];
   readonly reasons = new Set<string>();
   readonly #clock = new AutoAdvancingClock();
-  /** How long each waits for the others, before the test has waited enough. */
+  /** How long each seed waits for the others before the test aborts it. */
   timeoutMs = 3_600_000;
-  /** What those that begin from now on are configured for. */
+  /** The configured cluster name of the seeds that start next. */
   clusterName = "test";
   #asked = 0;
   #onAsked: () => void = () => undefined;
 
-  /** Resolves when the seeds that wait have asked each other this many times more. */
+  /** Resolves when the waiting seeds have polled each other `count` more times. */
   async rounds(count: number): Promise<void> {
     const enough = this.#asked + 2 * count;
     await new Promise<void>((resolve) => {
@@ -73,7 +73,7 @@ class Seeds {
     });
   }
 
-  /** What the group is founded with, as `self` finds out. */
+  /** Starts `self`, asserts that it founds the cluster, and returns the founding. */
   async found(self: MemberInfo, seeds?: readonly MemberInfo[]): Promise<Founding> {
     const beginning = await this.begin(self, seeds);
     assert.equal(beginning.type, "found");
@@ -109,8 +109,8 @@ class Seeds {
 
 const backup = "0123456789abcdef".repeat(2) as BackupId;
 
-describe("founding on a backup", () => {
-  test("seeds that bring the same one come to the same group, which is not the one they would found without", async () => {
+describe("founding from a backup", () => {
+  test("seeds restored from the same backup found the same cluster, with a different id than without the backup", async () => {
     const seeds = new Seeds();
     const all = [n1, n2, n3];
     const beginnings = await Promise.all(all.map((self) => seeds.begin(self, all, backup)));
@@ -119,7 +119,7 @@ describe("founding on a backup", () => {
     assert.notEqual(createFounding("test", all, backup).clusterId, createFounding("test", all).clusterId);
   });
 
-  test("no node founds while one of them brings another one, or none, and each says which", async () => {
+  test("no node founds while one has a different backup or none, and each names the nodes that differ", async () => {
     for (const other of [undefined, "f".repeat(32) as BackupId]) {
       const seeds = new Seeds();
       seeds.timeoutMs = 60_000;
@@ -131,14 +131,16 @@ describe("founding on a backup", () => {
       const ends = waiting.map((each) => assert.rejects(each, /enough/));
       await Promise.all(ends);
       assert.ok(
-        seeds.said.some((text) => text.startsWith('{"nodes":["n3"]}') && text.includes("bring another catalog")),
+        seeds.said.some(
+          (text) => text.startsWith('{"nodes":["n3"]}') && text.includes("were not restored from the same backup"),
+        ),
       );
       assert.ok(seeds.said.some((text) => text.startsWith('{"nodes":["n1","n2"]}')));
-      assert.ok([...seeds.reasons].some((reason) => reason.includes("n3 bring another catalog")));
+      assert.ok([...seeds.reasons].some((reason) => reason.includes("n3 were not restored from the same backup")));
     }
   });
 
-  test("one that comes late founds what the others did; nodes of the former group that are lost do not count", async () => {
+  test("a late seed founds the same cluster as the others; lost nodes of the previous cluster are ignored", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2], backup);
     const roster = rosterOf(founding, [n1, n2, { ...n3, state: "lost" }], 900);
@@ -146,7 +148,7 @@ describe("founding on a backup", () => {
     assert.deepEqual(await seeds.begin(n2, [n1, n2], backup), { type: "found", founding });
   });
 
-  test("one that comes late, after the members changed, joins the group that has all that came since", async () => {
+  test("a seed that starts after a membership change joins the cluster, which has all later changes", async () => {
     const founding = createFounding("test", [n1, n2, n3], backup);
     const n4 = { ...member("n4", 4), life: logIndex(900) };
     for (const members of [
@@ -160,19 +162,19 @@ describe("founding on a backup", () => {
     }
   });
 
-  test("one that meets a group without it waits to be added: the group does not give way to a backup", async () => {
+  test("a restored node that is not a member of the running cluster waits to be added; the backup does not replace the cluster", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     const beginning = seeds.begin(n3, [n1, n2, n3], backup);
     await seeds.rounds(2);
-    assert.ok(seeds.said.every((text) => text.startsWith("not in the group yet: add this node")));
+    assert.ok(seeds.said.every((text) => text.startsWith("not in the cluster yet: add this node")));
     const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(7) }], 7);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await beginning, { type: "join", roster });
   });
 
-  test("one that a running group knows by another directory ends, and does not say to restore that group", async () => {
+  test("a restored node that a running cluster knows by another directory exits, and warns against restoring that cluster", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, { ...n2, incarnation: newIncarnation() }, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
@@ -180,13 +182,13 @@ describe("founding on a backup", () => {
       seeds.begin(n2, [n1, n2, n3], backup),
       (error) =>
         hasCode(error, "data-directory-foreign") &&
-        /Do not restore that group again: .* DELETE \/v1\/cluster\/nodes\/n2/.test(error.message),
+        /Do not restore that cluster again: .* DELETE \/v1\/cluster\/nodes\/n2/.test(error.message),
     );
   });
 });
 
 describe("founding", () => {
-  test("all seeds come to the same roster, whatever their order", async () => {
+  test("all seeds agree on the roster, in whatever order they start", async () => {
     const seeds = new Seeds();
     const foundings = await Promise.all([seeds.found(n3), seeds.found(n1), seeds.found(n2)]);
     assert.deepEqual(foundings[0], foundings[1]);
@@ -197,7 +199,7 @@ describe("founding", () => {
     );
   });
 
-  test("a group is not founded before every seed was heard", async () => {
+  test("a cluster is not founded until every seed has responded", async () => {
     const seeds = new Seeds();
     let founded = false;
     const early = seeds.found(n1).then(() => (founded = true));
@@ -206,24 +208,28 @@ describe("founding", () => {
     await Promise.all([seeds.found(n3), early]);
   });
 
-  test("a seed that comes late founds with the first roster while that has not changed", async () => {
+  test("a late seed founds with the initial roster as long as that has not changed", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, founding.members, 700) });
     assert.deepEqual(await seeds.found(n2), founding);
   });
 
-  test("a seed that comes late begins by the rules of the others, and not by those of its own release", async () => {
+  test("a late seed founds at the level of the other seeds, not at the level of its own release", async () => {
     const seeds = new Seeds();
     const released = createFounding("test", [n1, n2, n3], undefined, firstLevel);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(released, released.members, 700) });
     assert.equal(readLevel(catalogOf(await seeds.found(n2))), firstLevel);
     const newer = rosterOf(createFounding("test", [n1, n2, n3], undefined, currentLevel + 1));
     seeds.hellos.set(1, { self: n1, roster: newer });
-    assert.deepEqual(await seeds.begin(n3), { type: "join", roster: newer }, "it cannot follow, and learns that there");
+    assert.deepEqual(
+      await seeds.begin(n3),
+      { type: "join", roster: newer },
+      "it detects the unsupported level on joining",
+    );
   });
 
-  test("seeds of several releases begin by rules that all of them know", async () => {
+  test("seeds of different releases found at a level that all of them support", async () => {
     const seeds = new Seeds();
     seeds.hellos.set(2, { self: n2, roster: undefined, level: currentLevel + 1 });
     seeds.hellos.set(3, { self: n3, roster: undefined, level: currentLevel });
@@ -232,7 +238,7 @@ describe("founding", () => {
     assert.equal(readLevel(catalogOf(await seeds.found(n1))), firstLevel);
   });
 
-  test("a seed that comes late, after the members changed, joins what the group is now", async () => {
+  test("a seed that starts after a membership change joins with the current roster", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2], 9);
@@ -240,16 +246,16 @@ describe("founding", () => {
     assert.deepEqual(await seeds.begin(n2), { type: "join", roster });
   });
 
-  test("a seed that never came, was removed and added again, joins: the first roster is another life's", async () => {
+  test("a seed that never started, was removed and was added again joins, because its membership epoch has changed", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(40) }], 700);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await seeds.begin(n3), { type: "join", roster });
-    assert.deepEqual(await seeds.found(n2), founding, "who founded it still does");
+    assert.deepEqual(await seeds.found(n2), founding, "an original member still founds");
   });
 
-  test("a node that was added joins, by the newest of the rosters it hears of", async () => {
+  test("an added node joins with the newest roster that it receives", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2]);
     const newer = rosterOf(founding, [n1, n2, n3], 9);
@@ -258,29 +264,29 @@ describe("founding", () => {
     assert.deepEqual(await seeds.begin(n3), { type: "join", roster: newer });
   });
 
-  test("a node whose directory was emptied is refused by those who knew it", async () => {
+  test("a node whose directory was emptied is refused by the nodes that knew it", async () => {
     const seeds = new Seeds();
     seeds.hellos.set(1, { self: n1, roster: rosterOf(createFounding("test", [n1, n2, n3])) });
     const emptied = { ...n2, incarnation: newIncarnation() };
     await assert.rejects(seeds.found(emptied), (error) => hasCode(error, "data-directory-foreign"));
   });
 
-  test("a node that the group does not have waits, and says how to add it, until it is added", async () => {
+  test("a node that is not a member waits until it is added, and logs how to add it", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     const beginning = seeds.begin(n3);
     await seeds.rounds(2);
     assert.deepEqual(seeds.said, [
-      'not in the group yet: add this node with POST /v1/cluster/nodes {"id":"n3","peer":{"host":"127.0.0.1","port":3}} on a node of the group',
+      'not in the cluster yet: add this node with POST /v1/cluster/nodes {"id":"n3","peer":{"host":"127.0.0.1","port":3}} on any node of the cluster',
     ]);
-    assert.deepEqual([...seeds.reasons], seeds.said, "at /readyz too");
+    assert.deepEqual([...seeds.reasons], seeds.said, "/readyz reports the same");
     const roster = rosterOf(founding, [n1, n2, n3], 7);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await beginning, { type: "join", roster });
   });
 
-  test("a new life of an id waits while the former one leaves", async () => {
+  test("a new incarnation of a node waits while the previous one is leaving", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, [n1, n2, { ...n3, state: "leaving" }], 7) });
@@ -292,13 +298,13 @@ describe("founding", () => {
     assert.deepEqual(await beginning, { type: "join", roster });
   });
 
-  test("nodes of another cluster are not joined", async () => {
+  test("a node does not join the nodes of another cluster", async () => {
     const seeds = new Seeds();
     seeds.hellos.set(1, { self: n1, roster: rosterOf(createFounding("other", [n1, n2, n3])) });
     await assert.rejects(seeds.begin(n2), (error) => hasCode(error, "config-invalid"));
   });
 
-  test("no node founds while one of them is configured for another cluster, and each says which", async () => {
+  test("no node founds while one is configured for another cluster, and each names the node that differs", async () => {
     const seeds = new Seeds();
     seeds.timeoutMs = 10_000;
     const waiting = [seeds.begin(n1), seeds.begin(n2)];
@@ -311,13 +317,13 @@ describe("founding", () => {
     }
   });
 
-  test("a seed's address answered by another node is a wrong configuration", async () => {
+  test("a different node at a seed's address is a configuration error", async () => {
     const seeds = new Seeds();
     seeds.hellos.set(2, { self: n3, roster: undefined });
     await assert.rejects(seeds.found(n1), (error) => hasCode(error, "config-invalid"));
   });
 
-  test("a seed that was heard once and is gone is waited for: it may come back with an emptied directory", async () => {
+  test("a seed that responded once and then went down is waited for, because it may return with an empty directory", async () => {
     const seeds = new Seeds();
     let founded = false;
     const early = seeds.found(n1).then((founding) => {
@@ -335,7 +341,7 @@ describe("founding", () => {
     assert.deepEqual(await early, createFounding("test", [n1, n2, emptied], undefined, firstLevel));
   });
 
-  test("a node told to stop while it waits does so at once, though a seed never answers", async () => {
+  test("a waiting node stops immediately, even if a seed never responds", async () => {
     const stop = new AbortController();
     const waiting = agreeOnFounding({
       clusterName: "test",
@@ -351,7 +357,7 @@ describe("founding", () => {
     await assert.rejects(waiting, (error) => hasCode(error, "no-quorum"));
   });
 
-  test("a node that waits for long says for whom, and how it looked for them", async () => {
+  test("a node that has waited for long reports the missing seeds and their connection errors", async () => {
     const said: unknown[] = [];
     const reasons = new Set<string>();
     const clock = new ManualClock();
@@ -378,10 +384,10 @@ describe("founding", () => {
     await assert.rejects(waiting, /enough/);
     const errors = ["127.0.0.1:2: connect ECONNREFUSED", "127.0.0.1:3: connect ECONNREFUSED"];
     assert.deepEqual(said, [{ missing: ["n2", "n3"], errors }]);
-    assert.match([...reasons].join(), /n2, n3 did not answer yet \(127\.0\.0\.1:2: connect ECONNREFUSED; /);
+    assert.match([...reasons].join(), /no response yet from n2, n3 \(127\.0\.0\.1:2: connect ECONNREFUSED; /);
   });
 
-  test("a failure that is not the network's ends the waiting", async () => {
+  test("an error other than a network error aborts the wait", async () => {
     const bug = new Error("a bug");
     const waiting = agreeOnFounding({
       clusterName: "test",

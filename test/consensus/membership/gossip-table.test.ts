@@ -10,7 +10,7 @@ import { member } from "../support/node-disk.ts";
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
 
 describe("gossip", () => {
-  test("a node is alive while it is connected and heard of; its last status stays known when it is not", () => {
+  test("a node is alive while it is connected and sends frames; its last status is kept afterwards", () => {
     const clock = new ManualClock();
     let connected = true;
     const gossip = new GossipTable({
@@ -21,7 +21,7 @@ describe("gossip", () => {
     });
     assert.equal(gossip.of(n2), undefined);
     gossip.markSeen(n2);
-    assert.equal(gossip.of(n2), undefined, "any frame shows that it lives, but only a status says what it is");
+    assert.equal(gossip.of(n2), undefined, "any frame shows that the node is alive, but an entry needs a status");
     gossip.markSeen(n2, nodeStatus(n2));
     clock.advance(2000);
     assert.equal(gossip.of(n2)?.alive, true);
@@ -36,7 +36,7 @@ describe("gossip", () => {
     assert.deepEqual([gossip.of(n2)?.alive, gossip.of(n2)?.status.node], [false, n2]);
   });
 
-  test("a node that was never heard of is silent once it has had the time to say something", () => {
+  test("a node that was never seen counts as silent only after it has had time to send a frame", () => {
     const clock = new ManualClock();
     const gossip = new GossipTable({
       self: n1,
@@ -44,14 +44,14 @@ describe("gossip", () => {
       isConnected: () => true,
       buildLocalStatus: () => nodeStatus(n1),
     });
-    assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, false], "this process may have just begun");
+    assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, false], "this process may have just started");
     clock.advance(3000);
     assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, true]);
     gossip.markSeen(n2);
     assert.equal(gossip.isSilent(n2), false);
   });
 
-  test("a node knows its own status as it is now", () => {
+  test("a node always sees its own current status", () => {
     const clock = new ManualClock();
     const gossip = new GossipTable({
       self: n1,
@@ -68,7 +68,7 @@ describe("member directory", () => {
   const moved = { host: "10.0.0.2", port: 2 };
   const self = { nodeId: n1, incarnation: first.incarnation, clusterId: undefined };
 
-  test("with a catalog its members belong, at the address of the configuration where that has one", () => {
+  test("with a catalog, its members are admitted, and a configured address takes precedence", () => {
     const directory = new MemberDirectory({
       self: () => self,
       configured: [
@@ -80,16 +80,16 @@ describe("member directory", () => {
     assert.deepEqual(directory.self, self);
     assert.deepEqual(directory.peers(), [{ id: n2, address: moved }]);
     assert.equal(directory.isMember(n2, second.incarnation), true);
-    assert.equal(directory.isMember(n2, newIncarnation()), false, "an older incarnation is no member");
-    assert.equal(directory.isMember(n3, newIncarnation()), false, "so is who is only configured");
+    assert.equal(directory.isMember(n2, newIncarnation()), false, "an older incarnation is not a member");
+    assert.equal(directory.isMember(n3, newIncarnation()), false, "a node that is only configured is not a member");
   });
 
-  test("a member that is not configured is where the catalog says", () => {
+  test("a member that is not in the configuration has the address from the catalog", () => {
     const directory = new MemberDirectory({ self: () => self, configured: [], members: () => [first, second] });
     assert.deepEqual(directory.peers(), [{ id: n2, address: second.peer }]);
   });
 
-  test("without a catalog the configured nodes are asked, in whatever life they are", () => {
+  test("without a catalog, the configured nodes are the peers, in any incarnation", () => {
     const directory = new MemberDirectory({
       self: () => self,
       configured: [

@@ -26,7 +26,7 @@ function configured(index: number, voters: readonly NodeId[]): Entry {
   return { ...commandEntry(index), kind: "configuration", data };
 }
 const add = (facts: MemberInfo): Command => ({ type: "add-member", member: facts });
-/** n3 is removed, and added again with entry 7; other entries in between. */
+/** Entries that remove n3, with unrelated entries in between. `back` adds it again at index 7. */
 const away: readonly Entry[] = [
   commandEntry(2, { type: "remove-member", node: n3, acceptLoss: false }),
   configured(3, [n1, n2]),
@@ -39,14 +39,14 @@ const back: readonly Entry[] = [commandEntry(7, add(reborn)), configured(8, [n1,
 function foreseen(unapplied: readonly Entry[] = []): LogMembership {
   return new LogMembership(founded, unapplied, () => false);
 }
-/** The life of n3 by the log, over what the catalog says. */
+/** Which incarnation of n3 is a member, with the log overlaid on the catalog. */
 function life(roster: LogMembership, applied = 1): string | undefined {
   const { incarnation } = roster.overlay({ applied: logIndex(applied), members }).find(({ id }) => id === n3) ?? {};
   return incarnation === reborn.incarnation ? "reborn" : incarnation && "former";
 }
 
-describe("foreseen roster", () => {
-  test("a life that the log ended and began anew counts from its append on, found there at the start or appended later", () => {
+describe("log membership", () => {
+  test("a node that the log removes and adds again counts from the append on, whether read at startup or appended later", () => {
     assert.equal(life(foreseen([...away, ...back])), "reborn");
     const roster = foreseen(away);
     assert.equal(life(roster), "former");
@@ -54,7 +54,7 @@ describe("foreseen roster", () => {
     assert.equal(life(roster), "reborn");
   });
 
-  test("what is truncated from the log counts no more", () => {
+  test("entries truncated from the log stop counting", () => {
     const roster = foreseen([...away, ...back]);
     roster.appended([commandEntry(7)]);
     assert.equal(life(roster), "former");
@@ -62,13 +62,13 @@ describe("foreseen roster", () => {
     assert.equal(life(roster), "reborn");
   });
 
-  test("a roster that is as new as the log's word goes by itself", () => {
+  test("a roster that is as recent as the log's change takes precedence", () => {
     const roster = foreseen([...away, ...back]);
     assert.equal(life(roster, 6), "reborn");
     assert.equal(life(roster, 7), "former");
   });
 
-  test("once the catalog has come as far, the log adds nothing", () => {
+  test("once the catalog has caught up, the log adds nothing", () => {
     const roster = foreseen([...away, ...back]);
     roster.applied({
       applied: logIndex(6),

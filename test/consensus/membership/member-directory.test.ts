@@ -27,7 +27,7 @@ function directory(members: readonly MemberInfo[] | undefined): MemberDirectory 
 }
 
 describe("Member directory", () => {
-  test("a member is admitted in its present life only, and a configured node that is no member is not", () => {
+  test("only a member's current incarnation is admitted, and a configured non-member is not", () => {
     const members = [member(n1, 1), member(n2, 2)];
     const known = directory(members);
     assert.equal(known.isMember(n2, members[1]?.incarnation ?? newIncarnation()), true);
@@ -35,13 +35,13 @@ describe("Member directory", () => {
     assert.equal(known.isMember(n3, newIncarnation()), false);
   });
 
-  test("without a catalog the configured nodes are admitted, so that one can be pulled from them", () => {
+  test("without a catalog the configured nodes are admitted, so that a catalog can be pulled from them", () => {
     const blind = directory(undefined);
     assert.equal(blind.isMember(n2, newIncarnation()), true);
     assert.equal(blind.isMember(n4, newIncarnation()), false);
   });
 
-  test("the configuration says where a member is; the roster where it does not", () => {
+  test("a member's address comes from the configuration, or else from the roster", () => {
     const peers = directory([member(n1, 1), member(n2, 2), member(n4, 4)]).peers();
     assert.deepEqual(
       peers.map(({ id, address }) => [id, address.port]),
@@ -52,7 +52,7 @@ describe("Member directory", () => {
     );
   });
 
-  test("a member that is not found at the one address is looked for at the other: it moved, or was added again elsewhere", () => {
+  test("a member that is unreachable at one address is tried at the other, since it may have moved or been added again", () => {
     const known = directory([member(n1, 1), member(n2, 2), member(n4, 4)]);
     const places = () => known.peers().map(({ address }) => address.port);
     for (const expected of [
@@ -63,11 +63,11 @@ describe("Member directory", () => {
       assert.deepEqual(places(), expected);
       for (const { id, address } of known.peers()) known.reportUnreachable(id, address);
     }
-    known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 }); // by a connection that was begun before
+    known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 }); // reported by a connection that started earlier
     assert.deepEqual(places(), [2, 4]);
   });
 
-  test("of more moved nodes than a handshake has room for, the last ones are told", () => {
+  test("if more nodes have moved than fit into a handshake, the most recent ones are announced", () => {
     const names = Array.from({ length: 200 }, (_, at) => `n${at + 10}` as NodeId);
     const known = directory([member(n1, 1), ...names.map((id) => member(id, 1))]);
     const host = `${"long-name.".repeat(20)}example`;
@@ -78,7 +78,7 @@ describe("Member directory", () => {
     assert.ok(told.length > 20);
   });
 
-  test("without a catalog only those are found again that are where the configuration says", () => {
+  test("only members at their configured address can be found without a catalog", () => {
     const known = directory([member(n1, 1), member(n2, 2), member(n3, 102), member(n4, 4)]);
     known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 });
     assert.deepEqual(
@@ -87,7 +87,7 @@ describe("Member directory", () => {
     );
   });
 
-  test("for news of the group all are asked that may know: members, and who else is configured", () => {
+  test("the addresses to query for a roster include the members and all other configured nodes", () => {
     const addresses = directory([member(n1, 1), member(n2, 2), member(n4, 4)]).addresses();
     assert.deepEqual(
       addresses.map(({ port }) => port),

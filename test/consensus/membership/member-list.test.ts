@@ -13,8 +13,8 @@ const [n1, n2] = founding.members as [MemberInfo, MemberInfo];
 const members = decodeMembers(foundingWrites(founding).writes[0]?.value ?? new Uint8Array());
 const group = { clusterName: "test", members };
 
-describe("member roll", () => {
-  test("a node knows its own life, and the members as last applied", () => {
+describe("member list", () => {
+  test("a node knows its own membership epoch and the last applied members", () => {
     const roll = new MemberList(n1, group);
     assert.equal(roll.epoch, 1);
     const more = members.map((member): MemberRecord => ({ ...member, state: "leaving" }));
@@ -22,26 +22,26 @@ describe("member roll", () => {
     assert.deepEqual(roll.members, more);
   });
 
-  test("a node that is not in the list any more, or only in another membership, was removed", () => {
+  test("a node that is missing from the list, or listed with another epoch, was removed", () => {
     const reborn = members.map((member) => (member.id === n2.id ? { ...member, life: 9 as never } : member));
     assert.equal(new MemberList(n2, group).update(members.slice(0, 1)), false);
     assert.equal(new MemberList(n2, group).update(reborn), false);
   });
 
-  test("a role or a zone that was changed in the configuration is said to have no effect", () => {
+  test("a role or zone that was changed in the configuration causes a warning that it is ignored", () => {
     assert.equal(ignoredSettingsWarning(n1, members), undefined);
     const { role, zone } = n1;
     assert.match(
       ignoredSettingsWarning({ ...n1, zone: "cellar" }, members) ?? "",
-      new RegExp(`^configured without effect: zone cellar, since the group has ${zone}; .*remove`),
+      new RegExp(`^ignoring the configured zone cellar \\(the cluster has ${zone}\\); .*remove`),
     );
     assert.match(
       ignoredSettingsWarning({ ...n1, role: "storage", zone: "cellar" }, members) ?? "",
-      new RegExp(`: role storage, since the group has ${role}, and zone cellar`),
+      new RegExp(`configured role storage \\(the cluster has ${role}\\), and zone cellar`),
     );
   });
 
-  test("a node that starts with a catalog in which its life has ended is told how to come back", () => {
+  test("a node that starts with a catalog from which it was removed gets an error that explains how to add it again", () => {
     const self = { ...n1, incarnation: newIncarnation() };
     assert.throws(
       () => new MemberList(self, group),

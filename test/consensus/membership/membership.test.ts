@@ -16,7 +16,7 @@ import { ReplicationGroup, type RunningNode } from "../support/replication-group
 
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 
-/** After so long a silent node is away. */
+/** How long a node must be silent to count as away. */
 const graceMs = 500;
 
 function leave(coordinator: RunningNode, node: NodeId, acceptLoss = false): Promise<Outcome> {
@@ -27,7 +27,7 @@ function refusal(outcome: Outcome): string {
   return outcome.type === "refused" ? outcome.code : outcome.type;
 }
 
-/** Resolves when `node` has that seat by what `by` has applied, and no change is under way. */
+/** Resolves when `node` has `seat` in the configuration that `by` has applied, and no change is in flight. */
 async function seated(group: ReplicationGroup, by: RunningNode, node: NodeId, seat: string): Promise<void> {
   await group.until(`${node} is ${seat}`, () => seatOf(node, by.replicated.configuration()) === seat);
 }
@@ -38,7 +38,7 @@ async function forgotten(group: ReplicationGroup, by: RunningNode, node: NodeId)
 }
 
 describe("membership: nodes are added", () => {
-  test("from three to five while changes go on; then any three of the five are a majority", async (t) => {
+  test("a cluster grows from three to five nodes under load; afterwards any three are a majority", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 16, keepEntries: 8 });
     const leader = await group.leader();
     const clients: ClientId[] = [];
@@ -46,7 +46,7 @@ describe("membership: nodes are added", () => {
     const load = (async () => {
       while (goesOn) clients.push(await register(leader));
     })();
-    await group.until("there is a log to be behind of", () => leader.replicated.applied > 100);
+    await group.until("the log is long enough for a new node to lag", () => leader.replicated.applied > 100);
     for (const name of ["n4", "n5"]) {
       const added = await group.addNode(leader, name);
       await seated(group, leader, added.id, "voter");
@@ -63,10 +63,10 @@ describe("membership: nodes are added", () => {
     assert.equal(next.replicated.configuration().voters.length, 5);
   });
 
-  test("what is committed while a blank node gets its first catalog is kept for it: it needs no second one", async (t) => {
+  test("entries committed while a blank node pulls its first catalog are retained, so it needs no second snapshot", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 16, keepEntries: 8 });
     const leader = await group.leader();
-    // A source keeps its log for nodes that pull; the leader, when it is none, has to know by itself.
+    // A snapshot source retains its log for nodes that pull. The leader must do so even when it is not the source.
     group.onChunk = (from) => {
       if (from === leader.id) throw new DepositoError("peer-unreachable", "not from the leader");
     };
@@ -79,7 +79,7 @@ describe("membership: nodes are added", () => {
     const added = await group.addNode(leader, "n4");
     await seated(group, leader, n4, "voter");
     assert.equal(switches, 1);
-    await group.until("it has all of it", () => added.replicated.applied >= leader.replicated.applied);
+    await group.until("the new node has caught up", () => added.replicated.applied >= leader.replicated.applied);
   });
 
   test("a storage node follows as a learner and never votes", async (t) => {
@@ -89,12 +89,12 @@ describe("membership: nodes are added", () => {
     await seated(group, leader, n4, "learner");
     const clientId = await register(added);
     assert.ok(readClient(added.replicated.catalog, clientId));
-    assert.deepEqual(await leave(leader, n3), { type: "done" }, "its addition has ended");
+    assert.deepEqual(await leave(leader, n3), { type: "done" }, "adding n4 has finished");
     await forgotten(group, leader, n3);
     assert.equal(seatOf(n4, leader.replicated.configuration()), "learner");
   });
 
-  test("a leader that dies in the middle of it leaves the rest to the next one", async (t) => {
+  test("if the leader dies while adding a node, the next leader finishes the job", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const added = await group.addNode(leader, "n4");
@@ -104,10 +104,10 @@ describe("membership: nodes are added", () => {
     await register(added);
   });
 
-  test("one change at a time: others are refused as busy, but the very addition can be taken back", async (t) => {
+  test("one change at a time: others are refused as busy, but the pending addition can be cancelled", async (t) => {
     const group = await ReplicationGroup.start(t, 3, {}, undefined, graceMs);
     const leader = await group.leader();
-    // As long as nothing reaches it, the new node is not promoted.
+    // The new node is not promoted while it is unreachable.
     group.disconnect(n4);
     const adding = leader.replicated.propose({
       type: "add-member",
@@ -124,7 +124,7 @@ describe("membership: nodes are added", () => {
 });
 
 describe("membership: nodes are removed", () => {
-  test("a follower is told, ends, and causes no election", async (t) => {
+  test("a removed follower is notified, exits, and causes no election", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const { term } = leader.replicated.raft();
@@ -139,7 +139,7 @@ describe("membership: nodes are removed", () => {
     assert.equal(leader.replicated.configuration().voters.length, 2);
   });
 
-  test("the leader hands over, and ends once it is forgotten", async (t) => {
+  test("a removed leader hands over, and exits once it is forgotten", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const other = group.nodes.find(({ id }) => id !== leader.id) as RunningNode;
@@ -150,7 +150,7 @@ describe("membership: nodes are removed", () => {
     await register(await group.leader());
   });
 
-  test("a dead node is removed; what it held is made elsewhere first", async (t) => {
+  test("a dead node is removed only after its replicas are re-created on other nodes", async (t) => {
     const group = await ReplicationGroup.start(t, 4, {}, undefined, graceMs);
     const leader = await group.leader();
     const [dead, ...alive] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode, ...RunningNode[]];
@@ -159,11 +159,11 @@ describe("membership: nodes are removed", () => {
     await group.stop(dead.id);
     assert.deepEqual(await leave(leader, dead.id), { type: "done" });
     await seated(group, leader, dead.id, "learner");
-    await group.until("another node is asked for it", () => files.record("f").holders.length === 3);
+    await group.until("the replica is assigned to another node", () => files.record("f").holders.length === 3);
     assert.equal(readReplica(leader.replicated.catalog, dead.id, blobId)?.state, "present");
     const asked = files.record("f").holders.find(({ state }) => state === "missing");
     const taker = alive.find(({ id }) => id === asked?.node);
-    assert.ok(taker, "one that lives");
+    assert.ok(taker, "the replica is assigned to a live node");
     const report = { type: "made", blobId, staged: staged(99) } as const;
     const { epoch } = taker.replicated;
     await taker.replicated.propose({
@@ -186,7 +186,7 @@ describe("membership: nodes are removed", () => {
     await files.deposit("only there", [dead.id], 1);
     await files.deposit("here too", [dead.id, leader.id], 2);
     for (const node of [leader, other]) files.serveTasksOn(node);
-    // No node has the bytes to make "only there" from.
+    // No running node has the bytes of "only there".
     await group.stop(dead.id);
     assert.deepEqual(await leave(leader, dead.id), { type: "done" });
     await group.until("the other file has moved", () => !files.holders("here too").includes(dead.id));
@@ -196,7 +196,7 @@ describe("membership: nodes are removed", () => {
     assert.ok(!files.holders("only there").includes(dead.id));
   });
 
-  test("a replica whose taker dies before it has made it is asked of another node", async (t) => {
+  test("a replica is reassigned if its new holder dies before creating it", async (t) => {
     const group = await ReplicationGroup.start(t, 5);
     const leader = await group.leader();
     const [leaving] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode];
@@ -205,11 +205,15 @@ describe("membership: nodes are removed", () => {
     group.hasSpace = (node) => node !== leader.id;
     assert.deepEqual(await leave(leader, leaving.id), { type: "done" });
     const taker = () => files.record("f").holders.find(({ state }) => state === "missing")?.node;
-    await group.until("a node is asked for it", () => taker() !== undefined);
+    await group.until("the replica is assigned to a node", () => taker() !== undefined);
     const dead = taker() as NodeId;
     await group.stop(dead);
-    await group.until("another node is asked for it", () => taker() !== dead);
-    assert.equal(files.holders("f"), [leaving.id, `${taker()}?`].sort().join(" "), "it stays until that has it");
+    await group.until("the replica is assigned to another node", () => taker() !== dead);
+    assert.equal(
+      files.holders("f"),
+      [leaving.id, `${taker()}?`].sort().join(" "),
+      "the old replica stays until the new one exists",
+    );
     const { id, replicated } = group.node(taker() as NodeId);
     const [blobId, life] = [files.record("f").blob.blobId, replicated.epoch];
     const report = { type: "made", blobId, staged: staged(99) } as const;
@@ -219,12 +223,15 @@ describe("membership: nodes are removed", () => {
     assert.equal(files.holders("f"), id);
   });
 
-  test("no voter is removed where too few of the others answer; it is as soon as they do", async (t) => {
+  test("a voter is not removed until enough of the other voters respond", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [away, leaving] = group.nodes.filter(({ id }) => id !== leader.id) as [RunningNode, RunningNode];
     group.disconnect(away.id);
-    await group.until("it is missed", () => leader.replicated.raft().progress.get(away.id)?.isActive === false);
+    await group.until(
+      "the leader sees the follower as inactive",
+      () => leader.replicated.raft().progress.get(away.id)?.isActive === false,
+    );
     assert.deepEqual(await leave(leader, leaving.id), { type: "done" });
     for (let count = 0; count < 20; count++) await register(leader);
     assert.equal(seatOf(leaving.id, leader.replicated.configuration()), "voter");
@@ -232,7 +239,7 @@ describe("membership: nodes are removed", () => {
     await forgotten(group, leader, leaving.id);
   });
 
-  test("replicas that had no node any more are made on one that is added later", async (t) => {
+  test("unplaced replicas are assigned to a node that is added later", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const files = await FakeFiles.open(leader);
@@ -243,13 +250,13 @@ describe("membership: nodes are removed", () => {
     await forgotten(group, leader, leaving.id);
     assert.equal(leader.replicated.totals().unplaced, 1);
     await group.addNode(leader, "n4");
-    await group.until("the new node is asked for it", () => files.holders("f").includes("n4?"));
+    await group.until("the replica is assigned to the new node", () => files.holders("f").includes("n4?"));
     assert.equal(leader.replicated.totals().unplaced, 0);
   });
 });
 
-describe("membership: an id comes back", () => {
-  test("with an emptied directory it is a new node: added again it follows, votes, and its former incarnation is refused", async (t) => {
+describe("membership: a node id is reused", () => {
+  test("a node added again with an empty directory is a new node: it follows and votes, and its old incarnation is refused", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 16, keepEntries: 8 });
     const leader = await group.leader();
     const { id } = group.nodes.find((node) => node.id !== leader.id) as RunningNode;
@@ -271,7 +278,7 @@ describe("membership: an id comes back", () => {
     await register(reborn);
   });
 
-  test("a node whose catalog was thrown back by a power cut hears it in the life that its log has, before it has applied that", async (t) => {
+  test("a node whose catalog was rolled back by a power cut admits the new incarnation from its log, before applying it", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 1 << 20 });
     const leader = await group.leader();
     const [back, returning] = group.nodes.filter(({ id }) => id !== leader.id).map(({ id }) => id) as [NodeId, NodeId];
@@ -292,7 +299,7 @@ describe("membership: an id comes back", () => {
     group.disconnect(back);
     const { replicated } = await group.startNode(back);
     assert.equal(replicated.members().find(({ id }) => id === returning)?.incarnation, formerly);
-    assert.ok(replicated.raft().configuration.voters.includes(returning), "by its log it votes");
+    assert.ok(replicated.raft().configuration.voters.includes(returning), "the node is a voter according to the log");
     const directory = new MemberDirectory({
       self: () => ({ ...reborn.directory.identity, nodeId: back }) as NodeIdentity,
       configured: [],

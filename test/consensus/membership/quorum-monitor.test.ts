@@ -10,7 +10,7 @@ import { recordingLogger } from "../../support/recording-logger.ts";
 const ids = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
 
-/** The health of a group as n1 sees it: whose log lost promises, and who leads. */
+/** The quorum monitor of n1. `lost` lists the nodes that lost acknowledged entries; a test can set the leader. */
 function watched(configuration: Partial<Configuration>, lost: readonly NodeId[]) {
   const clock = new ManualClock();
   const { logger, messages } = recordingLogger("error");
@@ -45,12 +45,12 @@ function watched(configuration: Partial<Configuration>, lost: readonly NodeId[])
   return { clock, said: messages, group, health };
 }
 
-test("Group health: where a majority lost promises no node can be elected, and this node says what to do", () => {
+test("Quorum monitor: if a majority lost acknowledged entries, it reports that no node can be elected and what to do", () => {
   const { clock, said, health } = watched({}, [n1, n3]);
   clock.advance(5000);
-  assert.equal(health.operatorAlert, undefined, "a leader may be there and not be heard of yet");
+  assert.equal(health.operatorAlert, undefined, "a leader may exist that this node has not seen yet");
   clock.advance(1000);
-  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost entries .*docs\/operations\.md/);
+  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/operations\.md/);
   assert.deepEqual(said, [health.operatorAlert]);
   clock.advance(60_000);
   assert.equal(said.length, 2, "once a minute");
@@ -59,11 +59,11 @@ test("Group health: where a majority lost promises no node can be elected, and t
   assert.equal(said.length, 2);
 });
 
-test("Group health: a node that all others refuse says so, and why, until a leader is known", () => {
+test("Quorum monitor: a node that all others refuse reports the reason until a leader is known", () => {
   const { clock, said, group, health } = watched({}, []);
   group.refusal = "n2 did not prove to be it (is the cluster secret the same on both nodes?)";
   clock.advance(6000);
-  assert.match(health.operatorAlert ?? "", /refuse this one: n2 .*is the cluster secret the same on both nodes/);
+  assert.match(health.operatorAlert ?? "", /refuse this node: n2 .*is the cluster secret the same on both nodes/);
   assert.deepEqual(said, [health.operatorAlert]);
   group.leader = n2;
   clock.advance(1000);
@@ -71,7 +71,7 @@ test("Group health: a node that all others refuse says so, and why, until a lead
   health.stop();
 });
 
-test("Group health: a voter that was not heard of may be sound, and a learner does not count", () => {
+test("Quorum monitor: a voter that was never seen may be intact, and learners do not count", () => {
   const five = watched({ voters: ids }, [n2, n3]);
   five.clock.advance(60_000);
   assert.equal(five.health.operatorAlert, undefined);
@@ -80,13 +80,13 @@ test("Group health: a voter that was not heard of may be sound, and a learner do
   assert.equal(learners.health.operatorAlert, undefined);
 });
 
-test("Group health: in a joint configuration each majority must be sound", () => {
+test("Quorum monitor: in a joint configuration both majorities must be intact", () => {
   const { clock, health } = watched({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
   clock.advance(60_000);
   assert.match(health.operatorAlert ?? "", /n1, n2/);
 });
 
-test("Group health: a leader mends it, however many lost promises; the word is taken back", () => {
+test("Quorum monitor: the alert clears once a leader is known, however many nodes lost entries", () => {
   const { clock, group, health } = watched({}, [n1, n2, n3]);
   clock.advance(10_000);
   assert.ok(health.operatorAlert !== undefined);
@@ -95,8 +95,8 @@ test("Group health: a leader mends it, however many lost promises; the word is t
   assert.equal(health.operatorAlert, undefined);
 });
 
-test("Group health: a node on its own that lost promises has no other to refill it", () => {
+test("Quorum monitor: a single node that lost acknowledged entries has no peer to recover them from", () => {
   const { clock, health } = watched({ voters: [n1] }, [n1]);
   clock.advance(10_000);
-  assert.match(health.operatorAlert ?? "", /n1 lost entries/);
+  assert.match(health.operatorAlert ?? "", /n1 lost log entries/);
 });

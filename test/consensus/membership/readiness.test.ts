@@ -11,7 +11,7 @@ const [n1, n2] = ["n1", "n2"] as [NodeId, NodeId];
 
 const at = { index: logIndex(1), term: term(1) };
 
-/** A node that has a majority; `known` may change. */
+/** The readiness of a node that is connected to a majority. A test can modify `known` afterwards. */
 function readinessOf(
   known: { leader?: NodeId | undefined; isCompared?: boolean; isReached?: boolean },
   clock: ManualClock,
@@ -45,7 +45,7 @@ function readinessOf(
   });
 }
 
-test("Readiness: a node that has caught up and is then cut off is not ready after some seconds, until it finds a leader", async () => {
+test("Readiness: a caught-up node that is partitioned becomes unready after a few seconds, until it finds a leader", async () => {
   const clock = new ManualClock();
   const stop = new AbortController();
   const known: { leader: NodeId | undefined } = { leader: n2 };
@@ -55,7 +55,7 @@ test("Readiness: a node that has caught up and is then cut off is not ready afte
   assert.deepEqual(readiness.reasons, []);
   known.leader = undefined;
   clock.advance(3000);
-  assert.deepEqual(readiness.reasons, [], "an election may be under way");
+  assert.deepEqual(readiness.reasons, [], "an election may be in progress");
   clock.advance(3000);
   assert.deepEqual(readiness.reasons, ["no leader is known"]);
   known.leader = n2;
@@ -63,7 +63,7 @@ test("Readiness: a node that has caught up and is then cut off is not ready afte
   stop.abort();
 });
 
-test("Readiness: a node that hears its leader, and cannot reach it, is not ready after some seconds", async () => {
+test("Readiness: a node that receives from its leader but cannot reach it becomes unready after a few seconds", async () => {
   const clock = new ManualClock();
   const stop = new AbortController();
   const known = { leader: n2, isReached: true };
@@ -71,7 +71,7 @@ test("Readiness: a node that hears its leader, and cannot reach it, is not ready
   await readiness.start();
   known.isReached = false;
   clock.advance(3000);
-  assert.deepEqual(readiness.reasons, [], "the stream may be dialed anew");
+  assert.deepEqual(readiness.reasons, [], "the stream may be reconnecting");
   clock.advance(3000);
   assert.deepEqual(readiness.reasons, ["the leader n2 cannot be reached"]);
   known.isReached = true;
@@ -79,7 +79,7 @@ test("Readiness: a node that hears its leader, and cannot reach it, is not ready
   stop.abort();
 });
 
-test("Readiness: a restored node is not ready before the catalog knows what is not on its disk", async () => {
+test("Readiness: a restored node is not ready until its disk has been compared with the catalog", async () => {
   const stop = new AbortController();
   const known = { leader: n2, isCompared: false };
   const readiness = readinessOf(known, new ManualClock(), stop.signal);
@@ -90,7 +90,7 @@ test("Readiness: a restored node is not ready before the catalog knows what is n
   stop.abort();
 });
 
-test("Lag: a follower that has not answered yet lacks what the leader's log has, not all there ever was", () => {
+test("Lag: the lag of a follower that has not responded yet is capped at the length of the leader's log", () => {
   const leader = { last: logIndex(4e11 + 20), logEntries: 20 };
   assert.equal(lagOf({ matchIndex: logIndex(0) }, leader), 20);
   assert.equal(lagOf({ matchIndex: logIndex(4e11 + 15) }, leader), 5);

@@ -10,7 +10,7 @@ import { foundingOf, member } from "../support/node-disk.ts";
 const { clusterId, clusterName, members } = foundingOf("n1", "n2");
 const n1 = members.find(({ id }) => id === "n1") ?? member("n1");
 
-test("Removal watch: a roster without this node says that it was removed, unless it is older than what is known", async () => {
+test("Removal watch: a roster without this node means that it was removed, but only if the roster is newer", async () => {
   let applied = 50;
   const clock = new ManualClock();
   using watch = new RemovalWatch({

@@ -19,7 +19,7 @@ function roster(applied: number, members: readonly MemberInfo[]): Roster {
   return { clusterId, clusterName, applied: logIndex(applied), members: standing };
 }
 
-/** n1 as it was when it went away, and what others answer it now. */
+/** n1 with the roster that it had when it went away, and the current responses of its peers. */
 class Away {
   readonly clock = new ManualClock();
   own = roster(50, [n1, n2, n3]);
@@ -54,7 +54,7 @@ class Away {
 }
 
 describe("roster watch", () => {
-  test("without a leader it asks at once, and goes by the newest roster it hears until its own is as new", async () => {
+  test("without a leader it queries its peers immediately, and uses the newest roster until its own catches up", async () => {
     const away = new Away();
     away.answers.set(2, roster(60, [n1, n2, n3]));
     away.answers.set(3, roster(90, [n1, n3, n4]));
@@ -69,7 +69,7 @@ describe("roster watch", () => {
     assert.deepEqual(away.fatal, []);
   });
 
-  test("why the others refuse this node is known, while none of them takes it for a member and there is no leader", async () => {
+  test("the peers' reason for refusing this node is exposed while none accepts it as a member and there is no leader", async () => {
     const away = new Away();
     for (const port of [2, 3]) away.answers.set(port, new DepositoError("not-a-member", `n${port}: another secret`));
     away.watch.start();
@@ -80,11 +80,11 @@ describe("roster watch", () => {
     away.hasLeader = false;
     away.answers.set(3, roster(50, [n1, n2, n3]));
     await away.second();
-    assert.equal(away.watch.refusal, undefined, "one knows it");
+    assert.equal(away.watch.refusal, undefined, "one peer accepts this node");
     away.watch.stop();
   });
 
-  test("a roster that is no newer, or of another group, changes nothing", async () => {
+  test("a roster that is not newer, or is from another cluster, is ignored", async () => {
     const away = new Away();
     away.answers.set(2, roster(50, [n4]));
     away.answers.set(3, { ...roster(90, [n4]), clusterId: createFounding("other", [n4]).clusterId });
@@ -95,7 +95,7 @@ describe("roster watch", () => {
     away.watch.stop();
   });
 
-  test("a newer roster without this membership says that it was removed", async () => {
+  test("a newer roster without this incarnation means that the node was removed", async () => {
     for (const members of [
       [n2, n3],
       [{ ...n1, incarnation: newIncarnation() }, n2],
@@ -109,7 +109,7 @@ describe("roster watch", () => {
     }
   });
 
-  test("while it has a leader it asks no other node", async () => {
+  test("no peer is queried while there is a leader", async () => {
     const away = new Away();
     away.hasLeader = true;
     away.watch.start();
@@ -123,7 +123,7 @@ describe("roster watch", () => {
     assert.equal(away.asked, 2);
   });
 
-  test("a peer that never answers does not hold up what another one says", async () => {
+  test("a peer that never responds does not delay the roster from another peer", async () => {
     const away = new Away();
     away.answers.set(2, new Promise<Hello>(() => undefined));
     away.answers.set(3, roster(90, [n1, n3, n4]));
@@ -131,11 +131,11 @@ describe("roster watch", () => {
     await away.second();
     assert.deepEqual(away.ids(), ["n1", "n3", "n4"]);
     await away.second();
-    assert.equal(away.asked, 2, "one round at a time");
+    assert.equal(away.asked, 2, "one poll at a time");
     away.watch.stop();
   });
 
-  test("a bug ends the node", async () => {
+  test("an unexpected error is fatal", async () => {
     const away = new Away();
     away.answers.set(2, new TypeError("a bug"));
     away.watch.start();

@@ -41,7 +41,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
 }
 
 describe("proposer", () => {
-  test("commands of one turn travel together, each with its id and the applied index as its basis", async () => {
+  test("commands of one tick are submitted together, each with its id and the applied index as its basis", async () => {
     const { proposer, submitted } = build();
     const outcomes = [propose(proposer, command()), propose(proposer, command())];
     await turn();
@@ -60,7 +60,7 @@ describe("proposer", () => {
     assert.equal(proposer.pending.count, 0);
   });
 
-  test("an outcome is answered once, however often its command is applied", async () => {
+  test("only the first outcome is returned, however often the command is applied", async () => {
     const { proposer, ids } = build();
     const outcome = propose(proposer, command());
     await turn();
@@ -70,7 +70,7 @@ describe("proposer", () => {
     assert.deepEqual(await outcome, done);
   });
 
-  test("it is not submitted again while a slow link still has to take it", async () => {
+  test("a proposal is not resubmitted while it is still queued on a slow link", async () => {
     const { clock, proposer, state, ids } = build();
     state.queuedBytes = 1;
     const outcome = propose(proposer, command());
@@ -79,14 +79,14 @@ describe("proposer", () => {
     assert.equal(ids().length, 1);
     state.queuedBytes = 0;
     clock.advance(1000);
-    assert.equal(ids().length, 1, "it may have left a moment ago");
+    assert.equal(ids().length, 1, "it may have been sent a moment ago");
     clock.advance(1000);
     assert.equal(ids().length, 2);
     for (const id of ids().flat()) proposer.applied(id, done);
     await outcome;
   });
 
-  test("one that has left is submitted again, though later ones keep the link busy", async () => {
+  test("a sent proposal is resubmitted even if later ones keep the link busy", async () => {
     const { clock, proposer, state, ids, submitted } = build();
     const outcomes = [propose(proposer, command())];
     await turn();
@@ -100,7 +100,7 @@ describe("proposer", () => {
     await Promise.all(outcomes);
   });
 
-  test("without a word it is submitted again under the same id, after 1 s, then after 2 s more", async () => {
+  test("without an outcome, a proposal is resubmitted with the same id after 1 s, then after another 2 s", async () => {
     const { clock, proposer, ids } = build();
     const outcome = propose(proposer, command());
     await turn();
@@ -120,10 +120,10 @@ describe("proposer", () => {
     proposer.applied(id, done);
     await outcome;
     clock.advance(10_000);
-    assert.equal(ids().length, 3, "and never after it was answered");
+    assert.equal(ids().length, 3, "nothing is resubmitted after the outcome");
   });
 
-  test("a leader that becomes known gets everything unanswered at once", async () => {
+  test("all pending proposals are resubmitted as soon as a leader is known", async () => {
     const { proposer, ids } = build();
     const outcomes = [propose(proposer, command()), propose(proposer, command())];
     await turn();
@@ -136,7 +136,7 @@ describe("proposer", () => {
     assert.equal(ids().length, 2, "nothing is left to submit");
   });
 
-  test("at its deadline it ends with no-quorum, and a late outcome is dropped", async () => {
+  test("a proposal fails with no-quorum at its deadline, and a late outcome is dropped", async () => {
     const { clock, proposer, ids } = build();
     const outcome = propose(proposer, command());
     await turn();
@@ -146,7 +146,7 @@ describe("proposer", () => {
     assert.equal(proposer.pending.count, 0);
   });
 
-  test("refused as expired, it is proposed anew under another id and a newer basis, within the same deadline", async () => {
+  test("a proposal refused as expired is retried with a new id and a newer basis, within the same deadline", async () => {
     const { clock, proposer, submitted, state } = build();
     const outcome = propose(proposer, command());
     await turn();
@@ -159,12 +159,12 @@ describe("proposer", () => {
     const again = decodeProposal(submitted.at(-1)?.[0] as Uint8Array);
     assert.notEqual(again.id, first.id);
     assert.deepEqual([again.basis, again.command], [70_000, first.command]);
-    proposer.applied(first.id, done); // a copy of the first: not this one's outcome
+    proposer.applied(first.id, done); // a copy of the first proposal, which must not settle the retry
     clock.advance(4100);
     await assert.rejects(outcome, (error) => hasCode(error, "no-quorum"));
   });
 
-  test("much that waits is submitted in parts of at most 1 MiB", async () => {
+  test("a large backlog is submitted in parts of at most 1 MiB", async () => {
     const { proposer, submitted } = build({ maxPendingBytes: 1 << 30 });
     const outcomes = Array.from({ length: 5000 }, () =>
       propose(proposer, command("x".repeat(250))).catch(() => undefined),
@@ -177,7 +177,7 @@ describe("proposer", () => {
     await Promise.all(outcomes);
   });
 
-  test("when too much waits, no more is taken: at once, and until something was answered", async () => {
+  test("at the pending limit, new proposals are refused immediately until one completes", async () => {
     const { proposer, ids } = build({ maxPendingBytes: 2000 });
     const outcomes = [propose(proposer, command()), propose(proposer, command())];
     await assert.rejects(propose(proposer, command()), (error) => hasCode(error, "too-many-requests"));
@@ -191,7 +191,7 @@ describe("proposer", () => {
     assert.deepEqual(await Promise.all([...outcomes, third]), [done, done, done]);
   });
 
-  test("stopping gives up what waits, refuses what comes, and submits nothing any more", async () => {
+  test("stopping fails pending proposals, refuses new ones, and submits nothing more", async () => {
     const { clock, proposer, submitted } = build();
     const outcome = propose(proposer, command());
     proposer.stop();
@@ -202,13 +202,13 @@ describe("proposer", () => {
     assert.deepEqual(submitted, []);
   });
 
-  test("a command that cannot be encoded is refused and leaves nothing behind", async () => {
+  test("a command that cannot be encoded is refused and does not stay pending", async () => {
     const { proposer } = build();
     await assert.rejects(propose(proposer, command("x".repeat(300))), (error) => hasCode(error, "invalid-request"));
     assert.equal(proposer.pending.count, 0);
   });
 
-  test("what is not waited for any more is not sent, nor sent again", async () => {
+  test("the proposal of an aborted request is neither sent nor resubmitted", async () => {
     const { clock, proposer, submitted } = build();
     let isAborted = true;
     const never = propose(proposer, { ...command(), requester: { isAborted: () => isAborted } });
@@ -224,7 +224,7 @@ describe("proposer", () => {
     assert.deepEqual([submitted.flat().length, proposer.pending.count], [1, 0]);
   });
 
-  test("a request that comes twice waits for one command", async () => {
+  test("two requests with the same id share one command", async () => {
     const { proposer, submitted } = build();
     const id = newCommandId();
     const both = [{ id, isAborted: () => true }, { id }].map((requester) =>

@@ -21,7 +21,7 @@ function build() {
   return { clock, asked, reads, state };
 }
 
-/** Whether the promise has settled after everything that was already possible has happened. */
+/** Whether the promise has settled after one event loop tick. */
 async function settled(promise: Promise<unknown>): Promise<boolean> {
   let done = false;
   promise.then(
@@ -33,7 +33,7 @@ async function settled(promise: Promise<unknown>): Promise<boolean> {
 }
 
 describe("read barrier", () => {
-  test("readers of one turn of the event loop share one position", async () => {
+  test("reads in the same event loop tick share one position", async () => {
     const { asked, reads } = build();
     const barriers = [reads.barrier(), reads.barrier(), reads.barrier()];
     await turn();
@@ -55,7 +55,7 @@ describe("read barrier", () => {
     await barrier;
   });
 
-  test("a read that comes while a question is under way shares the next one, and no answer to the former counts", async () => {
+  test("reads that arrive while a request is in flight share the next request, and ignore the earlier response", async () => {
     const { asked, reads } = build();
     const early = reads.barrier();
     await turn();
@@ -72,7 +72,7 @@ describe("read barrier", () => {
     await Promise.all(late);
   });
 
-  test("a refused read is asked again under a new position, at once when a leader becomes known", async () => {
+  test("a refused read is retried with a new position as soon as a leader is known", async () => {
     const { asked, reads } = build();
     const barrier = reads.barrier();
     await turn();
@@ -80,12 +80,12 @@ describe("read barrier", () => {
     reads.retry();
     assert.deepEqual(asked, [70, 71]);
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
-    assert.equal(await settled(barrier), false, "the answer to a refused position is worth nothing");
+    assert.equal(await settled(barrier), false, "a response for a refused position is ignored");
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
     await barrier;
   });
 
-  test("a refused read is asked again by itself after a while", async () => {
+  test("a refused read is retried automatically after a delay", async () => {
     const { asked, clock, reads } = build();
     const barrier = reads.barrier();
     await turn();
@@ -96,7 +96,7 @@ describe("read barrier", () => {
     await barrier;
   });
 
-  test("without an answer it ends with no-quorum at its deadline, and a late answer is ignored", async () => {
+  test("without a response a read fails with no-quorum at its deadline, and a late response is ignored", async () => {
     const { clock, reads } = build();
     const barrier = reads.barrier();
     await turn();
@@ -105,7 +105,7 @@ describe("read barrier", () => {
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
   });
 
-  test("however many reads were refused, they are asked again as one, and each keeps its own deadline", async () => {
+  test("all refused reads are retried as one request, and each keeps its own deadline", async () => {
     const { asked, clock, reads } = build();
     const early = reads.barrier();
     await turn();
@@ -121,7 +121,7 @@ describe("read barrier", () => {
     await late;
   });
 
-  test("a question whose answer never comes holds up no read longer than those that asked it", async () => {
+  test("a request that gets no response delays later reads only until its own reads time out", async () => {
     const { asked, clock, reads } = build();
     const early = reads.barrier();
     await turn();
@@ -135,7 +135,7 @@ describe("read barrier", () => {
     await late;
   });
 
-  test("a refused read that is not waited for any more is not asked again", async () => {
+  test("a refused read that has timed out is not retried", async () => {
     const { asked, clock, reads } = build();
     const barrier = reads.barrier();
     await turn();
@@ -146,7 +146,7 @@ describe("read barrier", () => {
     assert.deepEqual(asked, [70]);
   });
 
-  test("a read whose deadline passes while the apply lags behind is refused, and forgotten", async () => {
+  test("a read whose deadline passes while applying lags behind fails and is removed", async () => {
     const { clock, reads, state } = build();
     const barrier = reads.barrier();
     await turn();
@@ -158,7 +158,7 @@ describe("read barrier", () => {
     reads.appliedAdvanced();
   });
 
-  test("when too many wait, the next is refused at once, until some are answered", async () => {
+  test("at the limit of waiting reads, new reads are refused immediately until some complete", async () => {
     const { reads } = build();
     const barriers = Array.from({ length: 5 }, () => reads.barrier());
     await assert.rejects(reads.barrier(), (error) => hasCode(error, "too-many-requests"));
@@ -172,7 +172,7 @@ describe("read barrier", () => {
     await next;
   });
 
-  test("stopping refuses every read that waits, in whatever state, and every later one", async () => {
+  test("stopping fails every waiting read, in any state, and every later read", async () => {
     const { asked, reads } = build();
     const ends = [reads.barrier()];
     await turn();

@@ -9,7 +9,7 @@ import { catalogWith, contentOf, rowsOf } from "../../backup/support.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { commandEntry, registerClient } from "../support/node-disk.ts";
 
-/** The backups of one node, whose catalog has so many clients, and how many views of it are open. */
+/** A backup source on a catalog with `clients` clients. `views` counts the open views of the catalog. */
 function sourceOf(clients: number, barrier: () => Promise<void> = async () => {}) {
   const { catalog, meta } = catalogWith(clients);
   const views = { open: 0 };
@@ -32,14 +32,14 @@ async function piecesOf(source: BackupSource): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-test("Backup source: what is read is the whole catalog, and no view of it stays open", async () => {
+test("Backup source: a backup contains the whole catalog, and leaves no view open", async () => {
   const { catalog, source, views } = sourceOf(10);
   const content = await contentOf(await piecesOf(source));
   assert.deepEqual(await rowsOf(content.catalog), await rowsOf(catalog));
   assert.equal(views.open, 0);
 });
 
-test("Backup source: it has what was applied by the end of its barrier", async () => {
+test("Backup source: a backup includes everything applied by the end of its read barrier", async () => {
   const clientId = newClientId();
   const { catalog, meta, source } = sourceOf(5, async () => {
     const registered = commandEntry(7, registerClient(clientId));
@@ -49,7 +49,7 @@ test("Backup source: it has what was applied by the end of its barrier", async (
   assert.equal(readClient(content.catalog, clientId)?.clientId, clientId);
 });
 
-test("Backup source: a second one does not wait, it is refused; one given up in the middle makes room", async () => {
+test("Backup source: a concurrent backup is refused instead of queued, and abandoning the first allows the next", async () => {
   const { source, views } = sourceOf(10);
   const first = source.read();
   await first.next();
@@ -59,7 +59,7 @@ test("Backup source: a second one does not wait, it is refused; one given up in 
   assert.ok((await piecesOf(source)).length > 0);
 });
 
-test("Backup source: without a majority there is no backup, and the next attempt is free to come", async () => {
+test("Backup source: a backup fails without a majority, and does not block the next attempt", async () => {
   let isAlone = true;
   const { source, views } = sourceOf(1, async () => {
     if (isAlone) throw new DepositoError("no-quorum", "no majority answered");

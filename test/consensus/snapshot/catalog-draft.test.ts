@@ -24,7 +24,7 @@ const founding = foundingOf("n1");
 const [self] = founding.members;
 const rowCount = 1200;
 
-/** The value of each row that a catalog has, as one number. */
+/** The rows of a catalog: for each row number, the byte that fills its value. */
 type Values = ReadonlyMap<number, number>;
 
 function catalogOf(values: Values): MapCatalog {
@@ -58,7 +58,7 @@ function serve(catalog: MapCatalog) {
   return { server, sent };
 }
 
-/** What one node has after it has pulled a catalog from `sources`, in their order. */
+/** Pulls a catalog from `sources`, in their order, and returns it. */
 async function pulled(
   sources: ReadonlyMap<NodeId, (at: SnapshotCursor | undefined) => Promise<SnapshotChunk>>,
   currentCatalog?: CatalogReader,
@@ -67,7 +67,7 @@ async function pulled(
   const installer: Partial<CatalogInstaller> = {
     range: (bounds) => made.range(bounds),
     write: async (writes) => made.write(writes),
-    cancel: async () => assert.fail("what was pulled is thrown away"),
+    cancel: async () => assert.fail("the pulled catalog was discarded"),
   };
   assert.ok(self);
   await pullSnapshot({
@@ -94,7 +94,7 @@ const rowsOf = (catalog: MapCatalog) => catalog.range({ ...allRowsRange, limit: 
 const gone = () => new DepositoError("peer-unreachable", "gone");
 const all: Values = new Map(Array.from({ length: rowCount }, (_, at) => [at, 0]));
 
-test("Pulling a catalog: where its source dies, another one sends only what it has not sent", async () => {
+test("Pulling a catalog: if the source dies, the next source sends only the remaining rows", async () => {
   const [first, second] = [serve(catalogOf(all)), serve(catalogOf(new Map([...all, [17, 1]])))];
   let chunks = 0;
   await pulled(
@@ -104,17 +104,17 @@ test("Pulling a catalog: where its source dies, another one sends only what it h
     ]),
   );
   assert.ok(first.sent.bytes > 1_400_000);
-  // The first answer is sent before anything is told.
+  // The first chunk is sent before the receiver has reported which rows it has.
   assert.ok(second.sent.bytes < 300_000 + 600_000 + 10_000, `${second.sent.bytes} bytes were sent`);
 });
 
-test("Pulling a catalog: a node that has an older one is sent what has changed since", async () => {
+test("Pulling a catalog: a node with an older catalog receives only the changes", async () => {
   const { server, sent } = serve(catalogOf(new Map([...all, [17, 1], [900, 1]])));
   await pulled(new Map([[n2, (at) => server.chunk("n1" as NodeId, at)]]), catalogOf(all));
   assert.ok(sent.bytes < 300_000 + 20_000, `${sent.bytes} bytes were sent`);
 });
 
-test("Pulling a catalog: a node whose disk does not show its older one is sent all rows", async () => {
+test("Pulling a catalog: a node whose older catalog is unreadable receives all rows", async () => {
   const wanted = catalogOf(all);
   const { server } = serve(wanted);
   const present: CatalogReader = {
@@ -125,12 +125,12 @@ test("Pulling a catalog: a node whose disk does not show its older one is sent a
   assert.deepEqual(await rowsOf(made), await rowsOf(wanted));
 });
 
-test("Pulling a catalog: whatever a node had before, and wherever a source died, it has the rows of the last one", async () => {
+test("Pulling a catalog: the result equals the last source, for any previous catalog and any point of failure", async () => {
   const values = fc
     .array(fc.tuple(fc.nat(rowCount), fc.option(fc.nat(3), { nil: undefined })), { maxLength: 40 })
     .map((changes) => {
       const changed = new Map(all);
-      // Each change is one of a few neighbours.
+      // Each change affects five adjacent rows.
       for (const [at, value] of changes)
         for (let next = at; next < at + 5; next++) {
           if (value === undefined) changed.delete(next);
@@ -151,7 +151,7 @@ test("Pulling a catalog: whatever a node had before, and wherever a source died,
       );
       const wanted = [one, two].map(catalogOf);
       const rows = await rowsOf(made);
-      // With enough answers the first source has sent all.
+      // If the first source survives long enough, it sends the whole catalog.
       assert.deepEqual(rows, await rowsOf(wanted[chunks <= dies ? 0 : 1] as MapCatalog));
     }),
     { numRuns: examples(15, 200) },

@@ -8,11 +8,11 @@ import { metricValue } from "../../support/metric-value.ts";
 import { leaveOneBehind, others, register, registerMany, snapshotsInstalled } from "../support/clients.ts";
 import { ReplicationGroup, slowTimings } from "../support/replication-group.ts";
 
-/** A log so short, and chunks so small, that some hundred clients take a snapshot of several chunks. */
+/** A short log and small chunks, so that a few hundred clients require a snapshot of several chunks. */
 const short = { syncEveryEntries: 16, keepEntries: 8, snapshots: { chunkBytes: 64 << 10, pageRows: 32 } };
 
 describe("replicated catalog: snapshots", () => {
-  test("a node that is behind the trimmed log pulls a snapshot beside its catalog, and begins anew on it", async (t) => {
+  test("a node behind the trimmed log pulls a snapshot next to its catalog, and restarts on it", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short);
     const leader = await group.leader();
     const [behind, coordinator] = others(group, leader.id);
@@ -27,15 +27,15 @@ describe("replicated catalog: snapshots", () => {
     const switches: LogIndex[] = [];
     group.onSwitch = () => void switches.push(former.applied);
     group.reconnect(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= coordinator.replicated.applied);
-    assert.deepEqual(switches, [before], "what it had was used until it stopped");
+    await group.until("the node has caught up", () => behind.replicated.applied >= coordinator.replicated.applied);
+    assert.deepEqual(switches, [before], "the old catalog was in use until the node stopped");
     await assert.rejects(waiting, (error) => hasCode(error, "no-quorum"));
     assert.equal(behind.replicated.isInstalling, false);
     const clientId = await register(behind);
     await coordinator.replicated.barrier();
     assert.ok(readClient(coordinator.replicated.catalog, clientId));
     assert.match(await behind.metrics.metrics(), /deposito_snapshots_installed_total 1\n/);
-    // What it installed and logged since is what it starts from.
+    // The node restarts from the installed snapshot and the entries logged since.
     await group.stop(behind.id);
     const back = await group.startNode(behind.id);
     assert.ok(back.replicated.applied > 200);
@@ -43,7 +43,7 @@ describe("replicated catalog: snapshots", () => {
     assert.ok(readClient(back.replicated.catalog, clientId));
   });
 
-  test("the snapshot comes from a follower, and is of use although the leader's log goes on meanwhile", async (t) => {
+  test("the snapshot comes from a follower, and stays usable while the leader's log grows", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     const asked = new Set<NodeId>();
@@ -57,13 +57,13 @@ describe("replicated catalog: snapshots", () => {
       if (at !== undefined) await registerMany(leader, 200);
     };
     group.reconnect(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.deepEqual([...asked], [others(group, leader.id).find(({ id }) => id !== behind.id)?.id]);
     assert.equal(await snapshotsInstalled(behind), 1);
     assert.deepEqual([...shown], ["first: 0 served, 1 installed", "next: 1 served, 1 installed"]);
   });
 
-  test("a leader does not keep its log for ever: a node that is too slow for that starts over, and gets there", async (t) => {
+  test("log retention is bounded: a node that pulls too slowly starts over, and then catches up", async (t) => {
     const group = await ReplicationGroup.start(
       t,
       3,
@@ -77,12 +77,12 @@ describe("replicated catalog: snapshots", () => {
       else if (begun === 1) await registerMany(leader, 200);
     };
     group.reconnect(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.equal(begun, 2);
     await register(behind);
   });
 
-  test("a change of leader does not begin a transfer anew: every node has kept its log for it", async (t) => {
+  test("a leader change does not restart a transfer, because every node has retained its log for it", async (t) => {
     const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     let begun = 0;
@@ -96,11 +96,11 @@ describe("replicated catalog: snapshots", () => {
       await group.until("another node leads", () => next.replicated.raft().role === "leader");
     };
     group.reconnect(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.deepEqual([begun, await snapshotsInstalled(behind)], [1, 1]);
   });
 
-  test("without room for two catalogs the outdated one goes first, but not before a majority of others has all of it", async (t) => {
+  test("without space for two catalogs the outdated one is discarded first, but only once a majority of others has its data", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 40);
     const third = others(group, leader.id).find(({ id }) => id !== behind.id);
@@ -111,24 +111,27 @@ describe("replicated catalog: snapshots", () => {
     group.onChunk = (_from, at) => void (at === undefined && (begun += 1));
     await group.stop(third.id);
     group.reconnect(behind.id);
-    await group.until("it has tried", () => begun >= 3);
-    assert.equal(behind.replicated, former, "it may have the only other copy of what the leader has");
+    await group.until("the node has tried three times", () => begun >= 3);
+    assert.equal(behind.replicated, former, "it may hold the only other copy of the leader's data");
     assert.equal(readMeta(behind.replicated.catalog).applied.index, before);
     group.isAtConfiguredAddress = () => false;
     await group.startNode(third.id);
-    await group.until("others have all", () => group.node(third.id).replicated.applied >= leader.replicated.applied);
+    await group.until(
+      "the other nodes have caught up",
+      () => group.node(third.id).replicated.applied >= leader.replicated.applied,
+    );
     const tried = begun;
     let ended = 0;
     group.onSwitch = () => void (ended += 1);
-    await group.until("it has tried again", () => begun >= tried + 2);
-    assert.equal(ended, 0, "without a catalog it would find none of them any more");
+    await group.until("the node has tried again", () => begun >= tried + 2);
+    assert.equal(ended, 0, "without a catalog it could not find its peers");
     group.isAtConfiguredAddress = () => true;
-    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.notEqual(behind.replicated, former);
     await register(behind);
   });
 
-  test("a disk that does not show its room for a moment ends no node", async (t) => {
+  test("a transient failure to read the free space is not fatal", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 40);
     const { fatal } = behind;
@@ -138,11 +141,11 @@ describe("replicated catalog: snapshots", () => {
       return true;
     };
     group.reconnect(behind.id);
-    await group.until("it has caught up", () => behind.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
     assert.deepEqual([asked, fatal], [2, []]);
   });
 
-  test("two nodes are behind at once, and both catch up while changes go on", async (t) => {
+  test("two lagging nodes both catch up under load", async (t) => {
     const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const leader = await group.leader();
     const [one, two] = others(group, leader.id);
@@ -157,7 +160,7 @@ describe("replicated catalog: snapshots", () => {
     for (const node of [one, two]) assert.ok((await snapshotsInstalled(node)) >= 1);
   });
 
-  test("a source that stops in the middle is left for another one, a receiver that stops starts over", async (t) => {
+  test("a source that stops mid-transfer is replaced by another, and a receiver that stops starts over", async (t) => {
     const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
     const sources: NodeId[] = [];
@@ -176,11 +179,11 @@ describe("replicated catalog: snapshots", () => {
     await group.stop(behind.id);
     group.onChunk = () => undefined;
     const back = await group.startNode(behind.id);
-    await group.until("it has caught up", () => back.replicated.applied >= leader.replicated.applied);
+    await group.until("the node has caught up", () => back.replicated.applied >= leader.replicated.applied);
     await register(back);
   });
 
-  test("the log is kept for a node that is pulling a snapshot, so that it can go on after it", async (t) => {
+  test("the log is retained for a node that is pulling a snapshot, so that it can continue from there", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short);
     const leader = await group.leader();
     const first = await leader.replicated.snapshots.chunk("n9" as NodeId, undefined);

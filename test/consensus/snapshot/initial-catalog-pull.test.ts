@@ -17,7 +17,7 @@ import { commandEntries, commandEntry, foundingOf, member } from "../support/nod
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
 
-/** A node without a catalog, whose peers answer as `answers` say. */
+/** Starts a pull on a node without a catalog. Each peer fails with its error in `answers`. */
 function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
   const clock = new ManualClock();
   const { logger, messages } = recordingLogger(atLeast === 0 ? "info" : "error");
@@ -49,7 +49,7 @@ function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-test("First catalog: a node that may still get one waits, and tells what the others answered", async () => {
+test("Initial catalog pull: the node waits while a peer may still have a catalog, and reports the peers' errors", async () => {
   const none = new DepositoError("no-catalog", "node n2 has none itself");
   const { first, said, clock, ended } = seeking(
     new Map([
@@ -59,7 +59,7 @@ test("First catalog: a node that may still get one waits, and tells what the oth
   );
   await turn();
   assert.deepEqual(first.reasons, [
-    "this node has no usable catalog and waits for one from a peer",
+    "this node has no usable catalog and is waiting for one from a peer",
     "node n2 has none itself",
   ]);
   clock.advance(5000);
@@ -69,31 +69,31 @@ test("First catalog: a node that may still get one waits, and tells what the oth
   await ended();
 });
 
-test("First catalog: where every other node has said that it has none, this one says so and what to do", async () => {
+test("Initial catalog pull: if no peer has a catalog, the node reports that and what to do", async () => {
   const answers = new Map([n2, n3].map((id) => [id, new DepositoError("no-catalog", `node ${id} has none itself`)]));
   const { first, said, asked, clock, ended } = seeking(answers);
   await turn();
   assert.deepEqual(said, []);
   clock.advance(5000);
   await turn();
-  assert.match(said.join("\n"), /^no node of the group has a usable catalog\. .*docs\/operations\.md$/);
+  assert.match(said.join("\n"), /^no node of the cluster has a usable catalog\. .*docs\/operations\.md$/);
   assert.deepEqual(first.reasons.slice(1), ["node n2 has none itself", "node n3 has none itself"]);
   for (let round = 0; round < 10; round += 1) {
     clock.advance(5000);
     await turn();
   }
-  assert.equal(said.length, 1, "once a minute, though it goes on asking");
+  assert.equal(said.length, 1, "logged once a minute, although the retries continue");
   assert.ok(asked.length > 5);
   answers.set(n3, new DepositoError("peer-unreachable", "node n3 does not answer"));
   for (let round = 0; round < 4; round += 1) {
     clock.advance(5000);
     await turn();
   }
-  assert.match(first.reasons[0] ?? "", /waits for one from a peer/);
+  assert.match(first.reasons[0] ?? "", /is waiting for one from a peer/);
   await ended();
 });
 
-test("First catalog: a node that was removed before it had one says that it must be added; one that had one waits on", async () => {
+test("Initial catalog pull: a node removed before its first catalog asks to be added; one that had a catalog keeps waiting", async () => {
   const nonMember = new DepositoError("not-a-member", "this incarnation of node n1 is not a member");
   const answers = new Map([
     [n2, nonMember],
@@ -101,27 +101,27 @@ test("First catalog: a node that was removed before it had one says that it must
   ]);
   const blank = seeking(answers, 0);
   await turn();
-  assert.match(blank.first.reasons[0] ?? "", /^not in the group any more: add this node with POST .*"id":"n1"/);
+  assert.match(blank.first.reasons[0] ?? "", /^not in the cluster any more: add this node with POST .*"id":"n1"/);
   assert.ok(blank.said.some((line) => line.includes("add this node with POST")));
   await blank.ended();
   const former = seeking(answers, 5);
   await turn();
   assert.match(
     former.first.reasons[0] ?? "",
-    /waits for one from a peer/,
-    "for one that took part there is no way back",
+    /is waiting for one from a peer/,
+    "a node that has taken part cannot simply be added again",
   );
   await former.ended();
 });
 
-test("First catalog: a node without peers has no node to ask", async () => {
+test("Initial catalog pull: a node without peers reports that there is no usable catalog", async () => {
   const { first, said, ended } = seeking(new Map());
-  assert.match(first.reasons[0] ?? "", /no node of the group has a usable catalog/);
+  assert.match(first.reasons[0] ?? "", /no node of the cluster has a usable catalog/);
   assert.equal(said.length, 1);
   await ended();
 });
 
-/** Pulls the catalog of a group that has applied `applied`, for a node whose log has `logged`, all of it committed. */
+/** Pulls the catalog of a cluster that has applied `applied`, for a node whose log holds `logged`, all committed. */
 async function pullWith(
   logged: readonly Entry[],
   applied: readonly Entry[],
@@ -147,7 +147,7 @@ async function pullWith(
     self,
     peers: { snapshotChunk: (_from, at) => source.chunk(self.id, at) },
     sources: () => [n2],
-    createInstaller: () => Promise.reject(new Error("it is written")),
+    createInstaller: () => Promise.reject(new Error("the install started")),
     minIndex: () => logIndex(1),
     lastCommand: await lastCommittedCommand({ recovered, read: async () => logged }, commandWindowEntries),
     clock,
@@ -156,16 +156,16 @@ async function pullWith(
   }).pull();
 }
 
-test("First catalog: of a group that lacks the last command in this node's log, none is taken", async () => {
+test("Initial catalog pull: a catalog that lacks the last command in this node's log is refused", async () => {
   const entries = commandEntries(2, 9);
   const last = commandEntry(10);
   await assert.rejects(pullWith([...entries, last], [...entries, commandEntry(10)]), (error) =>
     hasCode(error, "data-directory-foreign"),
   );
-  await assert.rejects(pullWith([...entries, last], [...entries, last, commandEntry(11)]), /it is written/);
+  await assert.rejects(pullWith([...entries, last], [...entries, last, commandEntry(11)]), /the install started/);
 });
 
-test("First catalog: a node that has not applied as much yet has lost nothing, and is asked again", async () => {
+test("Initial catalog pull: a source that only lags behind is not treated as data loss, and is retried", async () => {
   const entries = commandEntries(2, 9);
   const stop = new AbortController();
   const pulled = pullWith([...entries, commandEntry(10)], entries, stop);
@@ -175,8 +175,8 @@ test("First catalog: a node that has not applied as much yet has lost nothing, a
   await assert.rejects(pulled, /enough/);
 });
 
-test("First catalog: a command that stands in the log twice counts where it was decided", async () => {
+test("Initial catalog pull: a command that is in the log twice counts at the index where it was decided", async () => {
   const entries = commandEntries(2, 9);
   const last = { ...(entries[7] as Entry), index: logIndex(10) };
-  await assert.rejects(pullWith([...entries, last], [...entries, last]), /it is written/);
+  await assert.rejects(pullWith([...entries, last], [...entries, last]), /the install started/);
 });

@@ -22,7 +22,7 @@ import { commandEntry, foundingOf, registerClient, temporaryFolder, withDisk } f
 
 const [n2, n3] = ["n2", "n3"] as NodeId[] as [NodeId, NodeId];
 const puller = "n4" as NodeId;
-const clients = 400; // some 120 KiB of rows: two chunks
+const clients = 400; // about 120 KiB of rows: two chunks
 const limits = { chunkBytes: 80 << 10, pageRows: 64 };
 
 type Answer = (
@@ -31,7 +31,7 @@ type Answer = (
   honest: () => Promise<SnapshotChunk>,
 ) => Promise<SnapshotChunk>;
 
-/** A source with a catalog of two chunks, an empty receiver, and what stands between them. */
+/** Sets up a source with a catalog of two chunks and an empty receiver. `answer` intercepts each chunk request. */
 async function pulling(
   scope: TestContext,
   answer: Answer,
@@ -115,7 +115,7 @@ function unreachable(): DepositoError {
 }
 
 describe("pulling a snapshot", () => {
-  test("all chunks of one source make the same catalog, which is not seen before it is complete", async (t) => {
+  test("the chunks of one source reproduce its catalog, which is not visible until it is complete", async (t) => {
     await pulling(
       t,
       (_from, _at, honest) => honest(),
@@ -132,7 +132,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a source that does not list this membership of the node is passed over: it may lag behind", async (t) => {
+  test("a source that does not list this incarnation of the node is skipped, because it may lag behind", async (t) => {
     await pulling(
       t,
       (_from, _at, honest) => honest(),
@@ -148,7 +148,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a node that is too old for the group says so at once, and keeps the catalog that it has", async (t) => {
+  test("a node that is too old for the cluster fails immediately and keeps its catalog", async (t) => {
     const isOf = (row: Row, key: Uint8Array) => keyText(row.key) === keyText(key);
     const ofNextRelease = (row: Row): Row => {
       if (isOf(row, levelKey)) return { ...row, value: encodeLevel(currentLevel + 1) };
@@ -157,7 +157,7 @@ describe("pulling a snapshot", () => {
     await pulling(
       t,
       async (from, _at, honest) => {
-        assert.equal(from, n2, "another source is asked");
+        assert.equal(from, n2, "no other source should be queried");
         const chunk = await honest();
         return { ...chunk, rows: chunk.rows.map(ofNextRelease) };
       },
@@ -169,7 +169,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a transfer that breaks goes on where it stood, with the same source", async (t) => {
+  test("an interrupted transfer resumes at the same position, with the same source", async (t) => {
     let breaks = 0;
     await pulling(
       t,
@@ -184,7 +184,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a source that is away for some seconds is waited for", async (t) => {
+  test("a source that is unreachable for a few seconds is waited for", async (t) => {
     const clock = new AutoAdvancingClock();
     let brokeMs: number | undefined;
     await pulling(
@@ -202,7 +202,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("what is needed may grow meanwhile: a newer one takes the place of a snapshot that was begun too early", async (t) => {
+  test("if the required index grows during a transfer, a newer snapshot replaces the outdated one", async (t) => {
     let needed = logIndex(2);
     await pulling(
       t,
@@ -218,14 +218,14 @@ describe("pulling a snapshot", () => {
           transfers.map(({ result, sizeBytes }) => [result, sizeBytes > limits.chunkBytes]),
           [
             ["failed", true],
-            ["complete", false], // the rest
+            ["complete", false], // only the remaining rows
           ],
         );
       },
     );
   });
 
-  test("a source that dies for good is left for another, which goes on with the same catalog", async (t) => {
+  test("a source that stays down is replaced by another, which continues the same partial catalog", async (t) => {
     await pulling(
       t,
       async (from, at, honest) => {
@@ -242,7 +242,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("while no source answers, nothing is made on disk", async (t) => {
+  test("nothing is created on disk while no source responds", async (t) => {
     let failures = 0;
     await pulling(
       t,
@@ -263,7 +263,7 @@ describe("pulling a snapshot", () => {
 
   const wrong: readonly (readonly [string, (chunk: SnapshotChunk) => SnapshotChunk])[] = [
     [
-      "a row is another than its digest says",
+      "a row does not match the digest",
       (chunk) => ({
         ...chunk,
         rows: chunk.rows.map((row, at) =>
@@ -274,13 +274,13 @@ describe("pulling a snapshot", () => {
     ["a row is missing", (chunk) => ({ ...chunk, rows: chunk.rows.slice(1) })],
     ["the meta row is missing", (chunk) => (chunk.last ? { ...chunk, rows: chunk.rows.slice(0, -1) } : chunk)],
     [
-      "the source has begun another snapshot meanwhile",
+      "the source started another snapshot during the transfer",
       (chunk) => (chunk.last ? { ...chunk, session: "another" } : chunk),
     ],
-    ["a chunk is empty and not the last", (chunk) => ({ ...chunk, rows: [], last: false })],
+    ["a chunk other than the last is empty", (chunk) => ({ ...chunk, rows: [], last: false })],
   ];
   for (const [what, change] of wrong)
-    test(`refused, and pulled from another source: ${what}`, async (t) => {
+    test(`a bad snapshot is refused and pulled from another source: ${what}`, async (t) => {
       await pulling(
         t,
         async (from, _at, honest) => (from === n2 ? change(await honest()) : honest()),
@@ -292,7 +292,7 @@ describe("pulling a snapshot", () => {
       );
     });
 
-  test("a snapshot older than what is needed is refused with its first chunk", async (t) => {
+  test("a snapshot older than the required index is refused at its first chunk", async (t) => {
     const stop = new AbortController();
     await pulling(
       t,
@@ -308,7 +308,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("an abort ends it at once, though the source never answers, and leaves nothing on disk", async (t) => {
+  test("an abort stops the pull immediately, even if the source never responds, and leaves nothing on disk", async (t) => {
     const stop = new AbortController();
     await pulling(
       t,
@@ -324,7 +324,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a failed write of the own disk is not tried again", async (t) => {
+  test("a failed write to the local disk is not retried", async (t) => {
     await pulling(
       t,
       (_from, _at, honest) => honest(),
@@ -340,7 +340,7 @@ describe("pulling a snapshot", () => {
     );
   });
 
-  test("a client of the pulled catalog is one of the source's", async (t) => {
+  test("a client registered on the source exists in the pulled catalog", async (t) => {
     await pulling(
       t,
       (_from, _at, honest) => honest(),

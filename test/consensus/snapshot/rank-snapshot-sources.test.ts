@@ -6,7 +6,7 @@ import { nodeStatus } from "../../support/node-status.ts";
 
 const members = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 
-/** The order in which `self` asks, when the nodes have applied so much; below zero: they are down. */
+/** The order in which `self` tries its sources, given each node's applied index. A negative index means down. */
 function order(self: string, leader: string | undefined, applied: Readonly<Record<string, number>>): string {
   const sources = rankSnapshotSources({
     self: self as NodeId,
@@ -23,16 +23,16 @@ function order(self: string, leader: string | undefined, applied: Readonly<Recor
   return sources.join(" ");
 }
 
-test("Snapshot sources: followers that have applied enough come first, the leader after them, the others last", () => {
+test("Snapshot sources: followers that have applied enough come first, then the leader, then the rest", () => {
   assert.equal(order("n5", "n1", { n1: 200, n2: 99, n3: 100, n4: -200 }), "n3 n1 n2 n4");
 });
 
-test("Snapshot sources: with no other node known to be of use, the leader is asked first", () => {
+test("Snapshot sources: the leader comes first if no other node is known to have applied enough", () => {
   assert.equal(order("n2", "n3", {}), "n3 n4 n5 n1");
   assert.equal(order("n2", undefined, {}), "n3 n4 n5 n1");
 });
 
-test("Snapshot sources: two who need one at the same time choose different sources", () => {
+test("Snapshot sources: two nodes that pull at the same time choose different sources", () => {
   const applied = { n1: 200, n2: 200, n3: 200 };
   assert.equal(order("n4", "n1", applied), "n2 n3 n1 n5");
   assert.equal(order("n2", "n1", { n1: 200, n3: 200, n4: 200, n5: 200 }), "n3 n4 n5 n1");

@@ -24,7 +24,7 @@ class MemoryCatalog {
   open = 0;
   /** Awaited before each page is read. */
   beforeRange: () => Promise<void> = async () => {};
-  /** Thrown by whatever closes a snapshot. */
+  /** If set, closing a snapshot throws this error. */
   refuseToClose: Error | undefined;
 
   constructor(count: number, valueBytes: number) {
@@ -82,7 +82,7 @@ function cursorAfter(chunk: SnapshotChunk): SnapshotCursor {
   return { session: chunk.session, after: last.key };
 }
 
-test("Snapshots: chunks of about 1 MiB bring every row once, in key order, the meta row last", async () => {
+test("Snapshots: chunks of about 1 MiB contain every row once, in key order, with the meta row last", async () => {
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { server } = serve(catalog);
   const chunks = [await server.chunk(n2, undefined)];
@@ -116,7 +116,7 @@ test("Snapshots: a chunk of large rows ends with the row that fills it, so that 
   assert.equal(second.last, true);
 });
 
-test("Snapshots: a chunk asked for again is the same, though the catalog went on", async () => {
+test("Snapshots: a chunk that is requested again is identical, even if the catalog has changed", async () => {
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { server } = serve(catalog);
   const first = await server.chunk(n2, undefined);
@@ -125,7 +125,7 @@ test("Snapshots: a chunk asked for again is the same, though the catalog went on
   assert.deepEqual(await server.chunk(n2, cursorAfter(first)), second);
 });
 
-test("Snapshots: an unknown session begins anew from the start, under another name", async () => {
+test("Snapshots: an unknown session restarts from the first row, with a new session id", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { server } = serve(catalog);
   const chunk = await server.chunk(n2, { session: "ff".repeat(16), after: Buffer.of(0x90) });
@@ -133,14 +133,14 @@ test("Snapshots: an unknown session begins anew from the start, under another na
   assert.equal(chunk.rows.length, 11);
 });
 
-test("Snapshots: an empty rest is the last chunk", async () => {
+test("Snapshots: if no rows remain, an empty last chunk is returned", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { server } = serve(catalog);
   const chunk = await server.chunk(n2, cursorAfter(await server.chunk(n2, undefined)));
   assert.deepEqual([chunk.rows.length, chunk.last], [0, true]);
 });
 
-test("Snapshots: at most two views are open; a third is refused until one was quiet for a while", async () => {
+test("Snapshots: at most two views are open; a third is refused until one has been idle for a while", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { clock, server } = serve(catalog);
   const first = await server.chunk(n2, undefined);
@@ -149,12 +149,12 @@ test("Snapshots: at most two views are open; a third is refused until one was qu
   clock.advance(3_000);
   await server.chunk(n2, cursorAfter(first));
   clock.advance(3_000);
-  await server.chunk(n4, undefined); // in place of the second, which was not asked for in 6 s
+  await server.chunk(n4, undefined); // evicts the second session, which has been idle for 6 s
   assert.equal(catalog.open, 2);
   assert.equal((await server.chunk(n2, cursorAfter(first))).session, first.session);
 });
 
-test("Snapshots: a peer that begins anew gives up its former session, so that it stands in no other's way", async () => {
+test("Snapshots: a peer that starts over loses its previous session, so that it does not block other peers", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { server } = serve(catalog);
   const first = await server.chunk(n2, undefined);
@@ -165,7 +165,7 @@ test("Snapshots: a peer that begins anew gives up its former session, so that it
   assert.notEqual((await server.chunk(n2, cursorAfter(second))).session, second.session);
 });
 
-test("Snapshots: two who begin at once do not open a third view", async () => {
+test("Snapshots: two peers that start concurrently do not open a third view", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { clock, server } = serve(catalog);
   await server.chunk(n2, undefined);
@@ -175,7 +175,7 @@ test("Snapshots: two who begin at once do not open a third view", async () => {
   assert.equal(catalog.open, 2);
 });
 
-test("Snapshots: a session that is not asked for is closed after a minute", async () => {
+test("Snapshots: an idle session is closed after a minute", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { clock, server } = serve(catalog);
   const chunk = await server.chunk(n2, undefined);
@@ -187,7 +187,7 @@ test("Snapshots: a session that is not asked for is closed after a minute", asyn
   assert.equal(catalog.open, 0);
 });
 
-test("Snapshots: a view that fails is closed, and the failure told", async () => {
+test("Snapshots: a view that fails is closed, and the error is returned", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { server } = serve(catalog);
   catalog.beforeRange = async () => {
@@ -197,18 +197,18 @@ test("Snapshots: a view that fails is closed, and the failure told", async () =>
   assert.equal(catalog.open, 0);
 });
 
-test("Snapshots: a view that does not close stands in no other's way, and ends nothing", async () => {
+test("Snapshots: a view that fails to close blocks no other session and does not crash the process", async () => {
   const catalog = new MemoryCatalog(10, 10);
   const { clock, server } = serve(catalog);
   const first = await server.chunk(n2, undefined);
   catalog.refuseToClose = new DepositoError("storage-failed", "closed already");
   clock.advance(60_000);
-  await new Promise(setImmediate); // where a rejection that was not taken would end the process
+  await new Promise(setImmediate); // an unhandled rejection would crash the process here
   assert.deepEqual(server.logDemands, []);
   assert.notEqual((await server.chunk(n2, cursorAfter(first))).session, first.session);
 });
 
-test("Snapshots: a chunk asked for again while it is still being read is read once, and answers both", async () => {
+test("Snapshots: concurrent requests for the same chunk share one read", async () => {
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { server, sent } = serve(catalog);
   const first = await server.chunk(n2, undefined);
@@ -231,7 +231,7 @@ test("Snapshots: closing the server closes every view", async () => {
   assert.equal(catalog.open, 0);
 });
 
-test("Snapshots: every chunk says what the view shows, and the node that pulls it will need the log after that", async () => {
+test("Snapshots: every chunk carries the view's applied index, and the log after it is retained for the receiver", async () => {
   const catalog = new MemoryCatalog(3_000, 1_000);
   const { clock, server, sent } = serve(catalog);
   assert.deepEqual(server.logDemands, []);

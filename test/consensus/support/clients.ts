@@ -1,3 +1,5 @@
+/** Helpers that fill the log of a `ReplicationGroup` by registering clients, and that make a follower lag behind. */
+
 import assert from "node:assert/strict";
 import { type ClientId, type NodeId, newClientId, type Sha256 } from "../../../node/base/ids.ts";
 import { metricValue } from "../../support/metric-value.ts";
@@ -22,7 +24,10 @@ export function others(group: ReplicationGroup, id: NodeId): readonly RunningNod
   return group.nodes.filter((node) => node.id !== id);
 }
 
-/** A leader, and a follower that needs a snapshot as soon as it is reachable again: of several chunks where `count` is large. */
+/**
+ * Returns the leader and a disconnected follower that will need a snapshot when it reconnects. A large `count` makes
+ * the snapshot span several chunks.
+ */
 export async function leaveOneBehind(group: ReplicationGroup, count: number) {
   const leader = await group.leader();
   const [behind] = others(group, leader.id);
@@ -35,10 +40,10 @@ export async function leaveOneBehind(group: ReplicationGroup, count: number) {
   await Promise.all(registering);
   await registerMany(leader, 20);
   const sources = others(group, behind.id);
-  await group.until("the others have it all", () =>
+  await group.until("the other nodes have caught up", () =>
     sources.every(({ replicated }) => replicated.applied === leader.replicated.applied),
   );
-  // On a busy machine a node that is not cut off may have taken over meanwhile.
+  // On a busy machine, another connected node may have become leader in the meantime.
   return { leader: await group.leader(), behind };
 }
 

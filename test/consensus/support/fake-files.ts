@@ -1,3 +1,5 @@
+/** Creates file records without blobs, so that tests can check replica placement without the service layer. */
+
 import assert from "node:assert/strict";
 import {
   type BlobId,
@@ -19,7 +21,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 import { registerClient } from "./node-disk.ts";
 import type { ReplicationGroup } from "./replication-group.ts";
 
-/** A node, as far as files are concerned. */
+/** The parts of a node that `FakeFiles` uses. */
 interface CatalogNode {
   readonly id: NodeId;
   readonly replicated: Replication;
@@ -33,7 +35,7 @@ async function register(node: CatalogNode): Promise<ClientId> {
   return clientId;
 }
 
-/** Files whose bytes no node has: nodes answer for them as if they had. */
+/** Files whose bytes exist nowhere. Nodes report their replicas as if they had stored them. */
 export class FakeFiles {
   readonly #coordinator: CatalogNode;
   readonly #clientId: ClientId;
@@ -53,7 +55,7 @@ export class FakeFiles {
     const epochs = new Map(this.#coordinator.replicated.members().map(({ id, life: epoch }) => [id, epoch]));
     const copies = holders.map((node): Copy => {
       const epoch = epochs.get(node);
-      assert.ok(epoch, `${node} is no member`);
+      assert.ok(epoch, `${node} is not a member`);
       return { node, life: epoch, staged: staged(++this.#staged) };
     });
     const outcome = await this.#coordinator.replicated.propose({
@@ -81,27 +83,30 @@ export class FakeFiles {
     return record;
   }
 
-  /** Present holders as `n1`, missing ones as `n1?`. */
+  /** Lists present holders as `n1`, missing ones as `n1?`. */
   holders(name: string): string {
     const texts = this.record(name).holders.map(({ node, state }) => (state === "present" ? node : `${node}?`));
     return texts.sort().join(" ");
   }
 
-  /** What depots do at the end of a removal, who can prove replicas: once only doomed ones are left on `node`, they are forgotten. */
+  /**
+   * Waits until `node` has only pending deletions, then forgets them. At the end of a real removal the service does
+   * this, since it can verify replicas.
+   */
   async forgetDoomed(group: Pick<ReplicationGroup, "until">, node: NodeId): Promise<void> {
     const { replicated } = this.#coordinator;
-    await group.until(`all that ${node} has is doomed`, () => {
+    await group.until(`${node} has only pending deletions`, () => {
       const rows = replicated.totals().nodes.get(node);
       return rows !== undefined && rows.doomed > 0 && rows.present + rows.missing === 0;
     });
     const epoch = replicated.members().find(({ id }) => id === node)?.life;
-    assert.ok(epoch, `${node} is no member`);
+    assert.ok(epoch, `${node} is not a member`);
     const rows = await replicated.catalog.range({ ...taskRange(node, undefined), limit: 10_000 });
     const blobIds = rows.map((row) => taskOfRow(row).blob.blobId);
     await replicated.propose({ type: "forget-replicas", node, life: epoch, blobIds });
   }
 
-  /** From now on the node makes what it is asked for. */
+  /** Makes `node` report every replica that is assigned to it as created. */
   serveTasksOn(node: CatalogNode): void {
     const { replicated } = node;
     const reportMade = (row: TaskRow) => {
@@ -114,10 +119,10 @@ export class FakeFiles {
         position: nextPosition(),
         reports: [report],
       });
-      made.catch(() => undefined); // the group may be stopped while this is on its way
+      made.catch(() => undefined); // the group may stop while this is in flight
     };
     replicated.onLocalTasks((rows) => rows.forEach(reportMade));
-    // And what was asked of it before.
+    // Also handle the replicas that were assigned earlier.
     const localTasks = { ...taskRange(node.id, undefined), limit: 10_000 };
     void replicated.catalog.range(localTasks).then((rows) => rows.map(taskOfRow).forEach(reportMade));
   }

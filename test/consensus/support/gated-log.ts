@@ -1,15 +1,17 @@
+/** A fake log store that lets a test decide when each write finishes, and whether it succeeds. */
+
 import { logIndex, term } from "../../../node/base/ids.ts";
 import type { Entry, LogPosition } from "../../../node/raft/types.ts";
 import type { LogStore } from "../../../node/storage/types.ts";
 
-/** One write of the log that a test lets succeed or fail. */
+/** A pending log write, which the test completes or fails. */
 export interface GatedWrite {
   readonly label: string;
   finish(): void;
   fail(error: unknown): void;
 }
 
-/** A log whose writes end when the test says so; `started` tells what was asked of it so far, in order. */
+/** A log whose writes stay pending until the test settles them. `started` lists all writes so far, in order. */
 export class GatedLog implements LogStore {
   readonly recovered: LogStore["recovered"] = {
     hardState: { term: term(1), votedFor: undefined },
@@ -24,16 +26,16 @@ export class GatedLog implements LogStore {
   readonly started: string[] = [];
   readonly #untaken: GatedWrite[] = [];
   readonly #waiters: ((write: GatedWrite) => void)[] = [];
-  /** What `read` answers. */
+  /** Supplies the result of `read`. */
   onRead: () => Promise<readonly Entry[]> = async () => [];
 
-  /** The oldest write that no test took yet, as soon as it begins. */
+  /** Resolves with the oldest write that the test has not taken yet, as soon as it starts. */
   next(): Promise<GatedWrite> {
     const write = this.#untaken.shift();
     return write === undefined ? new Promise((resolve) => this.#waiters.push(resolve)) : Promise.resolve(write);
   }
 
-  /** Lets the next write succeed; what it was. */
+  /** Completes the next write and returns its label. */
   async finishNext(): Promise<string> {
     const write = await this.next();
     write.finish();

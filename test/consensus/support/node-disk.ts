@@ -1,3 +1,5 @@
+/** Real data directories in temporary folders, and builders for the members and log entries that tests put in them. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,7 +26,7 @@ import { openDataDirectory } from "../../../node/storage/data-directory.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import type { CatalogStore, DataDirectory, OpenedStores } from "../../../node/storage/types.ts";
 
-/** A folder that goes away when `scope` ends. */
+/** Creates a folder that is deleted when `scope` ends. */
 export function temporaryFolder(scope: { after(end: () => void): void }): string {
   const folder = mkdtempSync(join(tmpdir(), "deposito-replication-"));
   scope.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -43,12 +45,12 @@ export function member(id: string): MemberInfo {
   };
 }
 
-/** The founding of a group of `ids`. */
+/** The founding of a cluster of `ids`. */
 export function foundingOf(...ids: readonly string[]): Founding {
   return createFounding("test", ids.map(member));
 }
 
-/** Opens the directory of one founding member, which is made where there is none, with what `createWrites` makes. */
+/** Opens the data directory of a founding member. A new directory is bootstrapped with `createWrites`. */
 export async function openNodeDirectory(
   path: string,
   founding: Founding,
@@ -65,7 +67,7 @@ export async function openNodeDirectory(
   return directory;
 }
 
-/** A directory in the life that `self` tells of, which belongs to no group yet. */
+/** Opens a directory that is claimed for the incarnation of `self` and belongs to no cluster yet. */
 export async function openBlankDirectory(
   path: string,
   self: Pick<MemberInfo, "id" | "incarnation">,
@@ -85,7 +87,7 @@ function openDirectory(path: string, nodeId: NodeId): Promise<DataDirectory> {
   });
 }
 
-/** One node's disk in use, for the length of `work`. */
+/** Opens one node's stores for the duration of `work`. */
 export async function withDisk<T>(
   path: string,
   founding: Founding,
@@ -116,7 +118,7 @@ export function commandEntry(
   return { index: logIndex(index), term: term(1), kind: "command", data: encodeProposal({ id, basis, command }) };
 }
 
-/** Commands that register clients, from `first` to `last`. */
+/** Commands that register clients, at the indexes `first` to `last`. */
 export function commandEntries(first: number, last: number): Entry[] {
   return Array.from({ length: last - first + 1 }, (_, at) => commandEntry(first + at));
 }

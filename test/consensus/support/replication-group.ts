@@ -1,3 +1,5 @@
+/** Runs a Raft group in one process, so that consensus can be tested without the service layer or the peer protocol. */
+
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +27,9 @@ import { nodeStatus } from "../../support/node-status.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { foundingOf, member, openBlankDirectory, openNodeDirectory, temporaryFolder } from "./node-disk.ts";
 
-/** One running node: its disk and its replicated catalog. They are others once it has begun anew on a fetched catalog. */
+/**
+ * A running node: its disk and its replicated catalog. The fields are replaced when it restarts on a pulled catalog.
+ */
 export interface RunningNode {
   readonly id: NodeId;
   readonly directory: DataDirectory;
@@ -33,20 +37,20 @@ export interface RunningNode {
   readonly replicated: ReplicatedCatalog;
   readonly supervisor: Supervisor;
   readonly metrics: ReturnType<typeof createMetrics>;
-  /** What was reported as fatal, and the first of it as a promise. */
+  /** The fatal errors reported so far. `died` resolves with the first. */
   readonly fatal: unknown[];
   readonly died: Promise<unknown>;
 }
 
 export const fastTimings: RaftSettings = { heartbeatMs: 30, electionTimeoutMs: 300 };
-/** For groups that keep all of one busy process to themselves, and shall keep their leader all the same. */
+/** For groups that keep the process busy and must not lose their leader because of that. */
 export const slowTimings: RaftSettings = { heartbeatMs: 100, electionTimeoutMs: 3000 };
 /** Far more than a busy machine needs. */
 const timeoutMs = 300_000;
 
-/** Nodes with real disks and the production replication in one process; only the wire between them is the test's. */
+/** Nodes with real disks and the production replication code in one process. Only the network is simulated. */
 export class ReplicationGroup {
-  /** Of all nodes: none is given up because the machine lets the process wait. */
+  /** Shared by all nodes, so that none times out when the machine stalls the process. */
   readonly clock = new SteadyClock();
   readonly founding: Founding;
   readonly #folder: string;
@@ -54,19 +58,19 @@ export class ReplicationGroup {
   readonly #graceMs: number;
   readonly #tuning: ReplicationTuning;
   readonly #running = new Map<NodeId, RunningNode>();
-  /** Nodes that begin anew, until they have. */
+  /** Restarts in flight, by node. */
   readonly #restarting = new Map<NodeId, Promise<void>>();
   readonly #disconnected = new Set<NodeId>();
-  /** How far ahead the clock is that a node reports; one that is left out reports none. */
+  /** The offset of the clock that each node reports. A node without an entry reports no time. */
   readonly clockOffsets = new Map<NodeId, number>();
-  /** What becomes of a frame on its way: how often it arrives, each time after how many milliseconds. */
+  /** The delays in milliseconds after which a frame is delivered: none drops it, several duplicate it. */
   deliveryDelays: (from: NodeId, to: NodeId, frame: PeerFrame) => readonly number[] = () => [0];
-  /** What arrives in place of a frame. */
+  /** Can replace a frame on arrival. */
   onArrival: (to: NodeId, frame: PeerFrame) => PeerFrame = (_to, frame) => frame;
-  /** Called before each chunk of a snapshot leaves its source. */
+  /** Called before a source sends each snapshot chunk. */
   onChunk: (from: NodeId, at: SnapshotCursor | undefined) => void | Promise<void> = () => undefined;
 
-  /** Called when a node has stopped, right before a pulled catalog takes the place of the former. */
+  /** Called when a node has stopped, right before a pulled catalog replaces its current one. */
   onSwitch: (node: NodeId) => void | Promise<void> = () => undefined;
 
   static async start(
@@ -81,14 +85,14 @@ export class ReplicationGroup {
       ...defaultTuning,
       syncEveryEntries: 64,
       keepEntries: 64,
-      // What a test cuts off shall need a snapshot, however small the catalog is.
+      // A disconnected node should need a snapshot, however small the catalog is.
       awayPeerCatalogRatio: 0,
       checkpointEntries: 16,
       quorumTimeoutMs: 5000,
       ...tuning,
     });
     prepare(group);
-    // The timers of production do not keep a process alive.
+    // The production timers do not keep the process alive.
     const keepAlive = setInterval(() => undefined, 1000);
     scope.after(async () => {
       for (const { id } of group.nodes) await group.stop(id);
@@ -112,22 +116,22 @@ export class ReplicationGroup {
     this.founding = foundingOf(...Array.from({ length: count }, (_, at) => `n${at + 1}`));
   }
 
-  /** Whether a node that lives has room. */
+  /** Whether a live node has free space for replicas. */
   hasSpace: (node: NodeId) => boolean = () => true;
 
-  /** Whether a node has room for another catalog beside the one that it has. */
+  /** Whether a node has space for a second catalog. */
   hasSpaceForSnapshot: (node: NodeId) => boolean = () => true;
 
-  /** Whether the others find a node without a catalog too. */
+  /** Whether a peer that has no catalog can find the node. */
   isAtConfiguredAddress: (node: NodeId) => boolean = () => true;
 
-  /** Whether nodes hear of each other. */
+  /** Whether gossip reports other nodes as alive. */
   isGossipEnabled = true;
 
-  /** What the first catalog is made with. */
+  /** Builds the initial catalog. */
   createWrites = foundingWrites;
 
-  /** The highest level that each node can follow, where it is not this build's. */
+  /** The highest level that each node supports. Defaults to the level of this build. */
   readonly levels = new Map<NodeId, number>();
 
   get ids(): readonly NodeId[] {
@@ -144,17 +148,17 @@ export class ReplicationGroup {
     return node;
   }
 
-  /** The data directory of a node, to be damaged while it is stopped. */
+  /** The data directory of a node, which a test may damage while the node is stopped. */
   folderOf(id: NodeId): string {
     return join(this.#folder, id);
   }
 
-  /** Starts a founder, or a node that was added before. */
+  /** Starts a founding member, or a node that was added earlier. */
   async startNode(id: NodeId): Promise<RunningNode> {
     return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.createWrites));
   }
 
-  /** Starts a blank node that `coordinator` adds to the group first; what stood in its directory before is gone. */
+  /** Adds a blank node through `coordinator` and starts it. Deletes any previous content of its directory. */
   async addNode(coordinator: RunningNode, name: string, role: MemberInfo["role"] = "voter"): Promise<RunningNode> {
     const memberInfo = { ...member(name), role };
     rmSync(this.folderOf(memberInfo.id), { recursive: true, force: true });
@@ -165,7 +169,10 @@ export class ReplicationGroup {
     return this.#run(directory);
   }
 
-  /** As the composition root does it: a catalog that is not there or too old comes from a peer first, and takes effect by running anew. */
+  /**
+   * Starts a node as the composition root does: a missing or outdated catalog is first pulled from a peer, and takes
+   * effect through a restart.
+   */
   async #run(directory: DataDirectory, previous?: RunningNode): Promise<RunningNode> {
     const opened = await directory.open();
     const { identity } = directory;
@@ -191,7 +198,7 @@ export class ReplicationGroup {
       return this.#run(await openNodeDirectory(this.folderOf(id), this.founding, id, this.createWrites), previous);
     }
     const installCatalog = async () => {
-      if (!this.hasSpaceForSnapshot(id)) throw new DepositoError("not-enough-space", "no room for two catalogs");
+      if (!this.hasSpaceForSnapshot(id)) throw new DepositoError("not-enough-space", "no space for two catalogs");
       return await opened.installCatalog();
     };
     const stores = { ...opened, catalog, installCatalog };
@@ -268,7 +275,7 @@ export class ReplicationGroup {
     }
   }
 
-  /** Nothing reaches the node, and nothing leaves it. */
+  /** Drops all traffic to and from the node. */
   disconnect(id: NodeId): void {
     this.#disconnected.add(id);
   }
@@ -276,10 +283,10 @@ export class ReplicationGroup {
     this.#disconnected.delete(id);
   }
 
-  /** Resolves when one node leads and is followed by all that run and are not cut off; which one. */
+  /** Resolves with the leader once all running, connected nodes follow it. */
   async leader(): Promise<RunningNode> {
     let found: RunningNode | undefined;
-    await this.until("a leader is known to all", () => {
+    await this.until("all nodes know the leader", () => {
       const reachable = this.nodes.filter(({ id }) => !this.#disconnected.has(id));
       const leaders = new Set(reachable.map(({ replicated }) => replicated.raft().leader));
       const [leader] = leaders;
@@ -289,10 +296,10 @@ export class ReplicationGroup {
     return found as RunningNode;
   }
 
-  /** Resolves when all nodes that run have applied what `id` has. */
+  /** Resolves when all running nodes have applied everything that `id` has. */
   async caughtUp(id: NodeId): Promise<void> {
     const { applied } = this.node(id).replicated;
-    await this.until(`all have applied ${applied}`, () =>
+    await this.until(`all nodes have applied index ${applied}`, () =>
       this.nodes.every(({ replicated }) => replicated.applied >= applied),
     );
   }
@@ -301,7 +308,8 @@ export class ReplicationGroup {
     const deadlineMs = performance.now() + timeoutMs;
     while (!isTrue()) {
       const status = this.nodes.map(({ id, replicated, fatal }) => [id, replicated.raft(), fatal]);
-      if (performance.now() > deadlineMs) assert.fail(`never happened: ${description} ${JSON.stringify(status)}`);
+      if (performance.now() > deadlineMs)
+        assert.fail(`timed out waiting until ${description} ${JSON.stringify(status)}`);
       await new Promise((resolve) => setTimeout(resolve, 5));
     }
   }
@@ -320,14 +328,14 @@ export class ReplicationGroup {
     }
   }
 
-  /** A node hears the members it knows, in the lives it knows of them. */
+  /** A node accepts frames only from the members it knows, in the incarnations it knows. */
   #admits(observer: NodeId, sender: NodeIdentity | undefined): boolean {
     const replicated = this.#running.get(observer)?.replicated;
     const members = replicated?.membersByLog(replicated.roster()) ?? [];
     return members.some(({ id, incarnation }) => id === sender?.nodeId && incarnation === sender.incarnation);
   }
 
-  /** What gossip would tell, without its delay. */
+  /** What gossip would report, without its delay. */
   #gossipOf(observer: NodeId, node: NodeId): ReturnType<Gossip["of"]> {
     const replicated = this.#running.get(node)?.replicated;
     if (replicated === undefined) return undefined;
@@ -351,7 +359,7 @@ export class ReplicationGroup {
     await this.onChunk(from, at);
     const source = this.#running.get(from);
     if (source === undefined || this.#disconnected.has(from) || this.#disconnected.has(to))
-      throw new DepositoError("peer-unreachable", `${from} does not answer`);
+      throw new DepositoError("peer-unreachable", `${from} does not respond`);
     try {
       return await source.replicated.snapshots.chunk(to, at);
     } catch (error) {

@@ -1,3 +1,5 @@
+/** A fake Raft core with scripted effects, and builders for messages and entries, for tests of the driver. */
+
 import { logIndex, type NodeId, type Term, term } from "../../../node/base/ids.ts";
 import type { ConsensusCore, Effects, Entry, Envelope, Input, RaftStatus } from "../../../node/raft/types.ts";
 
@@ -20,7 +22,7 @@ export const noEffects: Effects = {
 
 export const tick: Input = { type: "tick" };
 
-/** A core that answers each step with the next of `script`, then with nothing. */
+/** A core that returns the next item of `script` for each step, and no effects once the script is empty. */
 export class ScriptedCore implements ConsensusCore {
   lostAcks = false;
   commitIndex = logIndex(0);
@@ -37,7 +39,7 @@ export class ScriptedCore implements ConsensusCore {
     return { ...noEffects, ...next };
   }
 
-  /** All that these tests ask for. */
+  /** Returns only the fields that these tests need. */
   status(): RaftStatus {
     const { lostAcks, commitIndex } = this;
     return { lostAcks, commitIndex } as Partial<RaftStatus> as RaftStatus;

@@ -1,3 +1,5 @@
+/** Builds a real `ConsensusDriver` on a scripted core, a gated log and a manual clock. */
+
 import { ConsensusDriver, type DriverEvents } from "../../../node/consensus/log/driver.ts";
 import type { Effects, Envelope } from "../../../node/raft/types.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -15,7 +17,7 @@ export const noEvents: DriverEvents = {
   acksRecovered: () => undefined,
 };
 
-/** A driver whose core says what the test wants, and whose disk writes when the test lets it. */
+/** The test scripts the core's effects with `step`, and finishes the writes through `log`. */
 export function buildDriver(options: { readonly events?: Partial<DriverEvents>; readonly lostAcks?: boolean } = {}) {
   const [core, log, clock] = [new ScriptedCore(), new GatedLog(), new ManualClock()];
   core.lostAcks = options.lostAcks ?? false;
