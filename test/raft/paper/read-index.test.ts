@@ -120,7 +120,7 @@ test("ReadIndex §6.4: followers and learners read through the leader", () => {
   }
 });
 
-test("ReadIndex §6.4: a leader whose log ends before the local commit index reveals lost commits, and the read is refused", () => {
+test("ReadIndex §6.4: a response from before the local commit index reveals lost commits, and the read is refused", () => {
   const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   solo.receive(n2, heartbeat({ term: 2 }));
   solo.step({ type: "read", position: 1 });

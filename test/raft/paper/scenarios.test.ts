@@ -44,7 +44,7 @@ const scenarios: Readonly<Record<string, readonly string[]>> = {
     "a follower that crashes while receiving starts again",
     "a crash between the install and the log reset",
   ],
-  "snapshot: resume": ["a transfer that breaks goes on where it stood"],
+  "snapshot: resume": ["an interrupted transfer resumes at the same position"],
   "snapshot: a second one before the first is stored": ["a second request before the first snapshot is installed"],
   "snapshot: to an unreachable peer must not block others": ["a peer that is unreachable, or never installs"],
   "flow control: paused": ["at most maxInflightAppends are in flight per follower"],
