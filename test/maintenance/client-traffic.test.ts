@@ -6,10 +6,10 @@ import { ManualClock } from "../support/manual-clock.ts";
 const never = new AbortController().signal;
 const pieceMs = 4;
 
-test("Spare time of a node: little of it right after the start and beside clients, most of it otherwise", async () => {
+test("Background throttle: allows little work right after the start and during client traffic, and much when the node is idle", async () => {
   const clock = new ManualClock();
   const clients = new ClientTraffic(clock);
-  /** How many pieces are done in a second. */
+  /** Counts the units of work that the throttle allows in one second. */
   const inASecond = async (each: () => void = () => undefined, pace = clients.backgroundThrottle) => {
     const stopping = new AbortController();
     let pieces = 0;
@@ -35,11 +35,11 @@ test("Spare time of a node: little of it right after the start and beside client
   clock.advance(60_000);
   const quiet = await inASecond();
   const unhurried = await inASecond(undefined, clients.slowThrottle);
-  assert.ok(unhurried <= 15, `${unhurried} of a comparison of the disk, though clients want nothing`);
+  assert.ok(unhurried <= 15, `${unhurried} units under the slow throttle, without client traffic`);
   const beside = await clients.track(() => inASecond());
-  assert.ok(starting <= 15 && beside <= 15, `${starting} right after the start, ${beside} beside clients`);
+  assert.ok(starting <= 15 && beside <= 15, `${starting} units right after the start, ${beside} during client traffic`);
   clock.advance(1000);
   const elsewhere = await inASecond(() => clients.noteRemoteActivity());
-  assert.ok(elsewhere <= 15, `${elsewhere} while clients of other doors wait for this node`);
-  assert.ok(quiet >= 150, `${quiet} while clients want nothing`);
+  assert.ok(elsewhere <= 15, `${elsewhere} units while this node serves clients of other coordinators`);
+  assert.ok(quiet >= 150, `${quiet} units without client traffic`);
 });

@@ -1,10 +1,12 @@
+/** A minimal client for the HTTP API of a real test cluster, without retries. */
+
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { type Dispatcher, request } from "undici";
 import { basicAuth, type Credentials } from "../../cli/local/cluster-api.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 
-/** A record as it travels (contract, "Depositing"). */
+/** A record as the API returns it. */
 export interface RecordBody {
   readonly name: string;
   readonly size: number;
@@ -19,7 +21,7 @@ export interface RecordBody {
   readonly placement: readonly { readonly node: string; readonly state: "present" | "missing" | "damaged" | "away" }[];
 }
 
-/** A refusal (RFC 9457). */
+/** An error response (RFC 9457). */
 export interface ProblemBody {
   readonly type: string;
   readonly title: string;
@@ -27,7 +29,7 @@ export interface ProblemBody {
   readonly detail: string;
 }
 
-/** A whole answer. */
+/** A fully read response. */
 export class Reply {
   readonly status: number;
   readonly headers: Dispatcher.ResponseData["headers"];
@@ -48,14 +50,14 @@ export class Reply {
     return JSON.parse(this.bytes.toString());
   }
 
-  /** @throws when the answer is no record, with what it is instead. */
+  /** @throws if the response is not a record, with its status and body. */
   get record(): RecordBody {
     if (this.status !== 200 && this.status !== 201)
-      throw new Error(`no record but ${this.status}: ${this.bytes.toString()}`);
+      throw new Error(`expected a record, got ${this.status}: ${this.bytes.toString()}`);
     return this.json() as RecordBody;
   }
 
-  /** The slug of the refusal, such as `no-quorum`; undefined when it is none. */
+  /** The slug of the error, such as `no-quorum`; undefined if the response is not an error. */
   get slug(): string | undefined {
     if (this.header("content-type")?.startsWith("application/problem+json") !== true) return undefined;
     return (this.json() as ProblemBody).type.replace("/problems/", "");
@@ -74,20 +76,20 @@ export interface DepositOptions {
   readonly timeoutMs: number;
 }
 
-/** One that had no whole answer when its limit was over. */
+/** A request that got no complete response within its timeout. */
 export interface TimedOutRequest {
   readonly node: string;
   readonly method: string;
   readonly path: string;
-  /** As `performance.now()` tells it. */
+  /** From `performance.now()`. */
   readonly startMs: number;
   readonly timeoutMs: number;
 }
 
-/** Answers the URL of a node's API; the client asks anew each time. */
+/** Returns the URL of a node's API. The client calls it for every request. */
 export type Locate = (node: string) => string;
 
-/** One depositor, who may ask any node. Every call ends within its limit, by throwing if need be; none is tried again. */
+/** One client, which can call any node. Every call returns or throws within its timeout, and none is retried. */
 export class ApiClient {
   readonly credentials: Credentials;
   readonly #locate: Locate;
@@ -163,7 +165,7 @@ export class ApiClient {
     const records: RecordBody[] = [];
     for (let after: string | null | undefined; after !== null; ) {
       const reply = await this.list(node, { prefix, limit: 1000, ...(after === undefined ? {} : { after }) });
-      if (reply.status !== 200) throw new Error(`${node} does not list: ${reply.status} ${reply.bytes.toString()}`);
+      if (reply.status !== 200) throw new Error(`listing on ${node} failed: ${reply.status} ${reply.bytes.toString()}`);
       const page = reply.json() as { readonly records: readonly RecordBody[]; readonly next: string | null };
       records.push(...page.records);
       after = page.next;
@@ -171,7 +173,7 @@ export class ApiClient {
     return records;
   }
 
-  /** Any request, with this client's credentials unless `headers` has others. */
+  /** Sends any request, with this client's credentials unless `headers` overrides them. */
   async send(
     node: string,
     method: Dispatcher.HttpMethod,
@@ -204,7 +206,7 @@ export class ApiClient {
   }
 }
 
-/** A name as it stands in a path: each segment percent-encoded, the slashes kept. */
+/** Percent-encodes each segment of a name for use in a path, and keeps the slashes. */
 export function encodeName(name: string): string {
   return name.split("/").map(encodeURIComponent).join("/");
 }

@@ -1,23 +1,24 @@
+/** Issues TLS certificates for tests, using openssl. */
+
 import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CertificateFiles } from "../../node/config/certificate.ts";
 
-/** Why a test that needs certificates cannot run here; false where it can. */
+/** The skip reason for tests that need certificates; false if they can run. */
 export const lacksOpenssl =
   spawnSync("openssl", ["version"]).status === 0 ? false : "NOT RUN: there is no openssl to make certificates with";
 
-/** What a certificate says. */
 export interface CertificateOptions {
-  /** As `subjectAltName` has them. */
+  /** In the syntax of `subjectAltName`. */
   readonly names?: string | undefined;
-  /** Until it ends; negative for one that has ended. */
+  /** Days until it expires; negative for an expired certificate. */
   readonly days?: number | undefined;
 }
 
 const localNames = "DNS:localhost,IP:127.0.0.1,IP:::1";
 
-/** An authority as a company has it: its root, which clients know, has signed an intermediate one, which signs servers. */
+/** A typical private CA: clients trust the root, which signs an intermediate, which signs server certificates. */
 export class TestAuthority {
   /** The root's certificate, for clients. */
   readonly caFile: string;
@@ -34,7 +35,7 @@ export class TestAuthority {
     this.#sign("intermediate", "root", "authority", 1000);
   }
 
-  /** Makes a key and a certificate with its chain, in files of their own. */
+  /** Writes a new key and its certificate chain to separate files. */
   issue({ names = localNames, days = 90 }: CertificateOptions = {}): CertificateFiles {
     const name = `server-${++this.#issued}`;
     this.#write(names);

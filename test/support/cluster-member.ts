@@ -1,17 +1,19 @@
+/** Starts, stops and pauses one node process of a test cluster, and records its crashes. */
+
 import { readFileSync } from "node:fs";
 import { type ClusterNode } from "../../cli/local/cluster-file.ts";
 import { type Exit, exitText, type NodeProcess } from "../../cli/local/cluster-process.ts";
 import { apiUrl } from "../../cli/profile/api-url.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 
-/** One node of a test's cluster: a real process with a real folder. */
+/** One node of a test cluster: a real process with a real data directory. */
 export class ClusterMember {
   readonly node: ClusterNode;
   readonly logFile: string;
   readonly #process: NodeProcess;
   readonly #crashes: string[] = [];
   #paused = false;
-  /** How often it was started; tells the end of one process from that of the next. */
+  /** How often it was started; distinguishes the exit of one process from that of the next. */
   #starts = 0;
   #isExitExpected = false;
 
@@ -36,11 +38,11 @@ export class ClusterMember {
   get isRunning(): boolean {
     return this.#process.isRunning;
   }
-  /** Running and not paused: it can be expected to answer. */
+  /** Running and not paused, so it can be expected to respond. */
   get isResponsive(): boolean {
     return this.isRunning && !this.#paused;
   }
-  /** How its last start ended. */
+  /** The exit of its most recent process. */
   get exited(): Promise<Exit> {
     return this.#process.exited;
   }
@@ -48,7 +50,7 @@ export class ClusterMember {
     return this.#process.stderr;
   }
 
-  /** How it ended without having been asked to, each time. */
+  /** A description of each unexpected exit. */
   get crashes(): readonly string[] {
     return this.#crashes;
   }
@@ -64,17 +66,17 @@ export class ClusterMember {
     });
   }
 
-  /** Returns `crashes` and forgets them, for a test that knows which to expect. */
+  /** Returns and clears `crashes`, for a test that expects some. */
   takeCrashes(): readonly string[] {
     return this.#crashes.splice(0);
   }
 
-  /** The test wants this node to end by itself: that is no crash. */
+  /** Declares that the test expects this node to exit, so that the exit does not count as a crash. */
   expectExit(): void {
     this.#isExitExpected = true;
   }
 
-  /** A start that ends by itself; what it said. */
+  /** Starts a node that is expected to exit, and returns its stderr. */
   async startAndAwaitExit(): Promise<string> {
     this.start();
     this.expectExit();
@@ -82,22 +84,22 @@ export class ClusterMember {
     return this.stderr;
   }
 
-  /** `kill -9`; resolves once it is gone. */
+  /** Sends SIGKILL, and resolves once the process has exited. */
   async kill(): Promise<void> {
     this.#isExitExpected ||= this.isRunning;
     this.#process.signal("SIGKILL");
     await this.#process.exited;
   }
 
-  /** SIGTERM; resolves once it has ended. @throws when it had to be killed. */
+  /** Sends SIGTERM, and resolves once the process has exited. @throws if it had to be killed. */
   async stop(): Promise<Exit> {
     this.#isExitExpected ||= this.isRunning;
     const exit = await this.#process.stop(hangTimeoutMs);
-    if (exit.forced) throw new Error(`${this.id} did not end after SIGTERM`);
+    if (exit.forced) throw new Error(`${this.id} did not exit after SIGTERM`);
     return exit;
   }
 
-  /** SIGSTOP: the process stays, its connections stay open, and it answers nothing. */
+  /** Sends SIGSTOP: the process and its connections stay, but it does not respond. */
   pause(): void {
     this.#process.signal("SIGSTOP");
     this.#paused = true;
@@ -108,7 +110,7 @@ export class ClusterMember {
     this.#paused = false;
   }
 
-  /** `kill -9` and a new start on the same folder. */
+  /** Kills the process and starts a new one on the same data directory. */
   async restart(): Promise<void> {
     await this.kill();
     this.start();

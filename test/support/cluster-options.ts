@@ -1,25 +1,30 @@
+/** Options and default timings for test clusters of real processes. */
+
 import type { ClusterNode, Secrets } from "../../cli/local/cluster-file.ts";
 
 export interface ClusterOptions {
   readonly nodes: number;
-  /** Puts proxies between the nodes: `cluster.network` then cuts and delays. */
+  /** Puts proxies between the nodes, so that `cluster.network` can inject partitions and delays. */
   readonly proxied: boolean;
-  /** How many newcomers there may be in a proxied cluster: the next ids after those of `nodes`. */
+  /** How many nodes can be added to a proxied cluster later. Their ids follow those of `nodes`. */
   readonly spareNodes: number;
-  /** Goes into the configuration file, over the fast timings that tests run with. */
+  /** Written to the configuration file, overriding `testTimings`. */
   readonly config: Readonly<Record<string, unknown>>;
-  /** Makes other nodes of the usual ones: other roles, other folders. */
+  /** Changes the default nodes, for example their roles or data directories. */
   readonly mapNodes: (nodes: readonly ClusterNode[]) => readonly ClusterNode[];
-  /** Those of a cluster whose folders these nodes take over; new ones if left out. */
+  /** The secrets of a cluster whose data directories these nodes reuse. Default: new secrets. */
   readonly secrets: Secrets;
-  /** For every node; secrets are there anyway. */
+  /** Extra environment variables for every node. The secrets are always set. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** What has not happened by then never will: far beyond what a busy machine needs. */
+/** After this long, a test is taken to hang. It is far more than a busy machine needs. */
 export const hangTimeoutMs = 180_000;
 
-/** Fast enough for tests, slow enough for two busy cores, on which a node may be silent for some seconds: it is not away then. */
+/**
+ * Fast enough for tests, but slow enough for two busy cores, where a node that stalls for seconds must not count as
+ * away.
+ */
 export const testTimings = {
   raft: { heartbeatMs: 40, electionTimeoutMs: 400 },
   repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 256 },

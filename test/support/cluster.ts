@@ -1,3 +1,5 @@
+/** Runs a cluster of real node processes for a test, with helpers to query it and wait for its state. */
+
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,7 +25,7 @@ import { bundled, bundledNode, mapToSource } from "./node-bundle.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import { type ReplicaOnDisk, replicasIn } from "./replicas-on-disk.ts";
 
-/** What of node:test's context is used: a last act, and whether the test failed. */
+/** The parts of node:test's context that are needed: a cleanup hook, and whether the test passed. */
 interface TestScope {
   readonly passed?: boolean;
   after(cleanup: () => Promise<void>): void;
@@ -31,10 +33,10 @@ interface TestScope {
 
 const statusTimeoutMs = 2000;
 const pollMs = 25;
-/** For looking at what a failed test left: its folders, logs included, then stay. */
+/** Keeps the folders and logs, for inspecting a failed test. */
 const keepFolders = process.env["DEPOSITO_TEST_KEEP"] !== undefined;
 
-/** A real cluster on free ports in a folder of its own; everything it started ends with `close`, or with this process. */
+/** A real cluster on free ports in its own folder. Its processes stop on `close`, or when this process exits. */
 export class Cluster {
   readonly folder: string;
   /** The members, and nodes that are to become members. */
@@ -45,7 +47,7 @@ export class Cluster {
   readonly #environment: Readonly<Record<string, string>>;
   readonly #reserved: readonly ClusterNode[];
   readonly #needsAdmin: boolean;
-  /** Every node there ever was. */
+  /** Every node that was ever created. */
   readonly #all: ClusterMember[];
   #isFolderKept = keepFolders;
   readonly #dispatcher = new Agent({ connect: { timeout: 2000 }, keepAliveTimeout: 1000 });
@@ -72,7 +74,7 @@ export class Cluster {
     cleanUpOnExit(this);
   }
 
-  /** Lays out folder, ports and configuration; starts nothing. The caller must `close` it. */
+  /** Sets up the folder, ports and configuration, but starts nothing. The caller must `close` it. */
   static async create(options: Partial<ClusterOptions> = {}): Promise<Cluster> {
     const count = options.nodes ?? 3;
     const spareNodes = options.spareNodes ?? 0;
@@ -110,8 +112,8 @@ export class Cluster {
   }
 
   /**
-   * One more node, whose configuration names it and those there are. It is blank, and not started; the group does not know
-   * of it. In a proxied cluster there are only as many, and with such ids, as `spareNodes` said.
+   * Creates a blank node whose configuration lists it and the existing nodes. It is neither started nor a member. In a
+   * proxied cluster, `id` must be one of those reserved by `spareNodes`.
    */
   async createSpareNode(id: string, role: ClusterNode["role"] = "voter"): Promise<ClusterMember> {
     const reserved = this.#reserved.find((node) => node.id === id);
@@ -133,18 +135,18 @@ export class Cluster {
     return { id, role: "voter", zone: id, dataDir, api: address(apiPort), peer: address(peerPort) };
   }
 
-  /** A node does not take part any more; it may be let in again. */
+  /** Removes a node from `members`; `track` adds it back. */
   untrack(member: ClusterMember): void {
     const index = this.members.indexOf(member);
     if (index >= 0) this.members.splice(index, 1);
   }
 
-  /** A node that left shall take part again. */
+  /** Adds a node that left back to `members`. */
   track(member: ClusterMember): void {
     if (!this.members.includes(member)) this.members.push(member);
   }
 
-  /** What an operator asks of a node. */
+  /** Sends a request with the admin token. */
   async adminRequest(
     via: string | number,
     method: "POST" | "DELETE",
@@ -171,7 +173,7 @@ export class Cluster {
     await this.waitForLeader();
   }
 
-  /** By id, or by place from 0. */
+  /** By id, or by zero-based index. */
   node(idOrIndex: string | number): ClusterMember {
     const member =
       typeof idOrIndex === "number" ? this.members[idOrIndex] : this.#all.find(({ id }) => id === idOrIndex);
@@ -189,7 +191,10 @@ export class Cluster {
     return this.#network;
   }
 
-  /** What the cluster says of itself: of the nodes that answer now, one that knows a leader, of the newest term; or undefined. */
+  /**
+   * The cluster status from a responsive node, preferring one that knows a leader, then the highest term. Undefined if
+   * none responds.
+   */
   async status(timeoutMs = statusTimeoutMs): Promise<ClusterStatusJson | undefined> {
     const statuses = this.members
       .filter(({ isResponsive }) => isResponsive)
@@ -201,23 +206,23 @@ export class Cluster {
       )[0];
   }
 
-  /** What one node says of the cluster; undefined when it does not answer. */
+  /** The cluster status according to one node; undefined if it does not respond. */
   statusOf(member: ClusterMember, timeoutMs = statusTimeoutMs): Promise<ClusterStatusJson | undefined> {
     return clusterStatus(member.api, this.secrets, timeoutMs);
   }
 
-  /** What one node answers an operator at `/metrics`. @throws when it does not. */
+  /** One node's `/metrics`, fetched with the admin token. @throws if the request fails. */
   async metricsOf(idOrIndex: string | number, timeoutMs = statusTimeoutMs): Promise<string> {
     const { api, id } = this.node(idOrIndex);
     const response = await fetch(`${api}/metrics`, {
       headers: { Authorization: bearer(this.secrets.DEPOSITO_ADMIN_TOKEN) },
       signal: AbortSignal.timeout(timeoutMs),
     });
-    if (!response.ok) throw new Error(`${id} says nothing at /metrics: ${response.status}`);
+    if (!response.ok) throw new Error(`/metrics on ${id} failed: ${response.status}`);
     return await response.text();
   }
 
-  /** The leader, if a node that is awake says so now. */
+  /** The current leader, if one is known and responsive. */
   async leader(timeoutMs = statusTimeoutMs): Promise<ClusterMember | undefined> {
     const leader = (await this.status(timeoutMs))?.leader;
     if (leader === undefined || leader === null) return undefined;
@@ -225,7 +230,7 @@ export class Cluster {
     return member.isResponsive ? member : undefined;
   }
 
-  /** Waits for a leader that is awake; with `otherThan`, for another one than that. */
+  /** Waits for a responsive leader that is not `otherThan`. */
   async waitForLeader(otherThan?: ClusterMember, timeoutMs = hangTimeoutMs): Promise<ClusterMember> {
     const check = async () => {
       const leader = await this.leader();
@@ -234,7 +239,7 @@ export class Cluster {
     return await this.eventually("there is a leader", check, undefined, timeoutMs);
   }
 
-  /** Waits until the nodes, all that are awake if left out, answer 200 on /readyz. */
+  /** Waits until the nodes (default: all responsive ones) return 200 on /readyz. */
   async waitReady(
     members: readonly ClusterMember[] = this.members.filter(({ isResponsive }) => isResponsive),
     timeoutMs = hangTimeoutMs,
@@ -245,7 +250,7 @@ export class Cluster {
       async () => {
         for (const member of members) {
           if (!member.isRunning)
-            throw new Error(`${member.id} ended: ${exitText(await member.exited)} ${member.stderr}`);
+            throw new Error(`${member.id} exited: ${exitText(await member.exited)} ${member.stderr}`);
         }
         const states = await Promise.all(members.map(({ api }) => readiness(api)));
         reasons = states.map(({ reasons }, index) => `${members[index]?.id}: ${reasons || "ready"}`);
@@ -256,7 +261,7 @@ export class Cluster {
     );
   }
 
-  /** Waits until the nodes that are awake see each other as up, so that each can be chosen for replicas. */
+  /** Waits until the responsive nodes see each other as up, so that each can be chosen for replicas. */
   async waitConnected(timeoutMs = hangTimeoutMs): Promise<void> {
     const responsive = this.members.filter(({ isResponsive }) => isResponsive);
     const check = async () => {
@@ -276,12 +281,12 @@ export class Cluster {
     await this.eventually(
       "every replica is present",
       async () => {
-        // Each of them: one that has not applied the last change yet does not know what is missing.
+        // Check every node: one that has not applied the last change does not know what is missing.
         const responsive = this.members.filter(({ isResponsive }) => isResponsive);
         for (const member of responsive) {
           last = await this.statusOf(member);
           if (last === undefined || last.replicas.missing + last.replicas.unplaced > 0) return undefined;
-          // What is on a node that was away counts once that was heard of.
+          // The replicas of a node that was away count only once its return is known.
           const away = last.nodes.filter(({ condition }) => condition === "away");
           if (responsive.some(({ id }) => away.some((node) => node.id === id))) return undefined;
         }
@@ -292,7 +297,7 @@ export class Cluster {
     );
   }
 
-  /** Asks again and again until `check` answers something. @throws when it seems never to do so, with `details`. */
+  /** Polls until `check` returns a value. @throws on timeout, with `details`. */
   async eventually<T>(
     description: string,
     check: () => Promise<T | undefined>,
@@ -306,24 +311,23 @@ export class Cluster {
       if (result !== undefined) return result;
       if (performance.now() > deadlineMs)
         throw new Error(`not within ${timeoutMs} ms: ${description}. ${await details()}`);
-      // Half of the time at least is left to the nodes.
+      // Leave at least half of the time to the nodes.
       await delay(Math.max(pollMs, performance.now() - checkedMs));
     }
   }
 
-  /** A new depositor. */
   async registerClient(via: string | number = 0): Promise<ApiClient> {
     const secrets = this.#needsAdmin ? this.secrets : undefined;
     const credentials = await registerClient(this.node(via).api, { secrets });
     return this.clientOf(credentials);
   }
 
-  /** A depositor that is registered already. */
+  /** An API client for existing credentials. */
   clientOf(credentials: Credentials, onUnanswered?: (request: TimedOutRequest) => void): ApiClient {
     return new ApiClient(credentials, (node) => this.node(node).api, this.#dispatcher, onUnanswered);
   }
 
-  /** Which nodes have intact bytes with this digest on their disks, by id in order. */
+  /** The ids of the nodes that have an intact replica with this digest on disk, in member order. */
   async replicasOnDisk(sha256: string): Promise<string[]> {
     return [...(await this.allReplicasOnDisk())]
       .filter(([, replicas]) => replicas.some((replica) => replica.sha256 === sha256 && replica.intact))
@@ -337,18 +341,18 @@ export class Cluster {
     );
   }
 
-  /** What the nodes said last, for a test that failed. */
+  /** The state and the last log lines of each node, for a failed test. */
   describe(lines = 30): string {
     return this.#all
       .map((member) => {
-        const state = member.isResponsive ? "running" : member.isRunning ? "paused" : "ended";
+        const state = member.isResponsive ? "running" : member.isRunning ? "paused" : "exited";
         const log = member.pid === undefined ? [] : member.logLines(lines);
         return `── ${member.id} ${state}, process ${member.pid}\n${mapToSource(log.join("\n"))}\n${mapToSource(member.stderr)}`;
       })
       .join("\n");
   }
 
-  /** Every end of a node that no test asked for. */
+  /** Every unexpected exit of a node. */
   get crashes(): readonly string[] {
     return this.#all.flatMap(({ crashes }) => crashes);
   }
@@ -357,7 +361,7 @@ export class Cluster {
     for (const member of this.#all) void member.kill();
   }
 
-  /** Its folder stays, logs included, to be looked at. */
+  /** Keeps the folder and its logs for inspection. */
   keepFolder(): void {
     this.#isFolderKept = true;
   }
@@ -367,7 +371,7 @@ export class Cluster {
     if (!this.#isFolderKept) rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Ends all of it and removes the folder. */
+  /** Kills all nodes and removes the folder. */
   async close(): Promise<void> {
     cancelCleanup(this);
     await Promise.all(this.#all.map((member) => member.kill()));
@@ -378,8 +382,8 @@ export class Cluster {
 }
 
 /**
- * A cluster that is up, for one test; it ends with the test, and says what its nodes logged when the test failed. A node that
- * ended by itself fails the test, unless it was told to `expectExit`. `prepare` is called before any of them is started.
+ * Starts a cluster for one test. It stops with the test, and prints the nodes' logs if the test failed. A node that
+ * exits without `expectExit` fails the test. `prepare` runs before any node starts.
  */
 export async function startCluster(
   scope: TestScope,

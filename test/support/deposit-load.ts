@@ -1,8 +1,10 @@
+/** Background write load for cluster tests, with a check that every acknowledged deposit can be read back. */
+
 import { createHash, randomBytes } from "node:crypto";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ApiClient, Reply } from "./api-client.ts";
 
-/** Bytes that were acknowledged under a name. */
+/** An acknowledged deposit. */
 interface Acknowledged {
   readonly sha256: string;
   readonly replicas: number;
@@ -12,7 +14,7 @@ interface Acknowledged {
 
 export interface LoadOptions {
   readonly client: ApiClient;
-  /** Which node to ask next; may answer one that is dead. */
+  /** The nodes to use, round robin. Some may be down. */
   readonly nodes: readonly string[];
   readonly writers: number;
   readonly replicas: number;
@@ -20,15 +22,18 @@ export interface LoadOptions {
 }
 
 const readers = 16;
-/** The pause after a refusal: without it, writers whose node is down would keep the processor busy. */
+/** The pause after a failure. Without it, writers whose node is down would spin. */
 const refusedPauseMs = 10;
 
 /** Writers that deposit fresh files as fast as they are acknowledged, through all nodes, until stopped. */
 export class DepositLoad {
   readonly acknowledged = new Map<string, Acknowledged>();
-  /** Refused, broken or timed out; not those that met an election, which a busy machine may cause at any time. */
+  /**
+   * Deposits that were refused, broke off or timed out. Excludes `no-quorum`: a busy machine may cause an election at
+   * any time.
+   */
   failed = 0;
-  /** The last of them, in words. */
+  /** A description of the last failure. */
   lastFailure: string | undefined;
   readonly #options: LoadOptions;
   readonly #writers: Promise<void>[];
@@ -44,13 +49,16 @@ export class DepositLoad {
     await Promise.all(this.#writers);
   }
 
-  /** When the first deposit was acknowledged that was begun after `ms`: others may have been decided before. */
+  /**
+   * The time of the first acknowledgement of a deposit that started after `ms`. Earlier deposits may have been
+   * committed before `ms`.
+   */
   firstAfter(ms: number): number | undefined {
     const later = [...this.acknowledged.values()].filter(({ startMs }) => startMs > ms);
     return later.length === 0 ? undefined : Math.min(...later.map(({ atMs }) => atMs));
   }
 
-  /** Names whose acknowledged bytes do not come back from `node`, with what came instead. */
+  /** The acknowledged files that `node` does not return intact, each with the status and digest that it returned. */
   async lostFrom(node: string): Promise<string[]> {
     const lost: string[] = [];
     const queue = [...this.acknowledged];
@@ -66,7 +74,7 @@ export class DepositLoad {
     return lost;
   }
 
-  /** Asks again while there is no leader, which a busy machine may cause at any time. */
+  /** Retries while there is no leader, which a busy machine may cause at any time. */
   async #retrieve(node: string, name: string): Promise<Reply> {
     for (;;) {
       const reply = await this.#options.client.retrieve(node, name);
@@ -95,8 +103,8 @@ export class DepositLoad {
         }
         this.lastFailure = `${name} through ${node}: ${reply.status} ${reply.bytes.toString()}`;
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code === "UND_ERR_DESTROYED") return; // its cluster has ended
-        // a dead node: what became of the deposit is unknown
+        if ((error as NodeJS.ErrnoException).code === "UND_ERR_DESTROYED") return; // the cluster was closed
+        // The node is down, so the outcome of the deposit is unknown.
         this.lastFailure = `${name} through ${node}: ${String(error)}`;
       }
       this.failed++;

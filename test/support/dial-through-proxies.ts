@@ -1,6 +1,5 @@
-// Loaded into a node of a proxied cluster before its own code: every connection that it opens to a peer's port goes to the
-// proxy that stands for the way from this node to that peer. The node itself, its configuration and the addresses in the
-// catalog know nothing of it.
+// Preloaded into each node of a proxied cluster: redirects every connection to a peer port through the proxy for that
+// pair of nodes. The node's code, its configuration and the addresses in the catalog stay unchanged.
 import { type NetConnectOpts, Socket } from "node:net";
 
 /** Peer port → port of the proxy, on this machine. */
@@ -17,7 +16,7 @@ function redirect(target: unknown): unknown {
 }
 
 Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
-  // net.connect() hands on one array of its arguments, marked by a symbol: it is changed in place so as to keep the mark.
+  // net.connect() passes its arguments as one array that is tagged with a symbol. Change it in place to keep the tag.
   const [first] = args;
   if (Array.isArray(first)) first[0] = redirect(first[0]);
   else args[0] = redirect(first);

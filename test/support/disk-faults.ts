@@ -1,9 +1,9 @@
+/** Injects disk corruption into a node's files. node/storage/disk/layout.ts documents the layout. */
+
 import { closeSync, openSync, readdirSync, readSync, statSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-// What goes wrong on a disk, done by hand to the files of a node. Where things lie is drawn in node/storage/disk/layout.ts.
-
-/** The LevelDB folder in use, by its kind; after a new installation it has another number. */
+/** The LevelDB folder in use for the log or the catalog. Its number changes whenever it is replaced. */
 export function levelDbFolder(dataDir: string, kind: "log" | "catalog"): string {
   const names = readdirSync(dataDir).filter((name) => name.startsWith(`${kind}-`));
   const newest = names.toSorted((a, b) => Number(b.slice(kind.length + 1)) - Number(a.slice(kind.length + 1)))[0];
@@ -11,7 +11,7 @@ export function levelDbFolder(dataDir: string, kind: "log" | "catalog"): string 
   return join(dataDir, newest);
 }
 
-/** Turns the bits of `mask` in one byte of a file, and touches no other: a node may be writing elsewhere in it. */
+/** Flips the bits of `mask` in one byte of a file. Writes no other byte, because a node may be writing to the file. */
 export function damage(path: string, offset: number, mask = 0xff): void {
   const byte = Buffer.alloc(1);
   const fd = openSync(path, "r+");
@@ -24,7 +24,7 @@ export function damage(path: string, offset: number, mask = 0xff): void {
   }
 }
 
-/** Files of a LevelDB folder that hold data (tables, write-ahead logs, manifests), without empty and deleted ones. */
+/** The data files of a LevelDB folder (tables, write-ahead logs, manifests), except empty and deleted ones. */
 export function levelDbFiles(folder: string): readonly { readonly path: string; readonly sizeBytes: number }[] {
   return readdirSync(folder)
     .filter((name) => /\.(ldb|log)$|^MANIFEST/.test(name))
@@ -34,7 +34,7 @@ export function levelDbFiles(folder: string): readonly { readonly path: string; 
     .filter(({ sizeBytes }) => sizeBytes > 0);
 }
 
-/** Flips `count` bits anywhere in `files`, each byte as likely as any other; says where. */
+/** Flips `count` bits at uniformly random positions in `files`, and returns the positions. */
 export function flipBits(
   files: readonly { readonly path: string; readonly sizeBytes: number }[],
   count: number,

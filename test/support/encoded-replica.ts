@@ -1,26 +1,27 @@
+/**
+ * Parses a stored replica independently of the blob store, so that tests can check the store.
+ * node/storage/blobs/blob-format.ts documents the format.
+ */
+
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
-// Reads a replica from the disk with code of its own, not the store's, so that it can judge the store. The format is drawn
-// in node/storage/blobs/blob-format.ts.
-
-/** How long the header is; the plain bytes stand behind it, and behind those a checksum of four bytes for each block. */
+/** The header is followed by the content, and then by a four-byte checksum for each block. */
 export const headerBytes = 128;
 export const blockBytes = 65_536;
 
-/** What a header says. */
 export interface ReplicaHeader {
   readonly sha256: string;
   readonly sizeBytes: number;
 }
 
-/** Reads a header, whether its checksum is right or not; undefined when it is none at all. */
+/** Parses a header without verifying its checksum; undefined if it is not a header. */
 export function parseHeader(encoded: Buffer): ReplicaHeader | undefined {
   if (encoded.length < headerBytes || encoded.toString("latin1", 0, 8) !== "deposito") return undefined;
   return { sha256: encoded.toString("hex", 32, 64), sizeBytes: Number(encoded.readBigUInt64BE(64)) };
 }
 
-/** Whether header, plain bytes and table of checksums are all as they were written. */
+/** Whether the header, the content and the checksum table are all intact. */
 export function isIntact(encoded: Buffer): boolean {
   const header = parseHeader(encoded);
   if (header === undefined || encoded.readUInt32BE(124) !== crc32(encoded.subarray(0, 124))) return false;
@@ -34,14 +35,17 @@ export function isIntact(encoded: Buffer): boolean {
   );
 }
 
-/** Bytes of a linked replica, in a file of its folder. The format is drawn in node/storage/blobs/linked-format.ts. */
+/**
+ * A range of a linked replica, stored in a file in its folder. node/storage/blobs/linked-format.ts documents the
+ * format.
+ */
 export interface LinkedExtent {
   readonly name: string;
   readonly offsetBytes: number;
   readonly lengthBytes: number;
 }
 
-/** What the file of a linked replica lists; undefined for any other file. */
+/** The extents of a linked replica; undefined for any other file. */
 export function extentsOf(encoded: Buffer): readonly LinkedExtent[] | undefined {
   const header = parseHeader(encoded);
   if (header === undefined || encoded.readUInt32BE(8) !== 2) return undefined;
@@ -54,7 +58,7 @@ export function extentsOf(encoded: Buffer): readonly LinkedExtent[] | undefined 
   return extents;
 }
 
-/** A replica in one piece, as `isIntact` takes it. `read` gives a file in the folder of a linked one. */
+/** Converts a linked replica to the contiguous form that `isIntact` expects. `read` returns a file from its folder. */
 export function flattenLinked(encoded: Buffer, read: (name: string) => Buffer | undefined): Buffer {
   const [header, extents] = [parseHeader(encoded), extentsOf(encoded)];
   if (header === undefined || extents === undefined) return encoded;

@@ -1,11 +1,13 @@
+/** Finds the code that blocks the event loop. */
+
 import type { Profiler } from "node:inspector";
 import { Session } from "node:inspector/promises";
 
-/** A time in which nothing else had its turn on the event loop, timers included. */
+/** A period in which the event loop ran nothing else, not even timers. */
 export interface EventLoopStall {
-  /** Processor time of this thread: other programs, and a disk that is slow, do not change it. */
+  /** CPU time of this thread, which other processes and a slow disk do not affect. */
   readonly cpuMs: number;
-  /** Who did it: functions of the product, the one that took most first. */
+  /** The product functions that were running, the busiest first. */
   readonly culprits: string;
 }
 
@@ -19,8 +21,8 @@ interface StallInterval {
 }
 
 /**
- * Runs `work` and tells which pieces of it held the event loop for more than `thresholdMs` of processor time, the longest first. A timer
- * that comes late says that there was one, and a profile of the same moment says whose.
+ * Runs `work` and returns the stalls of more than `thresholdMs` of CPU time, the longest first. A late timer detects a
+ * stall, and a CPU profile attributes it.
  */
 export async function findEventLoopStalls(
   thresholdMs: number,
@@ -42,7 +44,7 @@ export async function findEventLoopStalls(
   }, intervalMs);
   try {
     await work();
-    // What held the loop last is seen by the timer that comes behind it.
+    // Let the timer fire once more, to detect a stall at the very end.
     await new Promise((resolve) => setTimeout(resolve, 2 * intervalMs));
   } finally {
     clearInterval(timer);
@@ -62,14 +64,14 @@ function nowUs(): number {
   return Number(process.hrtime.bigint() / 1000n);
 }
 
-/** Who was at work at each moment: the innermost function of the product. */
+/** The innermost product function of each sample. */
 function productSamplesIn({ nodes, samples = [], timeDeltas = [], startTime }: Profiler.Profile) {
   const parents = new Map(nodes.flatMap(({ id, children = [] }) => children.map((child) => [child, id] as const)));
   const byId = new Map(nodes.map((node) => [node.id, node]));
   const nameOf = (sample: number): string | undefined => {
     for (let id: number | undefined = sample; id !== undefined; id = parents.get(id)) {
       const { url = "", functionName = "" } = byId.get(id)?.callFrame ?? {};
-      if (url.startsWith(product)) return `${functionName || "(nameless)"} in ${url.slice(product.length)}`;
+      if (url.startsWith(product)) return `${functionName || "(anonymous)"} in ${url.slice(product.length)}`;
     }
     return undefined;
   };
@@ -86,5 +88,5 @@ function busiest(names: readonly string[]): string {
     .entries()
     .map(([name, { length }]) => ({ name, length }));
   const first = [...counts].toSorted((one, other) => other.length - one.length).slice(0, 3);
-  return first.map(({ name }) => name).join(", ") || "nothing of the product";
+  return first.map(({ name }) => name).join(", ") || "no product code";
 }

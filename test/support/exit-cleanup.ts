@@ -1,4 +1,6 @@
-/** What starts processes and keeps a folder. */
+/** Kills child processes and removes temporary folders when the test process exits. */
+
+/** Something that owns processes and a folder. */
 interface Resource {
   killAll(): void;
   removeFolder(): void;
@@ -6,12 +8,12 @@ interface Resource {
 
 const resources = new Set<Resource>();
 
-/** However this process ends short of SIGKILL, what `resource` started ends first; after SIGKILL the leashes of its nodes end them. */
+/** Cleans up `resource` on any exit except SIGKILL. After SIGKILL, its nodes exit through their leashes. */
 export function cleanUpOnExit(resource: Resource): void {
   resources.add(resource);
 }
 
-/** It has ended by itself. */
+/** For a resource that has already been closed. */
 export function cancelCleanup(resource: Resource): void {
   resources.delete(resource);
 }
@@ -24,7 +26,7 @@ process.on("exit", () => {
 });
 for (const signal of ["SIGINT", "SIGTERM"] as const) {
   process.once(signal, () => {
-    // Other listeners want to end the process in their own way.
+    // Other listeners handle the exit in their own way.
     if (process.listenerCount(signal) === 0) process.exit(130);
   });
 }

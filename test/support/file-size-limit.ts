@@ -1,16 +1,16 @@
+/** Simulates a full disk with a file size limit, which needs neither privileges nor a separate file system. */
+
 import { execFileSync } from "node:child_process";
 import type { ClusterMember } from "./cluster-member.ts";
 
-// The form of a full disk that needs neither privileges nor a file system of its own.
-
-/** More than a node logs in a test, less than its files take. */
+/** Larger than a node's log output in a test, but smaller than its data files. */
 export const fileLimitBytes = 128 << 10;
 
-/** Why no writes can be refused on this machine; false: they can. */
+/** The skip reason for tests that need the limit; false if they can run. */
 export const whyNoFileSizeLimit =
-  process.platform === "linux" ? false : "NOT RUN: only Linux limits the files of a process that runs";
+  process.platform === "linux" ? false : "NOT RUN: only Linux can limit the file size of a running process";
 
-/** From now on the kernel refuses what would make a file of this process larger (EFBIG, as it is with a full disk). */
+/** From now on, the kernel fails the node's writes beyond the limit with EFBIG, much as on a full disk. */
 export function limitFileSize(member: ClusterMember): void {
   execFileSync("prlimit", ["--pid", String(member.pid), `--fsize=${fileLimitBytes}:`]);
 }

@@ -1,3 +1,5 @@
+/** Writes data directories with many files directly, without running a cluster. */
+
 import { randomBytes } from "node:crypto";
 import { cpSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -32,25 +34,25 @@ import { sha256Of } from "./sha256.ts";
 
 const entriesPerWrite = 256;
 const writesPerSync = 100;
-/** What a busy node keeps in its log behind the catalog. */
+/** How many applied entries a busy node keeps in its log. */
 export const logEntries = 10_000;
 
 export interface FillOptions {
   readonly clusterName: string;
   readonly members: readonly Omit<MemberInfo, "incarnation">[];
-  /** Where the nodes that are to be filled have their directories; others are only members. */
+  /** The data directories of the nodes to fill. Other members get none. */
   readonly folders: ReadonlyMap<NodeId, string>;
-  /** Whose files they are. */
+  /** The client that owns the files. */
   readonly owner: Credentials;
   /** How many files are deposited. */
   readonly files: number;
-  /** Of each file, on the members in turn. */
+  /** Replicas per file, placed round robin. */
   readonly replicas: number;
-  /** Whether the bytes of the files are there too: a node that runs looks for them. */
+  /** Whether to write the blobs too. A running node checks for them. */
   readonly withBytes: boolean;
 }
 
-/** A depositor for a catalog that is filled. */
+/** New credentials for the owner of the files. */
 export function newOwner(): Credentials {
   return { clientId: newClientId(), secret: randomBytes(16).toString("hex") };
 }
@@ -78,9 +80,9 @@ export function openNode(path: string, nodeId: NodeId): Promise<DataDirectory> {
 }
 
 /**
- * Founds the group on blank directories, and leaves in each what a node that runs would have after so many deposits: the
- * commands are decided as ever, the catalog has their rows, the log the last of them. Only the first gets the catalog:
- * `fillMembers` copies it to the others. The directories stay open; the last writes, and the bytes, are not synced.
+ * Bootstraps the cluster on blank directories, and leaves them as after `files` deposits: the commands are applied as
+ * usual, the catalog has their rows, and the log has the latest entries. Only the first node gets the catalog;
+ * `fillMembers` copies it to the others. The directories stay open. The last writes and the blobs are not synced.
  */
 export async function fillNodes({
   clusterName,
@@ -126,7 +128,7 @@ export async function fillNodes({
     const refused = applied.results.find(({ outcome }) => outcome.type === "refused");
     if (refused !== undefined) throw new Error(`refused: ${JSON.stringify(refused.outcome)}`);
     meta = applied.meta;
-    // As a node does it: mostly not synced, and not at all at the end.
+    // Like a real node, sync only now and then, and not at the end.
     const sync = writes % writesPerSync === 0;
     const hardState = { term: term(1), votedFor: undefined };
     if (index >= logged) await Promise.all(nodes.map(({ log }) => log.persist({ hardState, append: entries })));
@@ -136,7 +138,7 @@ export async function fillNodes({
   return nodes.map(({ directory }) => directory);
 }
 
-/** The same for members of a cluster that was not started yet; closed, so that they can be. */
+/** Fills the members of a cluster that has not started yet, and closes their directories so that it can start. */
 export async function fillMembers(
   members: readonly ClusterMember[],
   { owner, files, replicas }: Pick<FillOptions, "owner" | "files" | "replicas">,
@@ -158,7 +160,7 @@ export async function fillMembers(
   }
 }
 
-/** The folder of a founded node's catalog. */
+/** The catalog folder of a bootstrapped node. */
 function catalogIn(dataDir: string): string {
   const name = readdirSync(dataDir).find((each) => each.startsWith("catalog-"));
   if (name === undefined) throw new Error(`${dataDir} has no catalog`);
@@ -170,7 +172,7 @@ function entryOf(index: number, command: Command): Entry {
   return { index: logIndex(index), term: term(1), kind: "command", data };
 }
 
-/** The command at an index: a client after `foundingIndex`, and then its deposits. */
+/** Maps a log index to its command: the client's registration right after `foundingIndex`, and then its deposits. */
 function commandsOf(
   { clientId: owner, secret }: Credentials,
   members: readonly MemberInfo[],
@@ -203,7 +205,7 @@ function commandsOf(
   };
 }
 
-/** The bytes of each file are its name. */
+/** The content of each file is its name. */
 function writeReplicas(command: Command, segmentWriters: ReadonlyMap<NodeId, SegmentWriter>): void {
   if (command.type !== "deposit" || command.blobId === undefined) return;
   const { name, copies, blobId } = command;

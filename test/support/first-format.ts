@@ -1,3 +1,5 @@
+/** Converts a catalog to the first release's format, for upgrade tests. */
+
 import { encodeFields } from "../../node/catalog/codec/fields.ts";
 import { uuidToBytes } from "../../node/catalog/codec/uuid-bytes.ts";
 import { DigestAccumulator } from "../../node/catalog/tables/digest.ts";

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { Worker } from "node:worker_threads";
 import { freePorts } from "./free-ports.ts";
 
-test("Free ports: two requests at the same time get different ones, though nothing listens on them yet", async () => {
+test("Free ports: two concurrent callers get different ports, although nothing listens on them yet", async () => {
   const mine = await freePorts(60);
-  // A worker loads the module anew and has this process's id: it begins where this thread began.
+  // A worker loads the module again and has the same pid, so it starts at the same block as this thread.
   const source = `import { parentPort } from "node:worker_threads";
     import { freePorts } from ${JSON.stringify(new URL("free-ports.ts", import.meta.url).href)};
     parentPort.postMessage(await freePorts(60));`;

@@ -1,19 +1,21 @@
+/** Allocates local ports for tests without collisions between test processes. */
+
 import { createServer } from "node:net";
 import { isPortFree } from "../../cli/local/cluster-file.ts";
 
-// Below 32,768, where Linux begins to take the local ends of outgoing connections: a node that is started again finds its
-// port free, because no process was given it meanwhile.
+// Stay below 32,768, where Linux's ephemeral ports start, so that no outgoing connection takes a restarting node's
+// port.
 const firstPort = 12_000;
 const endPort = 32_000;
 
-// Test files of one run live in different processes. Each takes whole blocks for itself, by listening on a block's first port
-// for as long as it lives: a node that is down keeps its ports, though nothing listens there.
+// Test files run in separate processes. Each reserves whole blocks by listening on a block's first port until it exits,
+// so a node that is down keeps its ports.
 const portsInBlock = 50;
 const blocks = (endPort - firstPort) / portsInBlock;
 let nextBlock = process.pid % blocks;
 let free: number[] = [];
 
-/** So many ports of this machine that nothing listens on; never the same twice, whichever process asks. */
+/** Returns `count` unused local ports. No port is handed out twice, even across processes. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
@@ -24,7 +26,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** The ports of a block that no other process has, without the one that marks it as taken. */
+/** Reserves a block, and returns its ports except the first, which marks it as taken. */
 async function reserveBlock(): Promise<number[]> {
   for (let tried = 0; tried < blocks; tried++) {
     const first = firstPort + nextBlock * portsInBlock;

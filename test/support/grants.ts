@@ -1,3 +1,5 @@
+/** Builds grants for tests that call the service directly, without an API. */
+
 import assert from "node:assert/strict";
 import type { ClientId, Sha256 } from "../../node/base/ids.ts";
 import type { SecretFingerprint } from "../../node/catalog/model/secret-fingerprint.ts";
@@ -8,27 +10,29 @@ import { Grant } from "../../node/service/request/grant.ts";
 import type { Service } from "../../node/service/service.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
-/** What a client may do, as of a request that another node has authenticated; without `provenBy` the log checks no secret. */
+/**
+ * A client's grant, as for a request that another node has authenticated. Without `provenBy`, the log checks no secret.
+ */
 export function grantOf(catalog: CatalogView, clientId: ClientId, provenBy?: SecretFingerprint): Grant {
   const grant = Grant.forwarded(catalog, clientId, provenBy);
   assert.ok(grant, `no client ${clientId}`);
   return grant;
 }
 
-/** The same of a client that need not be in a catalog. */
+/** A grant for a client that need not be in any catalog. */
 export function grantTo(client: Pick<ClientRecord, "clientId"> & Partial<ClientRecord>): Grant {
   const defaults = { label: undefined, files: 0, bytes: 0, replicaBytes: 0, createdAt: 0 };
   const record = { ...defaults, secretHash: "0".repeat(64) as Sha256, ...client };
   return grantOf(catalogWith(record), client.clientId);
 }
 
-/** A catalog that has this client alone. */
+/** A catalog that contains only this client. */
 export function catalogWith(client: ClientRecord): CatalogView {
   const clientRowKey = keyText(clientKey(client.clientId));
   return { get: (key) => (keyText(key) === clientRowKey ? encodeClient(client) : undefined) };
 }
 
-/** What a door does with uploads, asked for by the client's id. */
+/** A coordinator's upload operations, called with a client id instead of a grant. */
 export function byClientId({ uploads }: Pick<Service, "uploads">, catalog: CatalogView): UploadHolder {
   const grantFor = (clientId: ClientId, provenBy?: SecretFingerprint) => grantOf(catalog, clientId, provenBy);
   return {

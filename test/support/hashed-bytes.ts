@@ -1,7 +1,12 @@
+/** Measures how many bytes the code under test hashes. */
+
 import { Hash } from "node:crypto";
 import type { TestContext } from "node:test";
 
-/** Counts what this thread hashes in pieces from now on. It counts at each call, since the memory of a piece is freed later. */
+/**
+ * Counts the bytes that this thread passes to `Hash.update` from now on. Counts during each call, because a chunk's
+ * memory is freed later.
+ */
 export function countHashedBytes(t: TestContext): () => number {
   const { update } = Hash.prototype;
   let hashedBytes = 0;

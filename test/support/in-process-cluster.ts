@@ -1,3 +1,5 @@
+/** A cluster inside the test process: real services and blob stores, with a fake log, network and clock. */
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -55,7 +57,7 @@ import { nextPosition } from "./report-positions.ts";
 export const minFreeBytes = 1_000_000;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
-/** One node without consensus and network: real catalog, real blobs on disk, real holder, real depot. */
+/** One node without consensus or network. Its catalog, blobs on disk, holder and service are real. */
 export interface InProcessNode {
   readonly id: NodeId;
   readonly dataDir: string;
@@ -66,7 +68,7 @@ export interface InProcessNode {
   readonly metrics: Metrics;
 }
 
-/** What a test says of a deposit; the rest has defaults. */
+/** Overrides for a deposit; everything else has defaults. */
 export type TestDeposit = FileMetadata &
   Partial<Omit<DepositRequest, "name" | "body" | "metadata">> & { readonly body?: AsyncIterable<Uint8Array> };
 
@@ -82,9 +84,9 @@ export class InProcessCluster implements TestNetwork {
   readonly statusOverrides = new Map<NodeId, Partial<NodeStatus>>();
   client: ClientId = newClientId();
   secret = "";
-  /** Interferes with calls to holders; see `HolderCall`. */
+  /** A hook that can fail or delay calls to holders; see `HolderCall`. */
   onCall: (call: HolderCall) => void | Promise<void> = () => undefined;
-  /** What answers at an address: no node, unless a test says so. */
+  /** The response to a hello at an address. By default, no node is there. */
   onHello: (address: Address) => Hello = ({ host, port }) => {
     throw new DepositoError("peer-unreachable", `${host}:${port}: no node there`);
   };
@@ -95,7 +97,7 @@ export class InProcessCluster implements TestNetwork {
   readonly #nodeClock: Clock;
   #stopped: Promise<void> | undefined;
 
-  /** Stopped after the test, suite or file that called this; a `beforeEach` hands on the context of the test. */
+  /** The cluster stops after the test, suite or file that called this. A `beforeEach` must pass the test's context. */
   static async start(options: InProcessClusterOptions, t?: SuiteContext | TestContext): Promise<InProcessCluster> {
     const folder = await mkdtemp(join(tmpdir(), "deposito-depot-"));
     const cluster = new InProcessCluster(folder, options);
@@ -147,7 +149,7 @@ export class InProcessCluster implements TestNetwork {
     assert.ok(node, `no node ${at}`);
     return node;
   }
-  /** What the client may do, by its present secret. */
+  /** The client's grant under its current secret. */
   get grant(): Grant {
     return grantOf(this.node(0).replication.catalog, this.client);
   }
@@ -165,7 +167,7 @@ export class InProcessCluster implements TestNetwork {
     assert.ok(node, `no node ${id}`);
     return node.service.localUploads;
   }
-  /** Uploads on any node, as the door of node `at` has them. */
+  /** Uploads on any node, with node `at` as the coordinator. */
   uploadsAt(at: number): UploadHolder {
     const { service, replication } = this.node(at);
     return byClientId(service, replication.catalog);
@@ -178,7 +180,7 @@ export class InProcessCluster implements TestNetwork {
   reportLost(id: NodeId, lost: LostReplica): void {
     this.nodes.find((each) => each.id === id)?.service.reportLost(lost);
   }
-  /** Another replica count for a file, asked for at the first node. */
+  /** Changes a file's replica count through the first node. */
   setReplicas(name: string, replicas: number): Promise<FileRecord> {
     return this.node(0).service.edit({
       grant: this.grant,
@@ -187,7 +189,7 @@ export class InProcessCluster implements TestNetwork {
       preconditions: noPreconditions,
     });
   }
-  /** The holders of these replicas report them lost, and their bytes are gone unless `keepsBytes`. */
+  /** Makes the holders report these replicas lost, and deletes the blobs unless `keepsBytes`. */
   async loseReplicas(
     { blob, holders }: Pick<FileRecord, "blob" | "holders">,
     { keepsBytes = false } = {},
@@ -210,7 +212,7 @@ export class InProcessCluster implements TestNetwork {
   isDown(node: NodeId): boolean {
     return this.#down.has(node);
   }
-  /** The node falls silent: no call reaches it and it hears nothing of the log. */
+  /** Makes the node unreachable: it receives no calls and no log entries. */
   takeDown(at: number): void {
     this.#down.add(this.node(at).id);
     this.node(at).replication.isPartitioned = true;
@@ -237,7 +239,7 @@ export class InProcessCluster implements TestNetwork {
     });
   }
 
-  /** Reads a file whole through node `at`. */
+  /** Reads a file, or a range of it, through node `at`. */
   async retrieve(at: number, name: string, range?: { readonly start: number; readonly end: number }): Promise<Buffer> {
     const retrieval = await this.node(at).service.retrieve(this.grant, parseFileName(name));
     const fullRange = { start: 0, end: retrieval.record.blob.sizeBytes };
@@ -264,18 +266,18 @@ export class InProcessCluster implements TestNetwork {
     return count;
   }
 
-  /** What comes of work that waits for the clock now and then. */
+  /** Advances the clock until `work` settles, and returns its result. */
   async advanceUntilSettled<Result>(work: Promise<Result>): Promise<Result> {
     let isSettled = false;
     const end = () => {
       isSettled = true;
     };
     work.then(end, end);
-    await this.until(() => isSettled, "the work ends");
+    await this.until(() => isSettled, "the work settles");
     return work;
   }
 
-  /** Moves the clock on until `isTrue`, letting whatever is under way happen in between. */
+  /** Advances the clock until `isTrue`, and lets pending work run between steps. */
   async until(isTrue: () => boolean | Promise<boolean>, description: string): Promise<void> {
     const deadlineMs = performance.now() + hangTimeoutMs;
     while (performance.now() < deadlineMs) {
@@ -396,28 +398,28 @@ export class InProcessCluster implements TestNetwork {
 }
 
 export interface InProcessClusterOptions {
-  /** The rule that new clients begin with. */
+  /** The default version retention of new clients. */
   readonly keepFormerMs?: number;
-  /** Nothing is kept in memory otherwise: what a test reads comes from the disks. */
+  /** Default: no cache, so every read comes from a disk. */
   readonly blobCacheBytes?: number;
   readonly nodes: number;
-  /** Of each node; left out: each has one of its own. */
+  /** The zone of each node. Default: a separate zone for each. */
   readonly zones?: readonly string[];
-  /** Whether nodes look after their replicas; left out: they do not. */
+  /** Whether the nodes run replica maintenance. Default: false. */
   readonly reconciling?: boolean;
-  /** Whether the catalog came from a backup, and may name replicas that are not there. */
+  /** Whether the catalog came from a backup, and so may list replicas that do not exist. */
   readonly isRestored?: boolean;
   readonly limits?: { readonly maxFileBytes: number };
   readonly repair?: Partial<RepairSettings>;
-  /** Clients' secrets are sealed with it, for S3; left out: they are not kept. */
+  /** Seals the clients' secrets, which S3 needs. Without it, they are not stored. */
   readonly clusterSecret?: string;
-  /** Taken besides, as while it is being changed. */
+  /** A second accepted cluster secret, as during a rotation. */
   readonly otherClusterSecret?: string;
-  /** Of the group; left out: the present one. */
+  /** The cluster's level. Default: the current one. */
   readonly level?: number;
-  /** What the nodes go by; left out: the cluster's `clock`, which `until` moves. */
+  /** The nodes' clock. Default: the cluster's `clock`, which `until` advances. */
   readonly clock?: Clock;
-  /** A data directory for each node; left out: in a temporary folder on the real disk. */
+  /** Creates a data directory for each node. Default: in a temporary folder on the real disk. */
   readonly newLocation?: () => { readonly path: string; readonly disk: StorageDisk };
 }
 

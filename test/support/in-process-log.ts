@@ -1,3 +1,5 @@
+/** Replaces Raft with a shared in-memory log, for tests that run in one process. */
+
 import { asExpectedError, DepositoError } from "../../node/base/errors.ts";
 import { type CommandId, type LogIndex, logIndex, type NodeId, newCommandId, term } from "../../node/base/ids.ts";
 import { Listeners } from "../../node/base/listeners.ts";
@@ -13,7 +15,7 @@ import type { Configuration, Entry, RaftStatus } from "../../node/raft/types.ts"
 import { MapCatalog } from "./map-catalog.ts";
 import { nextPosition } from "./report-positions.ts";
 
-/** A log that is always agreed on: every connected replica applies an entry before its proposer hears of it. */
+/** A log that commits at once: every connected replica applies an entry before its proposer gets the outcome. */
 export class InProcessLog {
   readonly founding: Founding;
   readonly createWrites: typeof foundingWrites;
@@ -36,12 +38,12 @@ export class InProcessLog {
 /** One node's applied catalog, through the production `applyEntries`. */
 export class InProcessReplication implements Replication {
   readonly #catalog = new MapCatalog();
-  /** Cut off from the log: nothing is proposed, read or applied. */
+  /** While partitioned, the node cannot propose, pass a read barrier or apply entries. */
   isPartitioned = false;
   barriers = 0;
   readonly files = new FileWatch();
   readonly proposed: Command[] = [];
-  /** Stands between a proposal and the log: may throw before or after `order`. */
+  /** Intercepts each proposal. It may throw before or after calling `order`. */
   intercept: (command: Command, order: () => Outcome) => Outcome | Promise<Outcome> = (_, order) => order();
   readonly #self: NodeId;
   readonly #log: InProcessLog;
@@ -49,7 +51,7 @@ export class InProcessReplication implements Replication {
   readonly #clusterListeners = new Listeners<void>();
   /** The leader: this node, unless a test says otherwise. */
   #leader: NodeId | undefined;
-  /** The nodes that leadership was to be transferred to, in order; a test may carry it out. */
+  /** The targets of requested leadership transfers, in order. A test may carry one out. */
   readonly transfers: NodeId[] = [];
   #meta: CatalogMeta;
 
@@ -78,7 +80,7 @@ export class InProcessReplication implements Replication {
   }
 
   proposeAll(requests: readonly ProposalRequest[]): Promise<readonly ProposalResult[]> {
-    return Promise.all(requests.map((order) => this.propose(order).catch(asExpectedError)));
+    return Promise.all(requests.map((request) => this.propose(request).catch(asExpectedError)));
   }
 
   async barrier(): Promise<void> {
@@ -113,7 +115,7 @@ export class InProcessReplication implements Replication {
   readonly startCounter = new StartCounter(nextPosition(), async () => undefined);
   get epoch(): LogIndex {
     const epoch = this.members().find(({ id }) => id === this.#self)?.life;
-    if (epoch === undefined) throw new Error(`${this.#self} is no member`);
+    if (epoch === undefined) throw new Error(`${this.#self} is not a member`);
     return epoch;
   }
   totals(): CatalogTotals {
@@ -131,7 +133,7 @@ export class InProcessReplication implements Replication {
   onClusterChange(listener: () => void): () => void {
     return this.#clusterListeners.add(listener);
   }
-  /** Another node leads now, or none. */
+  /** Changes the leader; undefined means none. */
   setLeader(leader: NodeId | undefined): void {
     this.#leader = leader;
     this.#clusterListeners.emit();
@@ -162,7 +164,7 @@ export class InProcessReplication implements Replication {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Of the commands that were applied here, each once. */
+  /** The outcomes of the commands applied here, by command id. */
   readonly #outcomes = new Map<CommandId, Outcome>();
 
   #requireQuorum(): void {

@@ -1,3 +1,5 @@
+/** Replaces the peer network with direct calls, which tests can observe, delay or fail. */
+
 import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { unlessAborted } from "../../node/base/flow/abort.ts";
@@ -12,7 +14,7 @@ import type { BlobSink, LinkedParts, LinkRequest, LocalHolder, LostReplica } fro
 import type { SmallBlob } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 
-/** One step on the way to a holder, its own node's too; `bytes` is how many went through this sink or read before. */
+/** One call to a holder, local or remote. `bytes` is how many have already passed through this sink or read. */
 export interface HolderCall {
   readonly type:
     | "store"
@@ -31,16 +33,16 @@ export interface HolderCall {
   readonly bytes: number;
 }
 
-/** What stands between the nodes of a test: sees every call to a holder, and may fail it or make it wait. */
+/** The network between the nodes of a test. It sees every call to a holder, and may fail or delay it. */
 export interface TestNetwork {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
   prove: (node: NodeId, ...args: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
-  /** Tells a node what a peer's read found wrong there. */
+  /** Notifies a node that a peer's read found its replica damaged or missing. */
   reportLost(node: NodeId, lost: LostReplica): void;
   isDown(node: NodeId): boolean;
   before(call: HolderCall): void | Promise<void>;
-  /** The byte of a blob at which reading it from this node breaks off. */
+  /** Per node, the offset in a blob at which reads from that node fail. */
   readonly readFailureOffsets: Map<NodeId, number>;
   /** The node at an address. */
   hello(address: Address): Promise<Hello>;
@@ -95,7 +97,7 @@ export class InProcessPeers implements PeerClient {
 
   async verify(on: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {
     await this.#intercept("prove", on);
-    // As over a real wire, whoever gives up waits for nothing that the other node is still at.
+    // As on a real network, an aborted caller does not wait for the other node to finish.
     return unlessAborted(signal, this.#network.prove(on, blobs, signal));
   }
 
@@ -141,7 +143,7 @@ export class InProcessPeers implements PeerClient {
   abortCalls(): void {}
   async close(): Promise<void> {}
 
-  /** As the peer port does it: the node that has the replica is told what is wrong with it. */
+  /** Like the real peer server, notifies the holder if the read finds its replica damaged or missing. */
   async *#read(
     from: NodeId,
     blobId: BlobId,
@@ -161,7 +163,7 @@ export class InProcessPeers implements PeerClient {
   }
 }
 
-/** A node's own holder, with the same interference as between nodes. */
+/** Wraps a node's local holder with the same hooks as calls between nodes. */
 export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetwork): LocalDisk {
   const intercept = (type: HolderCall["type"]) => network.before({ type, from: self, to: self, bytes: 0 });
   return {

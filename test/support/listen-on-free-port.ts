@@ -1,8 +1,10 @@
+/** Runs a test's server on a free loopback port. */
+
 import { once } from "node:events";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { after } from "node:test";
 
-/** Lets the server listen on this machine; answers its port. It ends, with its connections, after the test, suite or file that called this. */
+/** Returns the port. The server and its connections close after the test, suite or file that called this. */
 export async function listenOnFreePort(server: Server): Promise<number> {
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => sockets.add(socket));

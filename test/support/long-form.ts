@@ -1,7 +1,9 @@
-/** Whether each test plays all its examples, as `npm run test:all` lets it; every `npm test` plays a few of them. */
+/** Lets tests run more examples under `npm run test:all` than under `npm test`. */
+
+/** Whether tests run all of their examples instead of a few. */
 export const isLongForm = process.env["DEPOSITO_TEST_LONG"] === "1";
 
-/** How many examples a test plays. A file that asks for this belongs to the tests that take long, too. */
+/** How many examples a test runs. A file that calls this is also part of the long tests. */
 export function examples(shortCount: number, longCount: number): number {
   return isLongForm ? longCount : shortCount;
 }

@@ -1,6 +1,8 @@
+/** A fake clock for deterministic tests. */
+
 import type { Clock } from "../../node/base/clock.ts";
 
-/** A clock that moves only when a test says so; timers fire in the order they are due. */
+/** Advances only when the test says so. Timers fire in the order in which they are due. */
 export class ManualClock implements Clock {
   #nowMs = 1_000_000;
   readonly #timers = new Set<{ readonly dueMs: number; readonly task: () => void }>();

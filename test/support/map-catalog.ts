@@ -1,16 +1,17 @@
+/** An in-memory catalog that counts its reads. */
+
 import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
 import type { CatalogReader, Write } from "../../node/catalog/model/types.ts";
 import { keyText } from "../../node/catalog/tables/keys.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
 
-/** A catalog in memory, in key order. */
 export class MapCatalog implements CatalogReader {
   readonly commands = new CommandIndex();
   readonly #rows = new Map<string, { readonly key: Uint8Array; readonly value: Uint8Array }>();
   #sorted: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[] | undefined;
-  /** Rows that `range` has handed out, to see what a read costs. */
+  /** How many rows `range` has returned, to measure the cost of a read. */
   rowsRead = 0;
-  /** Calls of `get`, likewise. */
+  /** How many times `get` was called. */
   gets = 0;
 
   get(key: Uint8Array): Uint8Array | undefined {

@@ -1,10 +1,10 @@
+/** An operator's membership requests to a test cluster, and waits for their effects. */
+
 import type { Cluster } from "./cluster.ts";
 import type { ClusterMember } from "./cluster-member.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 
-// What an operator asks of a cluster about its nodes, and waits for.
-
-/** What the cluster says a node is; `removed` where it does not list it; undefined while no node says anything. */
+/** A node's membership state; `removed` if the cluster does not list it, and undefined if no node responds. */
 export async function membershipOf(cluster: Cluster, id: string): Promise<string | undefined> {
   const status = await cluster.status();
   return status && (status.nodes.find((node) => node.id === id)?.membership ?? "removed");
@@ -28,10 +28,10 @@ export async function waitForMembership(
   );
 }
 
-/** Waits until the blank node asks to be added; the line of its log that does. */
+/** Waits until a blank node logs how to add it, and returns that line. */
 export async function waitForJoinHint(cluster: Cluster, member: ClusterMember): Promise<string> {
   const line = () => member.logLines(3).find((each) => each.includes("POST /v1/cluster/nodes"));
-  return cluster.eventually(`${member.id} says how to add it`, async () => line());
+  return cluster.eventually(`${member.id} logs how to add it`, async () => line());
 }
 
 export function addNode(cluster: Cluster, via: string, { id, node }: ClusterMember) {

@@ -1,4 +1,5 @@
-// Loaded into a node before its own code: its clock shows as many days more as a file beside its configuration says when it starts.
+// Preloaded into a node: sets its wall clock ahead by the number of days in a file next to its configuration, read at
+// startup.
 import { existsSync, readFileSync } from "node:fs";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 

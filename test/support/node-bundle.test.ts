@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { bundled, mapToSource } from "./node-bundle.ts";
 
-test("Bundle: where a process says an error was, is told as the place in the source", () => {
+test("Bundle: locations in a stack trace are mapped back to the source", () => {
   const lineOf = (file: string) =>
     readFileSync(file, "utf8")
       .split("\n")

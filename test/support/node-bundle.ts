@@ -1,3 +1,8 @@
+/**
+ * Bundles the node's code, because tests start hundreds of processes that would each load hundreds of modules. The
+ * first test file to run after a source change builds the bundle, which loads in a third of the CPU time.
+ */
+
 import { createHash } from "node:crypto";
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { SourceMap } from "node:module";
@@ -5,9 +10,6 @@ import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Plugin } from "rolldown";
 import type { NodeCode } from "../../cli/local/cluster-process.ts";
-
-// Tests start hundreds of processes, and each would load hundreds of modules. The first test file of a changed source makes a
-// few files of them for all, which load in a third of the processor time.
 
 const root = join(import.meta.dirname, "..", "..");
 const entries = {
@@ -26,7 +28,7 @@ const unusedMs = 86_400_000;
 const bundles = join(root, "node_modules", ".cache", "nodes");
 const folder = join(bundles, digestOfSource());
 
-/** The file that does what this part of the source does. */
+/** The path of an entry point's bundle. */
 export function bundled(entry: keyof typeof entries): string {
   return join(folder, `${entry}.js`);
 }
@@ -36,7 +38,7 @@ export const bundledNode: NodeCode = { main: bundled("main"), leash: bundled("le
 
 const maps = new Map<string, SourceMap>();
 
-/** What a process said, with its places in the bundle told as places in the source. */
+/** Rewrites bundle locations in a process's output to source locations. */
 export function mapToSource(text: string): string {
   return text.replaceAll(
     /(?:file:\/\/)?(\/[^\s:]+\/nodes\/[^\s:]+\.js):(\d+):(\d+)/g,
@@ -59,7 +61,7 @@ function digestOfSource(): string {
   return hash.digest("hex").slice(0, 16);
 }
 
-/** What looks for a file beside itself finds it beside the source; it stays on its line. */
+/** Makes paths relative to `import.meta` resolve next to the source file. Line numbers stay the same. */
 const sourceLocations: Plugin = {
   name: "source-places",
   transform: {
@@ -73,7 +75,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-/** Another test file may make the same at the same time: the first one's stays. */
+/** Another test file may build the same bundle concurrently; the first to finish wins. */
 async function buildBundle(): Promise<void> {
   const { rolldown } = await import("rolldown");
   const build = await rolldown({

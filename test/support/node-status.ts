@@ -1,7 +1,9 @@
+/** Default gossip statuses for tests. */
+
 import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import type { ConsensusReport, NodeStatus } from "../../node/peers/streams/node-status.ts";
 
-/** What a quiet follower tells of consensus. */
+/** The consensus report of an idle follower. */
 export const idleFollower: ConsensusReport = {
   role: "follower",
   commitIndex: logIndex(1),
@@ -13,7 +15,7 @@ export const idleFollower: ConsensusReport = {
   followers: [],
 };
 
-/** What a node with an empty disk tells of itself, and what a test has otherwise. */
+/** The status of a node with an empty disk, with `overrides` applied. */
 export function nodeStatus(node: NodeId, overrides: Partial<NodeStatus> = {}): NodeStatus {
   return {
     node,

@@ -1,5 +1,5 @@
-// Loaded into a node before its own code: it follows the rules of the first release only, until a file beside its
-// configuration says that another one was installed.
+// Preloaded into a node: it supports only the first release's level, until a marker file next to its configuration says
+// that it was upgraded.
 import { existsSync } from "node:fs";
 import { firstLevel } from "../../node/catalog/model/level.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";

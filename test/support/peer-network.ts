@@ -1,18 +1,19 @@
+/** TCP proxies between the nodes of a test cluster, which inject partitions, delays and resets. */
+
 import { type AddressInfo, createServer, connect as dial, type Server, type Socket } from "node:net";
 
-/** `from` and `to`: what `from` says to `to`. */
+/** The traffic that `from` sends to `to`. */
 export type Direction = readonly [from: string, to: string];
 
-/** What happens to bytes on their way. */
 export interface NetworkFault {
   /** Nothing passes. */
   readonly isCut?: boolean;
   readonly delayMs?: number;
-  /** Each chunk takes up to so much longer, by chance; their order is kept. */
+  /** Each chunk gets a random extra delay of up to this much. Order is preserved. */
   readonly jitterMs?: number;
 }
 
-/** Ends one disturbance; what no other one holds back arrives. A second call does nothing. */
+/** Ends one fault, and delivers the data that no other fault holds back. A second call does nothing. */
 export type Heal = () => void;
 
 /**
@@ -20,14 +21,14 @@ export type Heal = () => void;
  *
  *   n1 ──dials n2──► [proxy n1→n2] ──► n2's peer port
  *
- * What n1 says to n2 travels both on the connections n1 opened and, as replies, on those n2 opened; a cut or delay "from n1
- * to n2" holds for both. Cut means held back, as when packets are lost and sent again: nothing is refused or reset, a
- * connection that is opened meanwhile just hears nothing, and after `heal` what was held arrives. Disturbances of one way
- * overlap: it is cut while any of them cuts it, and the longest delay counts.
+ * Traffic from n1 to n2 travels on the connections that n1 opened and, as replies, on those that n2 opened; a cut or
+ * delay "from n1 to n2" applies to both. A cut holds data back, like packet loss with retransmission: nothing is
+ * refused or reset, a new connection just receives nothing, and the data arrives after `heal`. Faults in one direction
+ * overlap: it is cut while any of them cuts it, and the longest delay applies.
  */
 export class PeerNetwork {
   readonly #links: readonly Link[];
-  /** `from→to`: what holds for bytes said by `from` to `to`. */
+  /** The faults of each direction, keyed by `from→to`. */
   readonly #channels = new Map<string, Channel>();
 
   private constructor(links: readonly Link[]) {
@@ -35,7 +36,7 @@ export class PeerNetwork {
     for (const { from, to } of links) this.#channels.set(`${from}→${to}`, new Channel());
   }
 
-  /** Shows `onBytes` all that arrives at a proxy from now on. */
+  /** From now on, passes every chunk that arrives at a proxy to `onBytes`. */
   tap(onBytes: (chunk: Buffer) => void): void {
     for (const channel of this.#channels.values()) channel.onBytes = onBytes;
   }
@@ -50,17 +51,17 @@ export class PeerNetwork {
     return network;
   }
 
-  /** Which proxy the node `from` must dial in place of each peer's port. */
+  /** Maps each peer's port to the proxy port that node `from` must dial instead. */
   dialMap(from: string): Readonly<Record<string, number>> {
     return Object.fromEntries(
       this.#links.filter((link) => link.from === from).map((link) => [link.targetPort, link.port]),
     );
   }
 
-  /** Disturbs the given ways until it is healed. */
+  /** Applies a fault to the given directions until it is healed. */
   injectFault(directions: readonly Direction[], fault: NetworkFault): Heal {
     const channels = directions.map(([from, to]) => this.#channel(from, to));
-    // Of its own: the same object may disturb twice.
+    // Copy it, because the same object may be injected twice.
     const faultCopy = { ...fault };
     for (const channel of channels) channel.faults.add(faultCopy);
     this.#pump(channels);
@@ -70,12 +71,12 @@ export class PeerNetwork {
     };
   }
 
-  /** Neither hears the other. */
+  /** Cuts both directions. */
   cut(one: string, other: string): Heal {
     return this.injectFault(bothDirections(one, other), { isCut: true });
   }
 
-  /** `to` hears nothing from `from`, but `from` still hears `to`. */
+  /** Cuts only the direction from `from` to `to`. */
   cutOneWay(from: string, to: string): Heal {
     return this.injectFault([[from, to]], { isCut: true });
   }
@@ -86,17 +87,17 @@ export class PeerNetwork {
     return this.injectFault(directions, { isCut: true });
   }
 
-  /** Everything between the two arrives that much later, each way. */
+  /** Delays both directions. */
   delay(one: string, other: string, delayMs: number): Heal {
     return this.injectFault(bothDirections(one, other), { delayMs });
   }
 
-  /** Resets the connections between the two that are open now; new ones are welcome. */
+  /** Resets the open connections between two nodes. New ones are accepted. */
   reset(one: string, other: string): void {
     for (const link of this.#links) if (link.joins(one, other)) link.resetConnections();
   }
 
-  /** Ends every cut and delay; what was held back arrives. */
+  /** Ends every fault, and delivers the data that was held back. */
   heal(): void {
     for (const channel of this.#channels.values()) channel.faults.clear();
     for (const link of this.#links) link.pump();
@@ -108,7 +109,7 @@ export class PeerNetwork {
 
   #channel(from: string, to: string): Channel {
     const channel = this.#channels.get(`${from}→${to}`);
-    if (channel === undefined) throw new Error(`there is no way from ${from} to ${to}`);
+    if (channel === undefined) throw new Error(`there is no link from ${from} to ${to}`);
     return channel;
   }
 
@@ -121,7 +122,6 @@ export class PeerNetwork {
   }
 }
 
-/** What each says to the other. */
 export function bothDirections(one: string, other: string): readonly Direction[] {
   return [
     [one, other],
@@ -129,7 +129,7 @@ export function bothDirections(one: string, other: string): readonly Direction[]
   ];
 }
 
-/** What holds for bytes in one direction between two nodes. */
+/** The faults of one direction between two nodes. */
 class Channel {
   readonly faults = new Set<NetworkFault>();
   onBytes: ((chunk: Buffer) => void) | undefined;
@@ -182,7 +182,7 @@ class Link {
       const connection = { sockets: [inbound, outbound], flows };
       this.#connections.add(connection);
       const end = () => {
-        // A node that is gone resets; so does its proxy. A reset is not held back by a cut: no test needs that.
+        // Pass on the reset of a node that is gone. A cut does not hold back a reset, because no test needs that.
         reset(inbound);
         reset(outbound);
         this.#connections.delete(connection);
@@ -200,7 +200,7 @@ class Link {
     });
   }
 
-  /** Lets pass what may pass now; on some ways only, if they are given. */
+  /** Forwards the data that is due, optionally only on the given channels. */
   pump(channels?: readonly Channel[]): void {
     for (const { flows } of this.#connections)
       for (const flow of flows) if (channels === undefined || channels.includes(flow.channel)) flow.pump();
@@ -217,7 +217,10 @@ class Link {
   }
 }
 
-/** Node cannot reset a connection whose end is on its way: it would keep the socket for ever, and spin when the process ends. */
+/**
+ * Node.js cannot reset a socket whose shutdown is in progress: it would leak the socket, and spin when the process
+ * exits.
+ */
 function reset(socket: Socket): void {
   if (socket.writableEnded && !socket.writableFinished) socket.destroy();
   else socket.resetAndDestroy();
@@ -225,12 +228,12 @@ function reset(socket: Socket): void {
 
 const maxBufferedBytes = 1 << 20;
 
-/** Bytes in one direction of one connection, in order, each when the way lets it pass. */
+/** One direction of one connection. Forwards chunks in order, each when the channel's faults allow it. */
 class Flow {
   readonly channel: Channel;
   readonly #source: Socket;
   readonly #target: Socket;
-  /** `jitterFraction`: which part of the jitter it gets. */
+  /** `jitterFraction` is the chunk's share of the maximum jitter. */
   readonly #buffered: { readonly chunk: Buffer; readonly arrivedAt: number; readonly jitterFraction: number }[] = [];
   #bufferedBytes = 0;
   #ended = false;
@@ -255,7 +258,7 @@ class Flow {
     target.on("drain", () => this.pump());
   }
 
-  /** Passes on all that may pass now. */
+  /** Forwards all chunks that are due. */
   pump(): void {
     clearTimeout(this.#timer);
     const { isCut, delayMs, jitterMs } = this.channel;
@@ -268,7 +271,7 @@ class Flow {
       }
       this.#buffered.shift();
       this.#bufferedBytes -= first.chunk.length;
-      if (!this.#target.write(first.chunk)) return; // "drain" goes on
+      if (!this.#target.write(first.chunk)) return; // resumes on "drain"
     }
     if (this.#bufferedBytes <= maxBufferedBytes) this.#source.resume();
     if (this.#ended && !this.#target.writableEnded) this.#target.end();

@@ -1,7 +1,9 @@
+/** Makes the nodes of a test cluster preload a module that changes their behaviour. */
+
 import { pathToFileURL } from "node:url";
 import { bundled } from "./node-bundle.ts";
 
-/** For `environment` of a cluster: a module of this folder that its nodes load before their own code. */
+/** Returns the cluster `environment` that preloads `module`. */
 export function preloading(
   module: "quick-collection" | "short-log" | "small-capacity" | "older-release" | "moved-clock" | "inputs-probe",
 ): Readonly<Record<string, string>> {

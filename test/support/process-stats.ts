@@ -1,16 +1,16 @@
+/** Reads the resource usage of a running node from Linux's /proc. */
+
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import { isKeptOpen } from "./replicas-on-disk.ts";
 
-// What Linux knows of a running node.
-
-/** How many descriptors it has open, without those that its blob store keeps on purpose. */
+/** The number of open file descriptors, except those that the blob store keeps open on purpose. */
 export function descriptorsOf(pid: number): number {
   const folder = `/proc/${pid}/fd`;
   return readdirSync(folder).filter((name) => !isKeptOpen(targetOf(join(folder, name)))).length;
 }
 
-/** Empty for a descriptor that was closed meanwhile. */
+/** Empty if the descriptor was closed in the meantime. */
 function targetOf(path: string): string {
   try {
     return readlinkSync(path);
@@ -20,20 +20,20 @@ function targetOf(path: string): string {
   }
 }
 
-/** The most memory it ever had in use, in bytes. */
+/** Peak resident memory. */
 export function peakMemoryBytes(pid: number): number {
   return statusBytes(pid, "VmHWM");
 }
 
 function statusBytes(pid: number, field: "VmHWM"): number {
   const kib = new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-  if (kib === undefined) throw new Error(`process ${pid} says nothing of its memory`);
+  if (kib === undefined) throw new Error(`process ${pid} has no ${field} in its status`);
   return Number(kib) * 1024;
 }
 
-/** Processor time it has taken so far, its system calls included; Linux counts it in hundredths of a second. */
+/** User and system CPU time so far. Linux counts it in hundredths of a second. */
 export function cpuSecondsOf(pid: number): number {
-  // Its name comes second, in parentheses, and may have spaces.
+  // The second field is the process name in parentheses, which may contain spaces.
   const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
   return (Number(fields[11]) + Number(fields[12])) / 100;
 }

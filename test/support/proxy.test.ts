@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { listenOnFreePort } from "./listen-on-free-port.ts";
 import { PeerNetwork } from "./peer-network.ts";
 
-/** Two peers that are plain echo servers behind a network; `dial` opens a connection from n1 to n2. */
+/** Two echo servers behind a `PeerNetwork`. `dial` opens a connection from n1 to n2. */
 async function echoNetwork(t: TestContext) {
   const listen = () => listenOnFreePort(createServer((socket) => socket.on("error", () => undefined).pipe(socket)));
   const peers = [
@@ -23,13 +23,13 @@ async function echoNetwork(t: TestContext) {
   return { network, dial };
 }
 
-/** What arrives next. */
+/** The next chunk that arrives. */
 async function heard(socket: Socket): Promise<string> {
   const [chunk] = (await once(socket, "data")) as [Buffer];
   return chunk.toString();
 }
 
-/** Fails when something arrives within a moment. */
+/** Fails if anything arrives within 100 ms. */
 async function silent(socket: Socket): Promise<void> {
   await assert.rejects(once(socket, "data", { signal: AbortSignal.timeout(100) }), { name: "AbortError" });
 }
@@ -41,7 +41,7 @@ test("Proxy: bytes pass both ways", async (t) => {
   assert.equal(await heard(socket), "hello");
 });
 
-test("Proxy: a cut holds bytes back, and heal lets them arrive", async (t) => {
+test("Proxy: a cut holds bytes back, and heal delivers them", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   network.cut("n1", "n2");
@@ -51,7 +51,7 @@ test("Proxy: a cut holds bytes back, and heal lets them arrive", async (t) => {
   assert.equal(await heard(socket), "held");
 });
 
-test("Proxy: a cut one way lets the other way pass", async (t) => {
+test("Proxy: a one-way cut lets the other direction pass", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.write("first");
@@ -70,13 +70,13 @@ test("Proxy: cuts overlap, and bytes pass once the last of them is healed", asyn
   const [first, second] = [network.cut("n1", "n2"), network.isolate("n1")];
   socket.write("held");
   first();
-  first(); // a second time does nothing
+  first(); // a second call does nothing
   await silent(socket);
   second();
   assert.equal(await heard(socket), "held");
 });
 
-test("Proxy: jitter keeps the order, and ends with its disturbance", async (t) => {
+test("Proxy: jitter preserves the order, and a delay ends when its fault is healed", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.setNoDelay(true);
@@ -101,7 +101,7 @@ test("Proxy: jitter keeps the order, and ends with its disturbance", async (t) =
   assert.equal(await heard(socket), "at once");
 });
 
-test("Proxy: a delay holds for each way", async (t) => {
+test("Proxy: a delay applies in each direction", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   network.delay("n1", "n2", 60);
@@ -111,7 +111,7 @@ test("Proxy: a delay holds for each way", async (t) => {
   assert.ok(performance.now() - startedAt >= 115, "the round trip was too fast");
 });
 
-test("Proxy: reset breaks what is open and welcomes new connections", async (t) => {
+test("Proxy: reset breaks open connections and accepts new ones", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.write("up");
@@ -124,7 +124,7 @@ test("Proxy: reset breaks what is open and welcomes new connections", async (t) 
   assert.equal(await heard(again), "again");
 });
 
-test("Proxy: nothing is left of connections that are reset while they end", async (t) => {
+test("Proxy: connections that are reset while closing leak no sockets", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.on("error", () => undefined);
@@ -133,16 +133,16 @@ test("Proxy: nothing is left of connections that are reset while they end", asyn
   socket.end();
   await once(socket, "finish");
   await silent(socket);
-  network.heal(); // passes both on, and the end of it is on its way
+  network.heal(); // forwards the data and starts the shutdown
   const closed = new Promise((resolve) => socket.once("close", resolve));
   await network.close();
   await closed;
   await new Promise((resolve) => setImmediate(resolve));
   const left = process.getActiveResourcesInfo().filter((resource) => resource === "TCPSocketWrap");
-  assert.ok(left.length <= 1, `${left.length} sockets are left, not only the server's end`);
+  assert.ok(left.length <= 1, `${left.length} sockets are open; only the server's end may be`);
 });
 
-test("Proxy: more bytes than it holds pass in order", async (t) => {
+test("Proxy: data larger than its buffer passes in order", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   network.cut("n1", "n2");

@@ -1,7 +1,9 @@
+/** Background read load for cluster tests. */
+
 import type { ApiClient } from "./api-client.ts";
 import { sha256Of } from "./sha256.ts";
 
-/** Reads files in turn through all doors until stopped, and compares their digests; `stop` returns what failed. */
+/** Reads the files through each coordinator in turn, and checks their digests. `stop` returns the failures. */
 export function startReadLoad(
   client: Pick<ApiClient, "retrieve">,
   coordinators: readonly string[],
@@ -15,7 +17,7 @@ export function startReadLoad(
         const coordinator = coordinators[iteration % coordinators.length] ?? "n1";
         const response = await client.retrieve(coordinator, name).catch((error: unknown) => String(error));
         if (typeof response === "string") {
-          // The cluster is gone: going on at once would keep this process busy.
+          // The cluster is gone, so continuing would spin.
           failures.push(`${name} from ${coordinator}: ${response}`);
           return;
         }

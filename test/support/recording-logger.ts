@@ -1,7 +1,9 @@
+/** Captures log messages for assertions. */
+
 import { pino } from "pino";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 
-/** A logger that keeps what it is told, at `level` and above. */
+/** A logger that records the messages at `level` and above. */
 export function recordingLogger(level: "info" | "warn" | "error"): {
   readonly logger: Logger;
   readonly messages: string[];

@@ -13,7 +13,7 @@ import { sha256Of } from "./sha256.ts";
 const replicas = 5;
 
 for (const look of [locateReplicas, replicasIn])
-  test(`Replicas on a disk: ${look.name} misses none, whenever their segment is rewritten meanwhile`, async (t) => {
+  test(`Replicas on disk: ${look.name} misses none if their segment is rewritten during the scan`, async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), "replicas-on-disk-"));
     t.after(() => rmSync(dataDir, { recursive: true }));
     const segment = new SegmentWriter(dataDir);
@@ -27,7 +27,7 @@ for (const look of [locateReplicas, replicasIn])
     segment.flush();
     const pathOf = (number: number) => join(layoutOf(dataDir).segments, String(number).padStart(8, "0"));
 
-    // The rewrite comes later each time, until the look is over before it.
+    // The rewrite comes later each time, until the scan finishes before it.
     for (let number = 1, isOver = false; !isOver; number++) {
       const turns = Math.floor(1.3 ** number);
       const looking = look(dataDir).finally(() => {
@@ -36,7 +36,7 @@ for (const look of [locateReplicas, replicasIn])
       for (let iteration = 0; iteration < turns; iteration++) await nextTurn();
       const wasOver: boolean = isOver;
       renameSync(pathOf(number), pathOf(number + 1));
-      assert.equal((await looking).length, replicas, `after ${turns} turns`);
+      assert.equal((await looking).length, replicas, `after ${turns} ticks`);
       isOver = wasOver;
     }
   });

@@ -1,3 +1,13 @@
+/**
+ * Finds, reads and damages replicas directly on disk, bypassing the store, whether the node is running or not. This is
+ * the only test code that knows their layout:
+ *
+ *   segments/<number>                           small replicas, many per file (segment-records.ts)
+ *   segment-index/                              which of those were removed
+ *   blobs/<first two digits of the id>/<id>     one file for each other replica
+ *   blobs/<the same>/<id>.links/                the content of a replica that was uploaded in parts
+ */
+
 import { randomBytes } from "node:crypto";
 import { appendFileSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { cp, mkdtemp, open, readdir, readFile, rm, stat } from "node:fs/promises";
@@ -17,46 +27,38 @@ import { damage } from "./disk-faults.ts";
 import { flattenLinked, headerBytes, isIntact, parseHeader, type ReplicaHeader } from "./encoded-replica.ts";
 import { blobsIn, isRemoved, type RemovedBlob, removedIn } from "./segment-records.ts";
 
-// The one place in the tests that knows how replicas lie in a data directory, be its node up or down:
-//
-//   segments/<number>                           small ones, many to a file (segment-records.ts)
-//   segment-index/                              which of those were removed
-//   blobs/<first two digits of the id>/<id>     a file for each of the others
-//   blobs/<the same>/<id>.links/                the bytes of one that was uploaded in parts
-//
-// What counts is what lies on the disk: the store is not asked.
-
 const flushBytes = 1 << 20;
 const maxCopyAttempts = 20;
 
-/** The bytes of a file that one replica takes: header, plain bytes, checksums. */
+/** The byte range of one replica in a file: header, content and checksums. */
 export interface ReplicaLocation {
   readonly path: string;
   readonly offsetBytes: number;
   readonly lengthBytes: number;
 }
 
-/** One visible replica, unread. */
+/** A visible replica that has not been read. */
 export interface LocatedReplica {
   readonly blobId: BlobId;
   readonly location: ReplicaLocation;
 }
 
-/** One visible replica; what its header says, and whether all of it is as it was written. */
+/** A visible replica, with its header fields and whether it is intact. */
 export interface ReplicaOnDisk extends LocatedReplica {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly intact: boolean;
 }
 
-/** Where each visible replica of a node lies. Those that go away meanwhile are left out. */
+/** Locates each visible replica of a node. Omits those that are deleted during the scan. */
 export function locateReplicas(dataDir: string): Promise<readonly LocatedReplica[]> {
   return retryAcrossCompactions(dataDir, () => locateReplicasOnce(dataDir));
 }
 
 /**
- * Looks again until no segment has gone meanwhile: its replicas would be missed, and removed ones would be back, as the index forgets
- * them with their segment. A node rewrites its last segment after each start.
+ * Repeats `read` until no segment disappears during it. Otherwise that segment's replicas would be missed, and removed
+ * ones would reappear, because the index forgets them with their segment. A node rewrites its last segment after each
+ * start.
  */
 async function retryAcrossCompactions<T>(dataDir: string, read: () => Promise<T>): Promise<T> {
   for (;;) {
@@ -89,17 +91,17 @@ async function smallReplicasIn(dataDir: string): Promise<ReadonlyMap<string, Rep
   return new Map([...blobsIn(segments)].filter(([blobId, location]) => !isRemoved(location, removed.get(blobId))));
 }
 
-/** Which of them were removed, from a copy of the index: the node may be using it. */
+/** Reads the removed blobs from a copy of the index, because the node may have the original open. */
 async function removedFrom(dataDir: string): Promise<ReadonlyMap<string, RemovedBlob>> {
   const copy = await mkdtemp(join(tmpdir(), "segment-index-"));
   try {
     for (let tries = 0; tries < maxCopyAttempts; tries += 1) {
       const rows = await rowsOfCopy(layoutOf(dataDir).segmentIndex, copy).catch(() => undefined);
-      if (rows === undefined) continue; // LevelDB has put a new file in the place of an old one meanwhile
+      if (rows === undefined) continue; // LevelDB replaced a file during the copy
       const removed = rows.flatMap(([key, value]) => removedIn(key, value) ?? []);
       return new Map(removed.map((each) => [each.blobId, each]));
     }
-    return new Map(); // it is damaged: the node makes it anew, and has all of them again
+    return new Map(); // the index is damaged: the node rebuilds it, and the removed blobs reappear
   } finally {
     await rm(copy, { recursive: true });
   }
@@ -123,21 +125,21 @@ async function rowsOfCopy(path: string, copy: string): Promise<readonly (readonl
   }
 }
 
-/** Where a node's replica of a blob lies. @throws when it has none. */
+/** Locates a node's replica of a blob. @throws if it has none. */
 export async function locateBlob(dataDir: string, blobId: BlobId): Promise<ReplicaLocation> {
   const replica = (await locateReplicas(dataDir)).find((each) => each.blobId === blobId);
   if (replica === undefined) throw new Error(`${dataDir} has no replica of ${blobId}`);
   return replica.location;
 }
 
-/** Where a node's replica of bytes with this digest lies. @throws when it has none. */
+/** Locates a node's replica with this digest. @throws if it has none. */
 export async function locateByDigest(dataDir: string, sha256: string): Promise<ReplicaLocation> {
   const replica = (await replicasIn(dataDir)).find((each) => each.sha256 === sha256);
   if (replica === undefined) throw new Error(`${dataDir} has no replica of ${sha256}`);
   return replica.location;
 }
 
-/** Every visible replica of a node, read whole. Those without a header, or that go away meanwhile, are left out. */
+/** Reads every visible replica of a node. Omits those without a header, and those that are deleted during the scan. */
 export function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
   return retryAcrossCompactions(dataDir, async () => {
     const replicas: ReplicaOnDisk[] = [];
@@ -149,7 +151,7 @@ export function replicasIn(dataDir: string): Promise<ReplicaOnDisk[]> {
   });
 }
 
-/** One replica, read whole; undefined when it is gone, or has no header. */
+/** Reads one replica in full; undefined if it is gone or has no header. */
 export async function readReplica({ blobId, location }: LocatedReplica): Promise<ReplicaOnDisk | undefined> {
   const encoded = await readEncoded(location);
   const header = encoded === undefined ? undefined : parseHeader(encoded);
@@ -161,18 +163,18 @@ export async function readReplica({ blobId, location }: LocatedReplica): Promise
   return { blobId, location, ...header, intact: isIntact(flattenLinked(encoded, readExtent)) };
 }
 
-/** What the visible replicas of a node take. */
+/** The total size of a node's visible replicas. */
 export async function replicaBytesIn(dataDir: string): Promise<number> {
   return (await locateReplicas(dataDir)).reduce((sum, { location }) => sum + location.lengthBytes, 0);
 }
 
-/** The files that a node's replicas lie in. */
+/** The files that contain a node's replicas. */
 export async function replicaFilesIn(dataDir: string): Promise<readonly string[]> {
   const { blobs, segments } = layoutOf(dataDir);
   return [...(await filesBelow(blobs)), ...(await filesBelow(segments))];
 }
 
-/** A replica as it lies there; undefined when it is gone. */
+/** The raw bytes of a replica; undefined if it is gone. */
 export async function readEncoded({ path, offsetBytes, lengthBytes }: ReplicaLocation): Promise<Buffer | undefined> {
   await using file = await unlessMissing(open(path));
   if (file === undefined) return undefined;
@@ -180,7 +182,7 @@ export async function readEncoded({ path, offsetBytes, lengthBytes }: ReplicaLoc
   return buffer.subarray(0, bytesRead);
 }
 
-/** What the header of a replica says; undefined when it is gone, or has none. */
+/** The header of a replica; undefined if the replica is gone or has none. */
 export async function readHeader({ path, offsetBytes }: ReplicaLocation): Promise<ReplicaHeader | undefined> {
   await using file = await unlessMissing(open(path));
   const header = Buffer.alloc(headerBytes);
@@ -188,7 +190,10 @@ export async function readHeader({ path, offsetBytes }: ReplicaLocation): Promis
   return parseHeader(header);
 }
 
-/** Lays small replicas into the directory of a node that never ran; they are not synced, and there once `flush` was called. */
+/**
+ * Writes small replicas into the directory of a node that has never run. They are complete after `flush`, but not
+ * synced.
+ */
 export class SegmentWriter {
   readonly #path: string;
   readonly #salt = randomBytes(16);
@@ -219,17 +224,17 @@ export class SegmentWriter {
   }
 }
 
-/** Turns the bits of `mask` in one byte of a replica, counted from the first of its header. */
+/** Flips the bits of `mask` in one byte of a replica. `at` counts from the start of its header. */
 export function flipReplicaByte({ path, offsetBytes }: ReplicaLocation, at: number, mask = 0xff): void {
   damage(path, offsetBytes + at, mask);
 }
 
-/** Whether the file has other replicas, too. */
+/** Whether the replica is in a segment, which it shares with others. */
 export function isShared({ path }: ReplicaLocation): boolean {
   return path.includes("/segments/");
 }
 
-/** Takes a replica away by hand; fine if it is gone. Of one that shares its file, zeros are left. */
+/** Deletes a replica if it exists. A replica in a segment is overwritten with zeros. */
 export async function deleteReplica(location: ReplicaLocation): Promise<void> {
   const { path, offsetBytes, lengthBytes } = location;
   if (!isShared(location)) return await rm(path, { force: true });
@@ -237,19 +242,19 @@ export async function deleteReplica(location: ReplicaLocation): Promise<void> {
   await file?.write(Buffer.alloc(lengthBytes), 0, lengthBytes, offsetBytes);
 }
 
-/** Takes away all replicas of a node by hand; the folders stay, as on a disk that was not mounted they would not. */
+/** Deletes all replica files of a node, but keeps the folders, unlike an unmounted disk. */
 export async function deleteReplicaFiles(dataDir: string): Promise<void> {
   for (const path of await replicaFilesIn(dataDir)) await rm(path);
 }
 
-/** Takes away all replicas of a node by hand, as on a disk that was not mounted. */
+/** Deletes all replicas of a node and their subfolders, as if the disk were not mounted. */
 export async function emptyBlobFolders(dataDir: string): Promise<void> {
   const { blobs, segments } = layoutOf(dataDir);
   for (const folder of [blobs, segments])
     for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true });
 }
 
-/** The uploads under way in a data directory, and what they take as yet. */
+/** The staging files of the uploads in flight, with their current sizes. */
 export function stagesIn(dataDir: string): readonly { readonly name: string; readonly sizeBytes: number }[] {
   const { stage } = layoutOf(dataDir);
   return readdirSync(stage).map((name) => ({
@@ -258,7 +263,7 @@ export function stagesIn(dataDir: string): readonly { readonly name: string; rea
   }));
 }
 
-/** Whether a store keeps what lies at this path open on purpose. It does so with a bounded number. */
+/** Whether the store keeps this path open on purpose. The number of such paths is bounded. */
 export function isKeptOpen(path: string): boolean {
   return /\/(blobs\/[0-9a-f]{2}|segments(\/[0-9]+)?)$/.test(path);
 }
@@ -277,12 +282,12 @@ async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   }
 }
 
-/** The files of a node that small replicas share, the oldest first. */
+/** A node's segment files, oldest first. */
 export async function segmentsIn(dataDir: string): Promise<readonly string[]> {
   return [...(await filesBelow(layoutOf(dataDir).segments))].sort();
 }
 
-/** The folder of the LevelDB that says where in them each one is. */
+/** The folder of the LevelDB that indexes the segments. */
 export function segmentIndexOf(dataDir: string): string {
   return layoutOf(dataDir).segmentIndex;
 }

@@ -1,6 +1,8 @@
+/** Sequence numbers for the replica reports that tests propose. */
+
 let positions = 0;
 
-/** The position of a node's next report, behind all others of the test. */
+/** Returns a position higher than all earlier ones. */
 export function nextPosition(): number {
   positions += 1;
   return positions;

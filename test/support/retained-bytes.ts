@@ -1,12 +1,14 @@
+/** Measures buffer memory, for leak tests. */
+
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 setFlagsFromString("--expose-gc");
 const collect = runInNewContext("gc") as () => void;
 
-/** What buffers hold in this process now, without those that only wait to be collected. */
+/** The bytes that this process holds in buffers after garbage collection. */
 export function retainedBytes(): number {
-  // The engine frees buffers on another thread, and the next collection waits until that has ended.
+  // V8 frees buffers on another thread; the second collection waits for that to finish.
   collect();
   collect();
   return process.memoryUsage().arrayBuffers;

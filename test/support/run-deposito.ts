@@ -1,3 +1,5 @@
+/** Runs the `deposito` command line in a child process. */
+
 import { execFile } from "node:child_process";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
@@ -17,7 +19,7 @@ export interface RunIn {
   readonly input?: string;
 }
 
-/** Makes commands ask these nodes as this client, in English and without a profile. */
+/** The environment for commands that call these nodes as this client, in English and without a profile. */
 export function environmentOf(endpoints: readonly string[], { clientId, secret }: Credentials): Record<string, string> {
   return {
     DEPOSITO_ENDPOINTS: endpoints.join(","),
@@ -28,7 +30,7 @@ export function environmentOf(endpoints: readonly string[], { clientId, secret }
   };
 }
 
-/** Runs one `deposito` command to its end; a signal, or one that hangs, is an error. */
+/** Runs one `deposito` command to completion. Rejects if it hangs or is killed by a signal. */
 export function runDeposito(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
@@ -39,9 +41,9 @@ export function runDeposito(
     const child = execFile(process.execPath, [bundled("main"), ...args], options, (error, stdout, stderr) => {
       const code = error === null ? 0 : error.code;
       if (typeof code === "number") resolve({ code, stdout, stderr });
-      else reject(error ?? new Error("it did not end by itself"));
+      else reject(error ?? new Error("the command did not exit normally"));
     });
-    child.stdin?.on("error", () => undefined); // a command may end without reading its input
+    child.stdin?.on("error", () => undefined); // a command may exit without reading its input
     child.stdin?.end(input);
   });
 }

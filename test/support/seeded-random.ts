@@ -1,3 +1,5 @@
+/** Reproducible random numbers for tests. */
+
 /** Uniform in [0, 1). */
 export type Random = () => number;
 
@@ -28,7 +30,7 @@ export function between({ from, to }: Range, random: Random): number {
   return from + random() * (to - from);
 }
 
-/** All of `items` in an order of chance. */
+/** A copy of `items` in random order. */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   return items
     .map((item) => ({ item, sortKey: random() }))

@@ -1,5 +1,5 @@
-// Reads segments from the disk with code of its own, not the store's, so that it can judge the store.
-// Where things stand is drawn in node/storage/blobs/segments/segment-format.ts and format.ts. What is damaged lies there all the same.
+// Parses segments independently of the blob store, so that tests can check the store. Damaged blobs are listed too.
+// node/storage/blobs/segments/segment-format.ts and format.ts document the layout.
 
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";
@@ -7,7 +7,7 @@ import { headerBytes, isIntact } from "./encoded-replica.ts";
 
 const firstRecordAt = 1024;
 const alignment = 32;
-/** In its two headers. */
+/** The offsets of the salt in a segment's two headers. */
 const saltsAt = [24, 512 + 24];
 const zeroPage = Buffer.alloc(4096);
 
@@ -18,10 +18,10 @@ interface BlobRecord {
   readonly lengthBytes: number;
 }
 
-/** What a segment holds, in its order; removals only where an earlier release has written it. */
+/** A record in a segment. Only earlier releases wrote removal records. */
 type SegmentRecord = BlobRecord | { readonly type: "removals"; readonly blobIds: readonly string[] };
 
-/** Every record of a segment; where one was damaged so that it is not known any more, the next one after it. */
+/** Every record of a segment, in order. Skips records that are damaged beyond recognition. */
 function recordsIn(segment: Buffer): readonly SegmentRecord[] {
   const records: SegmentRecord[] = [];
   for (let at = firstRecordAt; at + alignment <= segment.length; ) {
@@ -44,14 +44,14 @@ export function lastRecordOf(segment: Buffer, blobId: string): BlobRecord | unde
     | undefined;
 }
 
-/** Of a blob that was removed: none of its records counts up to this one. */
+/** A removed blob: its records up to and including this position are void. */
 export interface RemovedBlob {
   readonly blobId: string;
   readonly segment: number;
   readonly offsetBytes: number;
 }
 
-/** What a row of the index of a node's segments says was removed. */
+/** The removal in a row of the segment index; undefined for any other row. */
 export function removedIn(key: Uint8Array, value: Uint8Array | undefined): RemovedBlob | undefined {
   if (key.length !== 17 || value?.length !== 20) return undefined;
   const numbers = Buffer.from(value);
@@ -62,7 +62,7 @@ export function removedIn(key: Uint8Array, value: Uint8Array | undefined): Remov
   };
 }
 
-/** Whether a record of that blob does not count any more. */
+/** Whether the removal covers this record of the blob. */
 export function isRemoved(
   { path, offsetBytes }: Pick<SmallBlobOnDisk, "path" | "offsetBytes">,
   removed: RemovedBlob | undefined,
@@ -72,12 +72,12 @@ export function isRemoved(
   return segment === removed.segment ? offsetBytes <= removed.offsetBytes : segment < removed.segment;
 }
 
-/** The row of a blob in that index. */
+/** A blob's key in the segment index. */
 export function indexKeyOf(blobId: string): Buffer {
   return Buffer.concat([Buffer.from("b"), bytesOfId(blobId)]);
 }
 
-/** Whether a segment holds the blob with every byte as it was written. */
+/** Whether a segment holds an intact copy of the blob. */
 export function holdsIntact(segment: Buffer, blobId: string): boolean {
   if (!segment.includes(bytesOfId(blobId))) return false;
   return recordsIn(segment).some((record) => {
@@ -86,15 +86,17 @@ export function holdsIntact(segment: Buffer, blobId: string): boolean {
   });
 }
 
-/** A blob as the segments of a node have it now. */
+/** The location of a blob in a node's segments. */
 export interface SmallBlobOnDisk {
   readonly path: string;
   readonly offsetBytes: number;
-  /** Of header, bytes and table. */
+  /** Includes the header, the content and the checksum table. */
   readonly lengthBytes: number;
 }
 
-/** The blobs that lie in segments, removed or not, by id; the segments ascending by their names. */
+/**
+ * The blobs in the segments by id, including those that the index marks as removed. `segments` must be sorted by name.
+ */
 export function blobsIn(
   segments: Iterable<{ readonly path: string; readonly bytes: Buffer }>,
 ): ReadonlyMap<string, SmallBlobOnDisk> {
@@ -121,7 +123,7 @@ function recordAt(segment: Buffer, at: number): SegmentRecord | undefined {
   return { type: "blob", blobId: idAt(segment, at + 16), offsetBytes: at, lengthBytes };
 }
 
-/** Whether the record was written to where it is: depositors may have bytes that look like one. */
+/** Whether the record was really written at this offset. A client's file may contain bytes that look like a record. */
 function isWrittenAt(segment: Buffer, at: number, locationOffset: number): boolean {
   const salt = segment.subarray(at + locationOffset, at + locationOffset + 8);
   const isSalt = [...saltsAt, ...saltAtEnd(segment)].some((saltAt) =>
@@ -130,14 +132,14 @@ function isWrittenAt(segment: Buffer, at: number, locationOffset: number): boole
   return isSalt && Number(segment.readBigUInt64BE(at + locationOffset + 8)) === at;
 }
 
-/** What a sealed segment says of itself has the salt once more. */
+/** The footer of a sealed segment has another copy of the salt. */
 function saltAtEnd(segment: Buffer): readonly number[] {
   const trailerAt = segment.length - 32;
   if (segment.toString("latin1", trailerAt, trailerAt + 8) !== "contents") return [];
   return [Number(segment.readBigUInt64BE(trailerAt + 8)) + 16];
 }
 
-/** What is there for certain: a damaged header may tell any size, and must not hide the records behind it. */
+/** The length that is safe to skip: a damaged header may claim any size, and must not hide the records after it. */
 function knownLengthOf(segment: Buffer, at: number, record: SegmentRecord): number {
   if (record.type === "removals") return 32 + 16 * record.blobIds.length + 4;
   const isHeaderIntact = segment.readUInt32BE(at + 124) === crc32(segment.subarray(at, at + 124));

@@ -1,3 +1,5 @@
+/** Runs a single `deposito serve` process outside a test cluster. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,18 +15,18 @@ interface Scope {
 export interface ServeOptions {
   readonly id: string;
   readonly configFile: string;
-  /** For the secrets, mostly. */
+  /** Mostly for the secrets. */
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** How a `deposito serve` ended that could not run. */
+/** The exit of a `deposito serve` that failed to start. */
 export interface StartupFailure extends Exit {
   readonly stderr: string;
 }
 
 const cleanupsByScope = new WeakMap<Scope, (() => Promise<void> | void)[]>();
 
-/** In reverse order, so that a process ends before its folder is removed. */
+/** Cleanups run in reverse order, so that a process exits before its folder is removed. */
 function atEnd(scope: Scope, cleanup: () => Promise<void> | void): void {
   const cleanups = cleanupsByScope.get(scope);
   if (cleanups !== undefined) {
@@ -38,7 +40,7 @@ function atEnd(scope: Scope, cleanup: () => Promise<void> | void): void {
   });
 }
 
-/** One `deposito serve` beside any cluster; it ends with the test. */
+/** Starts one node, which is killed after the test. */
 export function serve(scope: Scope, options: ServeOptions): NodeProcess & { readonly logFile: string } {
   const folder = temporaryFolder(scope);
   const logFile = join(folder, "node.log");
@@ -51,7 +53,7 @@ export function serve(scope: Scope, options: ServeOptions): NodeProcess & { read
   return Object.assign(node, { logFile });
 }
 
-/** Starts a node that shall refuse to run. @throws when it still runs after minutes, with what it logged. */
+/** Starts a node that is expected to fail. @throws if it is still running after minutes, with its log. */
 export async function startupFailureOf(scope: Scope, options: ServeOptions): Promise<StartupFailure> {
   const node = serve(scope, options);
   let hasTimedOut = false;
@@ -61,11 +63,11 @@ export async function startupFailureOf(scope: Scope, options: ServeOptions): Pro
   }, hangTimeoutMs);
   const exit = await node.exited;
   clearTimeout(timer);
-  if (hasTimedOut) throw new Error(`${options.id} still runs: ${readFileSync(node.logFile, "utf8")}`);
+  if (hasTimedOut) throw new Error(`${options.id} is still running: ${readFileSync(node.logFile, "utf8")}`);
   return { ...exit, stderr: node.stderr };
 }
 
-/** A folder that goes away with the test. */
+/** A folder that is removed after the test. */
 export function temporaryFolder(scope: Scope): string {
   const folder = mkdtempSync(join(tmpdir(), "deposito-serve-"));
   atEnd(scope, () => rmSync(folder, { recursive: true, force: true }));

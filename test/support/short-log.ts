@@ -1,4 +1,4 @@
-// Loaded into a node before its own code: its log is trimmed after some hundred entries instead of some thousand.
+// Preloaded into a node: it trims its log after a few hundred entries instead of a few thousand.
 import { systemEnvironment } from "../../node/startup/environment.ts";
 
 const short = {

@@ -1,4 +1,4 @@
-// Loaded into a node before its own code: its disk claims room for 16 MiB of blobs, so that a few files fill much of it.
+// Preloaded into a node: its disk reports a capacity of 16 MiB for blobs, so that a few files fill much of it.
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { replicaBytesIn } from "./replicas-on-disk.ts";
 

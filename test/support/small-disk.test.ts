@@ -7,7 +7,7 @@ import { openSmallDisk, whyNoSmallDisk } from "./small-disk.ts";
 
 const skip = await whyNoSmallDisk();
 
-test("Small disk: it is full when it is told to be, has room again, and is gone with its holder", {
+test("Small disk: can be filled and freed on demand, and disappears when it is closed", {
   skip,
 }, async () => {
   const disk = await openSmallDisk(4);
@@ -27,7 +27,7 @@ test("Small disk: it is full when it is told to be, has room again, and is gone 
   assert.ok(!existsSync(disk.path));
 });
 
-test("Small disk: a process that ends without closing it leaves no folder", { skip }, () => {
+test("Small disk: a process that exits without closing it leaves no folder", { skip }, () => {
   const source = `import { openSmallDisk } from ${JSON.stringify(new URL("small-disk.ts", import.meta.url).href)};
     process.stdout.write((await openSmallDisk(1)).path);`;
   const { stdout } = spawnSync(process.execPath, ["--input-type=module", "--eval", source], { encoding: "utf8" });

@@ -1,3 +1,5 @@
+/** A small real file system that tests can fill on demand. */
+
 import { type ChildProcessByStdio, execFileSync, spawn } from "node:child_process";
 import { mkdtempSync, rmSync, type StatsFs, statfsSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -6,27 +8,27 @@ import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
 import { cancelCleanup, cleanUpOnExit } from "./exit-cleanup.ts";
 
-/** A disk of its own in memory, as large as it is told to be. */
+/** A private, resizable tmpfs. */
 export interface SmallDisk {
-  /** Where every process of this user finds it, as long as the disk is there. */
+  /** Accessible to every process of this user while the disk exists. */
   readonly path: string;
-  /** Makes it so small that about `freeBytes` are left; at once, however full or empty it is. */
+  /** Resizes the disk at once so that about `freeBytes` are left, whatever it contains. */
   fill(freeBytes: number): void;
-  /** Leaves room for about so many files more, however many bytes are free. */
+  /** Leaves about this many free inodes, however many bytes are free. */
   fillInodes(freeInodes: number): void;
-  /** Gives it its size, and its inodes, back. */
+  /** Restores the original size and inode count. */
   free(): void;
-  /** It goes away with everything on it, once no process uses it any more. */
+  /** The disk and its content disappear once no process uses it. */
   close(): Promise<void>;
 }
 
-/** What a process that holds such a disk runs in, and how another one gets in there. */
+/** The arguments that create a disk's namespace, and those that enter it. */
 interface Namespace {
   readonly unshare: readonly string[];
   readonly nsenter: readonly string[];
 }
 
-/** The first needs no privileges, but a kernel that lets every user make user namespaces; the second needs root. */
+/** The first needs no privileges, but a kernel that allows unprivileged user namespaces. The second needs root. */
 const namespaces: readonly Namespace[] = [
   {
     unshare: ["--user", "--map-root-user", "--mount"],
@@ -38,14 +40,14 @@ const fillAttempts = 5;
 const totalInodes = 100_000;
 
 /**
- * Opens a disk in a mount namespace that one small process holds: the rest of the machine never sees the mount, and however
- * this process ends, the disk ends too.
+ * Mounts a disk in a mount namespace that one small process keeps alive. The rest of the machine never sees the mount,
+ * and the disk disappears however this process exits.
  *
- *   unshare ─► mount tmpfs on …/deposito-disk-x ─► cat, until its stdin ends
+ *   unshare ─► mount tmpfs on …/deposito-disk-x ─► cat, until its stdin closes
  *                        ▲
  *   all others: /proc/<cat>/root/…/deposito-disk-x
  *
- * @throws where this machine allows neither kind of namespace, with what it said.
+ * @throws if this machine allows neither kind of namespace, with both errors.
  */
 export async function openSmallDisk(sizeMiB: number): Promise<SmallDisk> {
   const failures: string[] = [];
@@ -61,13 +63,13 @@ export async function openSmallDisk(sizeMiB: number): Promise<SmallDisk> {
   throw new Error(failures.join("; "));
 }
 
-/** Why this machine has no small disks; false: it has. What a test says that cannot run without. */
+/** The skip reason for tests that need a small disk; false if they can run. */
 export async function whyNoSmallDisk(): Promise<string | false> {
   try {
     await (await openSmallDisk(1)).close();
     return false;
   } catch (error) {
-    return `NOT RUN: no file system may be mounted here: ${String(error)}`;
+    return `NOT RUN: cannot mount a file system here: ${String(error)}`;
   }
 }
 
@@ -79,7 +81,7 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
   });
   const ended = new Promise<void>((resolve) => holder.on("close", () => resolve()));
   await mounted(holder);
-  // A test that fails in the middle may leave it behind: it must not keep this process alive.
+  // A failing test may leave the disk open, and that must not keep this process alive.
   const pipes = [holder.stdin, holder.stdout, holder.stderr] as readonly (Readable | Writable)[] as readonly Socket[];
   for (const each of [holder, ...pipes]) each.unref();
   const resource = {
@@ -89,12 +91,12 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
   cleanUpOnExit(resource);
   const path = `/proc/${holder.pid}/root${mountPoint}`;
   const enter = ["--target", `${holder.pid}`, ...namespace.nsenter];
-  // Type and source are named: without them mount looks for the disk in files that others may not read.
+  // Give the type and the source explicitly, or mount looks them up in files that may not be readable.
   const remount = (options: string) => {
     const mount = ["mount", "-t", "tmpfs", "-o", `remount,${options}`, "tmpfs", mountPoint];
     execFileSync("nsenter", [...enter, ...mount], { stdio: "ignore" });
   };
-  /** A disk cannot become smaller than what was written to it meanwhile: then it is measured again. */
+  /** Shrinking fails if concurrent writes have already exceeded the new size, so measure again and retry. */
   const shrink = (options: (disk: StatsFs) => string) => {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -121,7 +123,7 @@ async function open(namespace: Namespace, mountPoint: string, sizeMiB: number): 
   };
 }
 
-/** Resolves once the holder says that the disk is there. @throws when it ends before, with what it said. */
+/** Resolves once the holder process reports the mount. @throws if it exits first, with its stderr. */
 function mounted(holder: ChildProcessByStdio<Writable, Readable, Readable>): Promise<void> {
   return new Promise((resolve, reject) => {
     let output = "";
@@ -130,6 +132,6 @@ function mounted(holder: ChildProcessByStdio<Writable, Readable, Readable>): Pro
     });
     holder.stdout.once("data", () => resolve());
     holder.on("error", reject);
-    holder.on("close", (code) => reject(new Error(output.trim() || `unshare ended with ${code}`)));
+    holder.on("close", (code) => reject(new Error(output.trim() || `unshare exited with ${code}`)));
   });
 }

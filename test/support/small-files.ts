@@ -1,3 +1,5 @@
+/** Deposits many small files in a test cluster, and checks them through the API and on disk. */
+
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { inParallel } from "../../node/storage/blobs/in-parallel.ts";
@@ -8,7 +10,7 @@ import { sha256Of } from "./sha256.ts";
 
 const concurrency = 16;
 
-/** Small files that were acknowledged, and not removed since; each has a replica on every node. */
+/** Tracks the small files that were acknowledged and not removed since. Each has a replica on every node. */
 export class SmallFiles {
   /** Digests by name. */
   readonly existing = new Map<string, string>();
@@ -23,7 +25,7 @@ export class SmallFiles {
     this.#replicas = replicas;
   }
 
-  /** Deposits through all nodes in turn; from nothing to `maxBytes`. */
+  /** Deposits files of 0 to `maxBytes` bytes through all nodes, round robin. */
   async deposit(count: number, maxBytes = 20_000): Promise<void> {
     const coordinators = this.#cluster.members.map(({ id }) => id);
     await inParallel(
@@ -40,7 +42,7 @@ export class SmallFiles {
     );
   }
 
-  /** Removes every so many-th of those that stand. */
+  /** Removes every nth existing file. */
   async removeEvery(nth: number): Promise<void> {
     const names = [...this.existing.keys()].filter((_, at) => at % nth === 0);
     await inParallel(names, concurrency, async (name) => {
@@ -49,24 +51,24 @@ export class SmallFiles {
     });
   }
 
-  /** Reads each of them through a node. */
+  /** Reads every file through `node`, and checks its digest. */
   async assertServedBy(node: string): Promise<void> {
     await inParallel([...this.existing], concurrency, async ([name, sha256]) => {
       const reply = await this.#client.retrieve(node, name);
       assert.equal(reply.status, 200, `${name} from ${node}: ${reply.slug}`);
-      assert.equal(sha256Of(reply.bytes), sha256, `${name} from ${node} has other bytes`);
+      assert.equal(sha256Of(reply.bytes), sha256, `${name} from ${node} has the wrong content`);
     });
   }
 
   /**
-   * Waits until the nodes' disks have an intact replica of each, and the nodes count no others: a removed one lies in its
-   * segment until that is rewritten.
+   * Waits until each node has an intact replica of every file on disk, and counts no others. It checks the count
+   * because a removed replica stays in its segment until compaction.
    */
   async waitExact(nodes: readonly string[]): Promise<void> {
     const expected = [...this.existing.values()];
     let found = "";
     await this.#cluster.eventually(
-      "the disks have what stands and nothing else",
+      "the disks hold exactly the existing files",
       async () => {
         for (const node of nodes) {
           const member = this.#cluster.node(node);
@@ -86,7 +88,7 @@ export class SmallFiles {
   }
 }
 
-/** Replicas that the records name on a node and that its disk lacks, whether the node runs or not. */
+/** The files whose records list a replica on the node that its disk lacks. Works whether the node is running or not. */
 export async function missingOn(
   { id, dataDir }: { readonly id: string; readonly dataDir: string },
   records: readonly RecordBody[],
@@ -98,9 +100,12 @@ export async function missingOn(
     .map(({ name }) => name);
 }
 
-/** How many replicas a node has found damaged or gone since it started; asked once it has compared its disk with the catalog. */
+/**
+ * How many replicas a node has found damaged or missing since it started. Waits until it has compared its disk with the
+ * catalog.
+ */
 export async function lostReplicaCount(cluster: Cluster, node: string): Promise<number> {
-  return cluster.eventually(`${node} has looked at its replicas`, async () => {
+  return cluster.eventually(`${node} has checked its replicas`, async () => {
     const text = await cluster.metricsOf(node);
     const checks = Number(/^deposito_sweep_looks_total (\d+)$/m.exec(text)?.[1] ?? 0);
     if (checks < 2) return undefined;

@@ -1,11 +1,13 @@
+/** A real-time clock that keeps a slow machine from causing timeouts. */
+
 import { type Clock, systemClock } from "../../node/base/clock.ts";
 
-/** As much as passes between two looks at the real time, however long the machine lets this process wait. */
+/** The most that the clock advances between two readings, however long this process was stalled. */
 const stepMs = 10;
 
 /**
- * The real time, but it nearly stands still while this process gets no processor or is busy in one turn: nothing that lives in one process
- * is given up by the rest of it because the machine is slow.
+ * Follows real time, but nearly stops while this process is descheduled or its event loop is blocked. Components in one
+ * process therefore do not time out on each other just because the machine is slow.
  */
 export class SteadyClock implements Clock {
   readonly #timers = new Set<{ readonly dueMs: number; readonly task: () => void }>();

@@ -1,9 +1,11 @@
+/** Drives interactive `deposito` commands through a pseudo-terminal. */
+
 import { spawn } from "@lydell/node-pty";
 import xterm from "@xterm/headless";
 import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
 
-/** Keys that a person presses, as a terminal sends them. */
+/** The sequences that a terminal sends for these keys. */
 const keys = { enter: "\r", down: "\x1b[B", up: "\x1b[A", "ctrl-c": "\x03", backspace: "\x7f" } as const;
 
 export interface TerminalOptions {
@@ -13,12 +15,12 @@ export interface TerminalOptions {
   readonly rows?: number;
 }
 
-/** `deposito` on a real pseudo-terminal, whose screen is read as a person reads it. */
+/** `deposito` on a real pseudo-terminal, with the screen rendered as a user would see it. */
 export class Terminal {
   readonly #screen: xterm.Terminal;
   readonly #process: ReturnType<typeof spawn>;
   readonly #changed = new EventTarget();
-  /** The exit code, once the screen shows all that was written. */
+  /** The exit code, once the screen shows all output. */
   readonly exited: Promise<number>;
   #hasExited = false;
   #written = "";
@@ -39,32 +41,32 @@ export class Terminal {
     this.exited = new Promise((resolve) => {
       this.#process.onExit(({ exitCode }) => {
         this.#hasExited = true;
-        // The screen takes what is written in later turns, and in its order.
+        // The screen processes writes asynchronously and in order, so an empty write flushes it.
         this.#screen.write("", () => resolve(exitCode));
       });
     });
   }
 
-  /** Opens one that ends with the test. */
+  /** Opens a terminal that closes after the test. */
   static open(scope: { after(end: () => void): void }, args: readonly string[], options: TerminalOptions): Terminal {
     const terminal = new Terminal(args, options);
     scope.after(() => terminal.close());
     return terminal;
   }
 
-  /** All that was ever written, what was written over later included. */
+  /** All raw output, including text that was later overwritten. */
   get written(): string {
     return this.#written;
   }
 
-  /** The lines that stand there now. */
+  /** The current content of the screen. */
   get text(): string {
     const { active } = this.#screen.buffer;
     const lines = Array.from({ length: active.length }, (_, row) => active.getLine(row)?.translateToString(true) ?? "");
     return lines.join("\n").trimEnd();
   }
 
-  /** Resolves once the screen shows it, with what it matched. @throws with the screen when it does not come. */
+  /** Waits until the screen shows `expected`, and returns the match. @throws on timeout, with the screen's content. */
   async waitFor(expected: string | RegExp): Promise<string> {
     const pattern =
       typeof expected === "string" ? new RegExp(expected.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&")) : expected;
@@ -81,7 +83,7 @@ export class Terminal {
     this.#process.write(text);
   }
 
-  /** Types a line, and ends it with Enter. */
+  /** Types a line and presses Enter. */
   enter(line: string): void {
     this.type(line);
     this.press("enter");

@@ -1,20 +1,22 @@
+/** Uploads files with tus-js-client, the most widely used tus client. */
+
 import { type HttpResponse, Upload } from "tus-js-client";
 
 export interface TusUploadOptions {
-  /** Of the node that is asked. */
+  /** The API URL of the node. */
   readonly api: string;
   /** The value of `Authorization`. */
   readonly authorization: string;
   readonly metadata: Readonly<Record<string, string>>;
   readonly partBytes?: number;
-  /** Waits before each new try; none: the first failure is the end. */
+  /** The delay before each retry. Default: no retries. */
   readonly retryDelaysMs?: readonly number[];
-  /** Goes on with this upload, where there is one. */
+  /** The URL of an existing upload to resume. */
   readonly uploadUrl?: string;
   readonly onResponse?: (method: string, response: HttpResponse) => void;
 }
 
-/** Sends a file with the tus client that most people use; the last answer once it says that all is done. */
+/** Uploads a file, and resolves with the last response once the client reports success. */
 export function tusUpload(bytes: Buffer, options: TusUploadOptions): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const upload = new Upload(bytes, {

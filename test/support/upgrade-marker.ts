@@ -1,4 +1,6 @@
-/** The file that says of a node with `older-release` that its next start is of the release of this source. */
+/** Lets a test upgrade a node that preloads `older-release`. */
+
+/** If this file exists, the node's next start runs as the current release. */
 export function upgradeMarkerFile(configFile: string, node: string): string {
   return `${configFile}.${node}.installed`;
 }

@@ -21,7 +21,7 @@ const MiB = 1024 * 1024;
 let disk: SpyDisk;
 let harness: BlobHarness;
 
-/** The only thing a holder asks of its peers: bytes, of a large blob or of many small ones. */
+/** A peer client that supports the only calls a holder makes: reading one large blob, or a batch of small ones. */
 function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["readBlobs"]): PeerClient {
   const refuse = () => Promise.reject(new DepositoError("peer-unreachable", "not in this test"));
   return {
@@ -34,11 +34,11 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     verify: refuse,
     discard: refuse,
     snapshotChunk: refuse,
-    uploads: () => assert.fail("uploads are not asked for"),
+    uploads: () => assert.fail("unexpected call for uploads"),
     abortCalls: () => undefined,
     close: async () => undefined,
     readBlob: serve,
-    readBlobs: serveMany ?? (() => assert.fail("small ones are not asked for")),
+    readBlobs: serveMany ?? (() => assert.fail("unexpected batch read")),
   };
 }
 
@@ -79,14 +79,14 @@ beforeEach(() => {
 });
 
 describe("Local holder: sinks", () => {
-  test("a committed sink gives the staged number of the stored blob", async () => {
+  test("committing a sink returns the staged number of the stored blob", async () => {
     const blob = blobOf(200_000);
     const staged = await deposit(holder(), blob);
     const [listed] = (await harness.store.list(undefined, 1000)).filter(({ blobId }) => blobId === blob.info.blobId);
     assert.equal(listed?.staged, staged);
   });
 
-  test("wrong facts, or abort at any time, keep nothing", async () => {
+  test("a commit with a wrong digest, or an abort at any time, stores nothing", async () => {
     const blob = blobOf(1000);
     const wrong = await holder().openSink(blob.info.blobId, undefined);
     await wrong.write([blob.bytes]);
@@ -101,14 +101,14 @@ describe("Local holder: sinks", () => {
 });
 
 describe("Local holder: the low-water mark", () => {
-  test("below it nothing is begun", async () => {
+  test("no write starts once free space has reached the mark", async () => {
     const full = holder({ freeBytes: () => 100 * MiB });
     await rejectsWith("not-enough-space", full.openSink(newBlobId(), undefined));
     await rejectsWith("not-enough-space", full.storeSmall([blobOf(1)]));
     assert.deepEqual(disk.done, []);
   });
 
-  test("a known size must fit above it, beside what other sinks still expect", async () => {
+  test("a blob of known size must fit above the mark, after the reservations of other sinks", async () => {
     const target = holder({ freeBytes: () => 110 * MiB });
     await rejectsWith("not-enough-space", target.openSink(newBlobId(), 11 * MiB));
     const first = await target.openSink(newBlobId(), 6 * MiB);
@@ -117,7 +117,7 @@ describe("Local holder: the low-water mark", () => {
     await (await target.openSink(newBlobId(), 6 * MiB)).abort();
   });
 
-  test("an upload of unknown size leaves the room that was set aside for another", async () => {
+  test("an upload of unknown size does not use space reserved for another upload", async () => {
     const target = holder({ freeBytes: () => 103 * MiB });
     const known = await target.openSink(newBlobId(), 2 * MiB);
     const unknown = await target.openSink(newBlobId(), undefined);
@@ -127,7 +127,7 @@ describe("Local holder: the low-water mark", () => {
     await Promise.all([known.abort(), unknown.abort()]);
   });
 
-  test("an upload of unknown size ends when it is reached, even before the disk is measured again", async () => {
+  test("an upload of unknown size fails at the mark, even before free space is measured again", async () => {
     let freeBytes = 102 * MiB;
     const target = holder({ freeBytes: () => freeBytes });
     const sink = await target.openSink(newBlobId(), undefined);
@@ -135,7 +135,7 @@ describe("Local holder: the low-water mark", () => {
     await sink.write([Buffer.alloc(MiB)]);
     await rejectsWith("not-enough-space", sink.write([Buffer.alloc(1)]));
     freeBytes = 99 * MiB;
-    await sink.write([]); // asks for no room
+    await sink.write([]); // needs no space
     freeBytes = 103 * MiB;
     await sink.write([Buffer.alloc(1)]);
     await sink.abort();
@@ -143,7 +143,7 @@ describe("Local holder: the low-water mark", () => {
 });
 
 describe("Local holder: small blobs", () => {
-  test("calls at the same time each get their own results", async () => {
+  test("concurrent calls each get their own results", async () => {
     const target = holder();
     const calls = Array.from({ length: 20 }, (_, at) => [blobOf(at), { ...blobOf(5), bytes: Buffer.alloc(5) }]);
     const results = await Promise.all(calls.map((call) => target.storeSmall(call)));
@@ -153,7 +153,7 @@ describe("Local holder: small blobs", () => {
     }
   });
 
-  test("with too much waiting for the disk more is refused, and taken again afterwards", async () => {
+  test("writes are refused while too many bytes are queued for the disk, and accepted again afterwards", async () => {
     const gate = Promise.withResolvers<void>();
     const target = holder({
       blobs: watched({ store: (group) => gate.promise.then(() => group.map(() => ({ failed: "digest-mismatch" }))) }),
@@ -168,7 +168,7 @@ describe("Local holder: small blobs", () => {
 });
 
 describe("Local holder: reading", () => {
-  test("a range comes back, a missing blob and a range beyond the end are told at once, and no file stays open", async () => {
+  test("returns a range, rejects a missing blob or an out-of-bounds range at once, and leaves no file open", async () => {
     const blob = blobOf(500_000);
     await deposit(holder(), blob);
     const openBefore = openFilesBelow(harness.dataDir);
@@ -182,10 +182,10 @@ describe("Local holder: reading", () => {
 });
 
 describe("Local holder: pulling", () => {
-  /** Too much to be pulled together with others. */
+  /** Too large to be pulled in a batch. */
   const largeBytes = 3_000_000;
 
-  /** A peer that serves one blob, and how often it was asked. */
+  /** A holder whose peer serves one blob, and the ranges requested from that peer. */
   function serving(blob: TestBlob) {
     const asked: { start: number; end: number }[] = [];
     const peers = peersThatServe(async (from, blobId, range) => {
@@ -196,7 +196,7 @@ describe("Local holder: pulling", () => {
     return { asked, target: holder({ peers }) };
   }
 
-  test("a blob is copied whole; pulls of the same blob at once share one copy", async () => {
+  test("a blob is copied in full, and concurrent pulls of it share one transfer", async () => {
     const blob = blobOf(largeBytes);
     const { asked, target } = serving(blob);
     const [first, second] = await Promise.all([target.pull(peer, blob.info), target.pull(peer, blob.info)]);
@@ -205,11 +205,11 @@ describe("Local holder: pulling", () => {
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("small ones are copied with one read, and one that is here damaged is replaced by it", async () => {
+  test("small blobs are pulled in one batch, which also replaces a damaged local copy", async () => {
     const blobs = [0, 1, 1000, 256 * 1024, 2 * 1024 * 1024].map(blobOf);
     const asked: number[] = [];
     const peers = peersThatServe(
-      () => assert.fail("one by one"),
+      () => assert.fail("unexpected read of a single blob"),
       async function* (_from, wanted) {
         asked.push(wanted.length);
         for (const { blobId } of wanted) {
@@ -228,7 +228,7 @@ describe("Local holder: pulling", () => {
     for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
 
-  test("a blob that is here already is not copied again", async () => {
+  test("a blob that is already stored is not copied again", async () => {
     const blob = blobOf(largeBytes);
     const { asked, target } = serving(blob);
     const staged = await deposit(target, blob);
@@ -236,7 +236,7 @@ describe("Local holder: pulling", () => {
     assert.deepEqual(asked, []);
   });
 
-  test("a blob that is here, but behind the fence, is copied anew under a number that can be named", async () => {
+  test("a stored blob behind the collection fence is copied again under a higher staged number", async () => {
     const blob = blobOf(largeBytes);
     const staged = await deposit(holder(), blob);
     const peers = peersThatServe(async () => cut(blob.bytes));
@@ -247,8 +247,8 @@ describe("Local holder: pulling", () => {
     assert.equal(await fenced.pull(peer, blob.info), anew);
   });
 
-  test("a blob that another request is storing is not called here before it is durable", async () => {
-    const blob = blobOf(largeBytes); // a file: what lies in a segment is seen only once it is synced
+  test("a pull of a blob that another request is storing resolves only once the blob is durable", async () => {
+    const blob = blobOf(largeBytes); // a file of its own: a blob in a segment is not visible until it is synced
     const { target } = serving(blob);
     const renamed = Promise.withResolvers<void>();
     const mayEnd = Promise.withResolvers<void>();
@@ -262,14 +262,14 @@ describe("Local holder: pulling", () => {
     const storing = target.storeSmall([blob]);
     await renamed.promise;
     const pulling = target.pull(peer, blob.info).then(() => ended.push("pulled"));
-    await readBack(harness.store, blob.info.blobId); // it can be read already
+    await readBack(harness.store, blob.info.blobId); // already readable
     await readBack(harness.store, blob.info.blobId);
     mayEnd.resolve();
     await Promise.all([storing, pulling]);
     assert.deepEqual(ended, ["synced", "pulled"]);
   });
 
-  test("a blob that is deleted while a pull reads it is not here any more: it is copied", async () => {
+  test("a blob that is deleted while a pull checks the local copy is copied from the peer", async () => {
     const blob = blobOf(largeBytes);
     const { asked, target } = serving(blob);
     await deposit(target, blob);
@@ -289,7 +289,7 @@ describe("Local holder: pulling", () => {
   });
 
   for (const where of ["header", "bytes", "table"] as const)
-    test(`a replica with a damaged ${where} does not count as being here: it is replaced`, async () => {
+    test(`a pull replaces a local replica with damage in its ${where}`, async () => {
       const blob = blobOf(largeBytes);
       const { asked, target } = serving(blob);
       const damaged = await deposit(target, blob);
@@ -301,7 +301,7 @@ describe("Local holder: pulling", () => {
 
   for (const sizeBytes of [57, largeBytes]) {
     for (const where of ["header", "table"] as const)
-      test(`${sizeBytes} right bytes with a damaged ${where} are stored anew from this node's own disk`, async () => {
+      test(`a replica of ${sizeBytes} B with intact content and a damaged ${where} is rewritten from the local disk`, async () => {
         const blob = blobOf(sizeBytes);
         const target = holder();
         const damaged = await deposit(target, blob);
@@ -310,7 +310,7 @@ describe("Local holder: pulling", () => {
         assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
       });
 
-    test(`${sizeBytes} wrong bytes get no new checksums, and none that are not there`, async () => {
+    test(`a pull of ${sizeBytes} B from the local disk fails if the content is corrupt or missing`, async () => {
       const blob = blobOf(sizeBytes);
       const target = holder();
       await rejectsWith("blob-not-found", target.pull(self, blob.info));
@@ -322,7 +322,7 @@ describe("Local holder: pulling", () => {
     });
   }
 
-  test("a connection that breaks again and again costs only what was on its way", async () => {
+  test("a pull resumes at its offset each time the connection breaks", async () => {
     const blob = blobOf(largeBytes);
     const starts: number[] = [];
     const breaking = async function* (rest: Buffer): AsyncGenerator<Uint8Array> {
@@ -338,7 +338,7 @@ describe("Local holder: pulling", () => {
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("a source that is started again is waited for, but no longer than the copy has taken so far", async () => {
+  test("a pull waits for a restarting source, but no longer than the transfer has taken so far", async () => {
     for (const [backMs, starts] of [
       [15_000, [0, MiB]],
       [25_000, [0]],
@@ -364,7 +364,7 @@ describe("Local holder: pulling", () => {
     }
   });
 
-  test("wrong bytes, a broken connection and a refusal keep nothing, and the next pull starts anew", async () => {
+  test("corrupt bytes, a broken connection or a refusal store nothing, and the next pull starts over", async () => {
     const blob = blobOf(largeBytes);
     const failures: (() => AsyncIterable<Uint8Array>)[] = [
       () => cut(Buffer.alloc(largeBytes)),
@@ -387,7 +387,7 @@ describe("Local holder: pulling", () => {
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
-  test("closing ends a pull under way through its signal", async () => {
+  test("closing the holder aborts a pull in flight", async () => {
     const blob = blobOf(largeBytes);
     const asked = Promise.withResolvers<void>();
     const peers = peersThatServe((_from, _blobId, _range, signal) => {
@@ -405,7 +405,7 @@ describe("Local holder: pulling", () => {
   });
 });
 
-/** The store under test with some calls of its own. */
+/** The store under test, with some methods overridden. */
 function watched(calls: Partial<BlobStore>): BlobStore {
   const { store } = harness;
   return {

@@ -26,11 +26,11 @@ const members = [member] as unknown as readonly MemberRecord[];
 interface Case {
   readonly sizeBytes: number;
   readonly freeBytes: number;
-  /** What the node is still to make. */
+  /** Size of the replicas that the node has yet to pull. */
   readonly missingBytes?: number;
 }
 
-/** Who says that n2 has room for a file: the disk itself, a door that deposits it, and the leader that has it repaired. */
+/** Whether n2 has space for a file, according to its own disk, a deposit's coordinator, and the leader's repair. */
 function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly boolean[] {
   const gossipOf = () => ({ status: nodeStatus(n2, { freeBytes }), lastSeenWallMs: 0, alive: true });
   const totals = { nodes: new Map([[n2, { ...noNodeTotals, missingBytes }]]) };
@@ -53,7 +53,7 @@ function verdicts({ sizeBytes, freeBytes, missingBytes = 0 }: Case): readonly bo
   return [takes(), chosen.candidates.includes(n2), fit.includes(n2)];
 }
 
-test("Room: disks, doors and the leader agree on who can take a replica", () => {
+test("Capacity: the disk, the coordinator and the leader agree on whether a node can take a replica", () => {
   const cases: readonly (readonly [Case, boolean])[] = [
     [{ sizeBytes: 50, freeBytes: 1050 }, true],
     [{ sizeBytes: 51, freeBytes: 1050 }, false],
@@ -67,7 +67,7 @@ test("Room: disks, doors and the leader agree on who can take a replica", () => 
     assert.deepEqual(verdicts(one), [expected, expected, expected], JSON.stringify(one));
 });
 
-test("Room: of two deposits that do not both fit on another node, the second is refused while the first is still on its way", async () => {
+test("Capacity: if two deposits do not both fit on a peer, the second is refused while the first is still in flight", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   cluster.freeBytes.set(cluster.node(1).id, minFreeBytes + 1_000_000);
   const bytes = someBytes(600_000);

@@ -6,7 +6,7 @@ import { diskUsage } from "../../../node/maintenance/disk/disk-usage.ts";
 const counted = { files: 3, bytes: 30 };
 const usage = () => counted;
 
-test("Disk usage: until a node has counted its disk it tells what the catalog names there, and that it has not", () => {
+test("Disk usage: until the disk is counted, a node reports the catalog's totals and marks them as not counted", () => {
   const replicas = { ...noNodeTotals, present: 1000, bytes: 5000 };
   const starting = { isCounted: false, hasUnknownBlobs: false, usage };
   assert.deepEqual(diskUsage(starting, replicas), { files: 1000, bytes: 5000, isCounted: false });
@@ -14,6 +14,6 @@ test("Disk usage: until a node has counted its disk it tells what the catalog na
   assert.deepEqual(diskUsage(starting), { files: 0, bytes: 0, isCounted: false });
 });
 
-test("Disk usage: a disk of which a part cannot be read is not counted", () => {
+test("Disk usage: a partly unreadable disk is reported as not counted", () => {
   assert.deepEqual(diskUsage({ isCounted: true, hasUnknownBlobs: true, usage }), { ...counted, isCounted: false });
 });

@@ -12,7 +12,7 @@ import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
-/** A clock whose timers are fired by hand. */
+/** A clock whose timers the test fires manually. */
 function handClock() {
   const timers = new Set<() => void>();
   const scheduled: PromiseWithResolvers<void>[] = [];
@@ -26,7 +26,7 @@ function handClock() {
     },
     defer: (task) => setImmediate(task),
   };
-  /** Fires what is due; resolves when the next timer is set. */
+  /** Fires all timers, and resolves when the next one is set. */
   const fire = async () => {
     const next = Promise.withResolvers<void>();
     scheduled.push(next);
@@ -46,7 +46,7 @@ const quiet = {
   usedBytes: () => 0,
 };
 
-test("Free space: is measured before open resolves, again at each tick, and no more once closed", async () => {
+test("Free space: is measured before open resolves and at each tick, but not after close", async () => {
   const { clock, timers, fire } = handClock();
   const measured: number[] = [];
   const onMeasured = (bytes: number) => measured.push(bytes);
@@ -67,7 +67,7 @@ test("Free space: the first measurement must succeed", async () => {
   await assert.rejects(FreeSpaceMonitor.open(nowhere));
 });
 
-test("Free space: where folders lie on file systems of their own, the fullest one counts", async () => {
+test("Free space: with folders on separate file systems, the fullest one counts", async () => {
   const { clock, fire } = handClock();
   const free = new Map([
     ["/data", 900],
@@ -85,7 +85,7 @@ test("Free space: where folders lie on file systems of their own, the fullest on
   space.close();
 });
 
-test("Free space: a disk that fills up is told of before it is full, once, and shown for each folder", async () => {
+test("Free space: each folder has metrics, and logs one warning before its disk is full", async () => {
   const { clock, fire } = handClock();
   const warned: { readonly path?: string }[] = [];
   const logger = { ...silentLogger, warn: (about: { readonly path?: string }) => void warned.push(about) } as Logger;
@@ -112,7 +112,7 @@ test("Free space: a disk that fills up is told of before it is full, once, and s
   space.close();
 });
 
-test("Free space: an operator is told which disks are full, and which will be", () => {
+test("Free space: the operator warning names the full and the nearly full disks", () => {
   const limits = { minFreeBytes: 100 };
   const nodes = [
     { id: "n1", freeBytes: 5000, usedBytes: 5000 },
@@ -121,12 +121,12 @@ test("Free space: an operator is told which disks are full, and which will be", 
   ];
   assert.equal(
     lowSpaceWarning(nodes, limits),
-    "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Make room there, or add a node",
+    "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Free up space or add a node",
   );
   assert.equal(lowSpaceWarning(nodes.slice(0, 1), limits), undefined);
 });
 
-test("Free space: the state of the cluster names the nodes whose disks fill up, and nothing where there is room", async () => {
+test("Free space: the cluster status names nodes that are low on space, and reports no trouble otherwise", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const trouble = async () => (await cluster.node(0).service.clusterStatus()).trouble;
   assert.equal(await trouble(), undefined);

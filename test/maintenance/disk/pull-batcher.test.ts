@@ -9,7 +9,9 @@ import { blobOf, rejectsWith, type TestBlob } from "../../storage/blobs/builders
 const source = "n2" as NodeId;
 const other = "n3" as NodeId;
 
-/** Peers that have these blobs, and a disk with room for all; what was asked of both, by number of blobs. */
+/**
+ * A batcher whose peers have these blobs and whose disk fits them all. Records the size of each read and write batch.
+ */
 function pullsOf(blobs: readonly TestBlob[], changes: Partial<PullBatcherOptions> = {}) {
   const read: [NodeId, number][] = [];
   const stored: number[] = [];
@@ -33,7 +35,7 @@ function readOf(bytes: Buffer | undefined): BlobRead {
   return bytes === undefined ? { failed: "blob-not-found" } : { bytes };
 }
 
-test("Small pulls: those of one moment are read with one call a source, and stored together", async () => {
+test("Small pulls: concurrent pulls are read with one call per source, and stored in batches", async () => {
   const blobs = Array.from({ length: 40 }, (_, at) => blobOf(at));
   const { pulls, read, stored } = pullsOf(blobs);
   const from = (at: number) => (at % 4 === 0 ? other : source);
@@ -42,7 +44,7 @@ test("Small pulls: those of one moment are read with one call a source, and stor
   assert.deepEqual([read.length, stored.length], [2, 2]);
 });
 
-test("Small pulls: while two calls to a source are under way, the next one gathers, up to some MiB", async () => {
+test("Small pulls: while two calls to a source are in flight, further pulls are batched, up to a few MiB", async () => {
   const blobs = Array.from({ length: 60 }, () => blobOf(200_000));
   const gate = Promise.withResolvers<void>();
   const begun: number[] = [];
@@ -64,7 +66,7 @@ test("Small pulls: while two calls to a source are under way, the next one gathe
   assert.deepEqual(begun, [1, 1, 20, 20, 18]);
 });
 
-test("Small pulls: one that is gone, damaged or other bytes than its record says fails alone", async () => {
+test("Small pulls: a blob that is missing, damaged or has a wrong digest does not fail the rest of its batch", async () => {
   const blobs = [10, 20, 30, 40].map((size) => blobOf(size));
   const { pulls, stored } = pullsOf(blobs, {
     read: async function* (_from, [, ...wanted]) {
@@ -87,7 +89,7 @@ test("Small pulls: one that is gone, damaged or other bytes than its record says
   assert.deepEqual(stored, [2]);
 });
 
-test("Small pulls: what is here already is not asked for; where that cannot be told, one fails alone", async () => {
+test("Small pulls: a blob that is already stored is not requested, and a failed local lookup fails only that pull", async () => {
   const [here, unknown, missing] = [10, 20, 30].map((size) => blobOf(size)) as [TestBlob, TestBlob, TestBlob];
   const asked: BlobId[] = [];
   const { pulls } = pullsOf([], {
@@ -106,7 +108,7 @@ test("Small pulls: what is here already is not asked for; where that cannot be t
   assert.deepEqual(asked, [missing.info.blobId]);
 });
 
-test("Small pulls: where there is no room for all of them, each that fits is kept", async () => {
+test("Small pulls: if a batch does not fit on the disk, each blob that fits is still stored", async () => {
   const blobs = [10, 2000, 30].map((size) => blobOf(size));
   const { pulls } = pullsOf(blobs, {
     store: async (group) => {
@@ -120,7 +122,7 @@ test("Small pulls: where there is no room for all of them, each that fits is kep
   assert.deepEqual([await first, await last], [1, 1]);
 });
 
-test("Small pulls: a source that breaks off in the middle keeps what arrived, and fails the rest and those that wait for it", async () => {
+test("Small pulls: if a source fails mid-batch, received blobs are stored, and the remaining and queued pulls fail", async () => {
   const blobs = Array.from({ length: 9 }, () => blobOf(10));
   const gate = Promise.withResolvers<void>();
   const { pulls, stored } = pullsOf(blobs, {
@@ -142,6 +144,6 @@ test("Small pulls: a source that breaks off in the middle keeps what arrived, an
   gate.resolve();
   const [first, second, ...rest] = await Promise.all(all);
   assert.deepEqual([first, second], ["here", "peer-unreachable"]);
-  assert.equal(rest.filter((each) => each === "here").length, 1, "the first of the second call");
-  assert.deepEqual(stored, [1, 1], "no other was asked for");
+  assert.equal(rest.filter((each) => each === "here").length, 1, "the first blob of the second call");
+  assert.deepEqual(stored, [1, 1], "no further call was made");
 });

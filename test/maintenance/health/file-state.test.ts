@@ -17,7 +17,7 @@ const ids = ["n1", "n2", "n3", "n4"] as NodeId[];
 
 interface Situation {
   readonly wanted: number;
-  /** `n1` present, `n2?` to be made. */
+  /** `n1` means present, `n2?` means missing. */
   readonly holders: string;
   readonly away?: readonly string[];
   readonly silent?: readonly string[];
@@ -55,26 +55,38 @@ function memberOf(id: NodeId, { away, isLost }: { readonly away: boolean; readon
 }
 
 const situations: readonly (readonly [string, Situation, string])[] = [
-  ["as many as are wanted, on nodes that are there", { wanted: 2, holders: "n1 n2" }, "safe"],
-  ["one more than is wanted makes up for one that is away", { wanted: 2, holders: "n1 n2 n3", away: ["n2"] }, "safe"],
-  ["one of three is being made", { wanted: 3, holders: "n1 n2 n3?" }, "short: wait"],
-  ["one is left", { wanted: 3, holders: "n1 n2 n3", silent: ["n2", "n3"] }, "at-risk: return-node"],
-  ["one of two, and another node can take it", { wanted: 2, holders: "n1 n2", away: ["n2"] }, "at-risk: wait"],
-  ["more are wanted than there are nodes", { wanted: 3, holders: "n1 n2", members: 2 }, "short: add-node"],
-  ["no other node has room", { wanted: 2, holders: "n1 n2?", full: ["n2", "n3", "n4"] }, "at-risk: add-node"],
+  ["all replicas are on reachable nodes", { wanted: 2, holders: "n1 n2" }, "safe"],
+  ["a surplus replica makes up for one that is away", { wanted: 2, holders: "n1 n2 n3", away: ["n2"] }, "safe"],
+  ["one of three replicas is being pulled", { wanted: 3, holders: "n1 n2 n3?" }, "short: wait"],
   [
-    "the only one is on a node that fell silent",
+    "one of three replicas is reachable",
+    { wanted: 3, holders: "n1 n2 n3", silent: ["n2", "n3"] },
+    "at-risk: return-node",
+  ],
+  [
+    "one of two replicas is away, and another node can replace it",
+    { wanted: 2, holders: "n1 n2", away: ["n2"] },
+    "at-risk: wait",
+  ],
+  ["the replica count exceeds the number of nodes", { wanted: 3, holders: "n1 n2", members: 2 }, "short: add-node"],
+  ["no other node has space", { wanted: 2, holders: "n1 n2?", full: ["n2", "n3", "n4"] }, "at-risk: add-node"],
+  [
+    "the only replica is on an unreachable node",
     { wanted: 1, holders: "n3", silent: ["n3"] },
     "unreachable: return-node",
   ],
-  ["the only one is on a node that was given up", { wanted: 1, holders: "n3", givenUp: ["n3"] }, "lost: deposit"],
-  ["none was left, and one is named to be made", { wanted: 1, holders: "n1?" }, "lost: deposit"],
+  [
+    "the only replica is on a node that was declared lost",
+    { wanted: 1, holders: "n3", givenUp: ["n3"] },
+    "lost: deposit",
+  ],
+  ["no replica is left, and one is assigned but missing", { wanted: 1, holders: "n1?" }, "lost: deposit"],
 ];
 
 for (const [what, situation, expected] of situations)
   test(`File state: ${what}: ${expected}`, () => assert.equal(judged(situation), expected));
 
-test("File state: a file is not called safe for a node that was dead before this process began", () => {
+test("File state: a replica on a node that has been down since before this process started is not reported as safe", () => {
   const clock = new ManualClock();
   const [n1, n2, n3] = ids as [NodeId, NodeId, NodeId, NodeId];
   const gossip = new GossipTable({ self: n1, clock, isConnected: () => true, buildLocalStatus: () => nodeStatus(n1) });

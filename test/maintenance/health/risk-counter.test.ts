@@ -13,7 +13,7 @@ import { ManualClock } from "../../support/manual-clock.ts";
 const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 
-/** Four nodes, and the survey of one of them. */
+/** A cluster of four nodes, and the risk counter of n1. */
 async function surveyed() {
   const log = new InProcessLog(foundingOf(...all));
   const replication = new InProcessReplication(n1, log);
@@ -44,14 +44,14 @@ async function surveyed() {
     replication,
     survey,
     pages: () => pages,
-    /** Is done before each read of the files. */
+    /** Sets an action that runs before each read of the catalog. */
     meanwhile: (act: () => Promise<unknown>) => {
       meanwhile = act;
     },
     note: async (node: NodeId, away: boolean) => {
       await replication.propose({ type: "note-away", node, life: logIndex(1), away });
     },
-    /** Asks, waits for the count that this may begin, and asks again. */
+    /** Reads the counter, waits for the scan that this may start, and reads it again. */
     counted: async () => {
       survey.read();
       for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -60,7 +60,7 @@ async function surveyed() {
   };
 }
 
-test("Risk: every file counts once, on however many pages they are", async () => {
+test("Risk: each file is counted once, across several pages", async () => {
   const { files, note, counted, pages } = await surveyed();
   for (let file = 0; file < 400; file++) await files.deposit(`f${file}`, file % 2 === 0 ? [n1, n2] : [n2, n3], 2);
   await note(n2, true);
@@ -69,7 +69,7 @@ test("Risk: every file counts once, on however many pages they are", async () =>
   assert.equal(pages(), 3);
 });
 
-test("Risk: a file of which more than it wants are there is not at risk, one that was short before counts once", async () => {
+test("Risk: a file whose holders are all reachable is not counted, and one that was already short is counted once", async () => {
   const { files, note, counted } = await surveyed();
   await files.deposit("short before", [n1, n2], 3);
   await files.deposit("whole", [n1, n3], 2);
@@ -78,7 +78,7 @@ test("Risk: a file of which more than it wants are there is not at risk, one tha
   assert.deepEqual(await counted(), { short: 2, atRisk: 1, unreadable: 1, lost: 0, isExact: true });
 });
 
-test("Risk: what changes later is known at once, and no file is read for it", async () => {
+test("Risk: changes after the scan show at once, without reading any file", async () => {
   const { files, replication, note, counted, survey, pages } = await surveyed();
   await files.deposit("f", [n2], 2);
   await files.deposit("g", [n1, n2, n3], 3);
@@ -95,7 +95,7 @@ test("Risk: what changes later is known at once, and no file is read for it", as
   assert.equal(pages(), 1);
 });
 
-test("Risk: a file that comes, is replaced or goes while the files are counted counts once, or not at all", async () => {
+test("Risk: a file that is created, replaced or deleted during the scan is counted at most once", async () => {
   const { files, replication, note, counted, meanwhile } = await surveyed();
   for (let file = 0; file < 500; file++) await files.deposit(`f${file}`, [n1, n2], 2);
   await note(n2, true);
@@ -116,7 +116,7 @@ test("Risk: a file that comes, is replaced or goes while the files are counted c
   assert.deepEqual([turn, short], [4, 500 - turn]);
 });
 
-test("Risk: once others have all that an absent node had, that is known without a count", async () => {
+test("Risk: the counts drop to zero without a new scan once an absent node's replicas are rebuilt", async () => {
   const { files, log, replication, note, counted, survey, pages } = await surveyed();
   await files.deposit("f", [n1, n2], 2);
   await note(n2, true);

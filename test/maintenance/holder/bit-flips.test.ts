@@ -7,7 +7,7 @@ import { examples } from "../../support/long-form.ts";
 import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
-// DEPOSITO_TEST_FLIPS=1000 flips so many bits; DEPOSITO_TEST_SEED=123 others than these.
+// DEPOSITO_TEST_FLIPS=1000 sets the number of flipped bits; DEPOSITO_TEST_SEED=123 picks different ones.
 const flips = Number(process.env["DEPOSITO_TEST_FLIPS"] ?? examples(16, 60));
 const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? 1);
 const hourMs = 3_600_000;
@@ -18,7 +18,7 @@ interface File {
   readonly blobId: BlobId;
 }
 
-/** From nothing to a megabyte, small ones as often as large ones, those at the edges of blocks, and two of many chunks. */
+/** File sizes: first those at block boundaries and two of many chunks, then log-uniform ones of up to 1 MiB. */
 function sizeOf(at: number, random: () => number): number {
   const chosen = [0, 1, block - 1, block, block + 1, 2 * block, 4 * block, 4 * block + 1, 20 << 20, (17 << 20) + 1];
   return chosen[at] ?? Math.floor(2 ** (20 * random()));
@@ -30,7 +30,7 @@ async function total(cluster: InProcessCluster, name: string): Promise<number> {
   return counted.flatMap((metric) => metric?.values ?? []).reduce((sum, { value }) => sum + value, 0);
 }
 
-test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, none is served, all are found and mended`, async () => {
+test(`Bit flips: ${flips} flips, half hit by readers and half by the scrub, are all found and repaired, and none is served`, async () => {
   const random = seededRandom(seed);
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 4096 } });
   const files: File[] = [];
@@ -39,7 +39,7 @@ test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, no
     const { record } = await cluster.deposit(at % 3, name, bytes, { replicas: 3 });
     files.push({ name, bytes, blobId: record.blob.blobId });
   }
-  // Two replicas of each file, the second of them only when the first is whole again: one flip at a time.
+  // Damage two replicas of each file, one at a time: the second only after the first is repaired.
   for (const round of [0, 1]) {
     const struck = files.slice(0, Math.floor((flips + round) / 2)).map((file, at) => ({
       ...file,
@@ -52,7 +52,10 @@ test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, no
     }
     const before = await total(cluster, "deposito_replicas_replaced_total");
     for (const { name, bytes, at } of struck.filter(({ isRead }) => isRead))
-      assert.ok((await cluster.retrieve(at, name)).equals(bytes), `${name} through a door with a damaged replica`);
+      assert.ok(
+        (await cluster.retrieve(at, name)).equals(bytes),
+        `${name} through a coordinator with a damaged replica`,
+      );
     await scrubbed(cluster, async () => {
       return (await total(cluster, "deposito_replicas_replaced_total")) === before + struck.length;
     });
@@ -63,14 +66,14 @@ test(`Flips: of ${flips} single bits, half met by readers, half by the scrub, no
     for (const at of [0, 1, 2]) {
       cluster.calls.length = 0;
       assert.ok((await cluster.retrieve(at, name)).equals(bytes), name);
-      // Upkeep goes on meanwhile, and makes calls of its own.
+      // Maintenance keeps running, and makes calls of its own.
       const { id } = cluster.node(at);
       const asked = cluster.calls.filter(({ type, from, to }) => type === "read" && from === id && to !== id);
-      assert.deepEqual(asked, [], `${name} is whole on ${id}`);
+      assert.deepEqual(asked, [], `${name} is intact on ${id}`);
     }
 });
 
-test("Flips: when every replica of a file is damaged, an error says so, and no bad byte is served", async () => {
+test("Bit flips: if every replica of a file is damaged, the error says so and no corrupt byte is served", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
   for (const [name, sizeBytes] of [
     ["small", 1000],
@@ -92,7 +95,7 @@ test("Flips: when every replica of a file is damaged, an error says so, and no b
   }
 });
 
-/** Lets days pass, until the scrub has found what it must. */
+/** Advances the clock hour by hour until the scrub has found the damage. */
 async function scrubbed(cluster: InProcessCluster, isDone: () => Promise<boolean>): Promise<void> {
   for (let turn = 0; turn % 20 !== 0 || !(await isDone()); turn += 1) {
     cluster.clock.advance(hourMs);

@@ -21,7 +21,7 @@ for (const sizeBytes of sizesBytes) {
     return { bytes, at, blobId, place: await locateBlob(cluster.node(at).dataDir, blobId) };
   };
 
-  test(`Reconcile: a damaged replica of ${sizeBytes} B found by a reader is replaced by a good one`, async () => {
+  test(`Reconcile: a damaged replica of ${sizeBytes} B that a reader finds is repaired`, async () => {
     const { bytes, at, blobId, place } = await deposited("rotten", 2);
     flipReplicaByte(place, headerBytes + sizeBytes / 2);
     assert.ok((await cluster.retrieve(at, "rotten")).equals(bytes));
@@ -30,10 +30,10 @@ for (const sizeBytes of sizesBytes) {
     const read = [];
     for await (const chunk of await cluster.node(at).holder.read(blobId, { start: 0, end: sizeBytes }))
       read.push(chunk);
-    assert.ok(Buffer.concat(read).equals(bytes), "its own replica is whole again");
+    assert.ok(Buffer.concat(read).equals(bytes), "the local replica is intact again");
   });
 
-  test(`Reconcile: a replica of ${sizeBytes} B that was removed by hand is made anew`, async () => {
+  test(`Reconcile: a replica of ${sizeBytes} B that was deleted by hand is repaired`, async () => {
     const { bytes, at, place } = await deposited("removed", 2);
     await deleteReplica(place);
     assert.ok((await cluster.retrieve(at, "removed")).equals(bytes));
@@ -41,14 +41,14 @@ for (const sizeBytes of sizesBytes) {
     await cluster.untilReplicated("removed", 2);
   });
 
-  test(`Reconcile: the last replica, of ${sizeBytes} B, is kept though it is damaged, for what can still be read, and a new deposit heals it`, async () => {
+  test(`Reconcile: a damaged last replica of ${sizeBytes} B is kept for its readable blocks, and a new deposit repairs the file`, async () => {
     const { bytes, at, place } = await deposited("last", 1);
     flipReplicaByte(place, headerBytes + sizeBytes / 2);
     await assert.rejects(cluster.retrieve(at, "last"), { code: "file-lost" });
     cluster.clock.advance(60_000);
     for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
     assert.equal((await cluster.blobsOn(at)).length, 1);
-    // Of the blocks before the damaged one, if there are any.
+    // Read the blocks before the damaged one, if there are any.
     const end = Math.floor(sizeBytes / 2 / blockBytes) * blockBytes;
     assert.ok((await cluster.retrieve(at, "last", { start: 0, end })).equals(bytes.subarray(0, end)));
     await cluster.until(() => cluster.node(at).replication.proposed.some(isLost), "the report");
@@ -56,7 +56,7 @@ for (const sizeBytes of sizesBytes) {
     assert.ok((await cluster.retrieve(at, "last")).equals(bytes));
   });
 
-  test(`Reconcile: the last replica, of ${sizeBytes} B, counts again where only its header has rotted`, async () => {
+  test(`Reconcile: a last replica of ${sizeBytes} B is recovered if only its header is corrupt`, async () => {
     const { bytes, at, place } = await deposited("headless", 1);
     flipReplicaByte(place, headerBytes / 2);
     await assert.rejects(cluster.retrieve(at, "headless"), { code: "file-lost" });
@@ -66,9 +66,9 @@ for (const sizeBytes of sizesBytes) {
   });
 }
 
-// A node that read the damaged one for long tells of it when a sound one has taken its place already.
+// A slow reader may report a damaged replica after an intact one has already replaced it.
 for (const how of ["gone", "damaged"] as const)
-  test(`Reconcile: a replica that is said to be ${how} and is sound stays as it is`, async () => {
+  test(`Reconcile: an intact replica that is reported as ${how} is left alone`, async () => {
     const { record } = await cluster.deposit(0, how, someBytes(1000), { replicas: 2 });
     const at = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     const { blobId } = record.blob;
@@ -76,7 +76,7 @@ for (const how of ["gone", "damaged"] as const)
     cluster.node(at).service.reportLost({ blobId, how });
     await cluster.until(
       () => cluster.calls.some(({ type, to }) => type === "read" && to === cluster.node(at).id),
-      "a look",
+      "the replica is checked",
     );
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
     assert.equal(readReplica(cluster.node(at).replication.catalog, cluster.node(at).id, blobId)?.state, "present");

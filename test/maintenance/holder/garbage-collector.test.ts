@@ -16,14 +16,14 @@ beforeEach(async (t) => {
 
 const noQuorum = new DepositoError("no-quorum", "no majority answered");
 
-/** How many fences were ordered. */
+/** How many collection fences were proposed. */
 function fences(): number {
   return cluster.nodes
     .flatMap(({ replication }) => replication.proposed)
     .filter(({ type }) => type === "collection-fence").length;
 }
 
-/** Lets hours pass, in which the nodes look for orphaned blobs again and again, until `isTrue`. */
+/** Advances the clock through many garbage collection passes, until `isTrue`. */
 async function untilSwept(isTrue: () => boolean | Promise<boolean>, what: string): Promise<void> {
   for (let turn = 0; turn < 2000; turn += 1) {
     if (await isTrue()) return;
@@ -33,12 +33,12 @@ async function untilSwept(isTrue: () => boolean | Promise<boolean>, what: string
   assert.fail(`never happened: ${what}`);
 }
 
-/** Every blob on disk has a record; what has none is gone once the fences have moved. */
+/** Waits until garbage collection has left exactly `count` blobs on the disks. */
 function untilBlobs(count: number): Promise<void> {
   return untilSwept(async () => (await cluster.blobCount()) === count, `${count} blobs`);
 }
 
-test("Garbage collection: copies of a deposit that was never ordered are gone after a while, and what has a record stays", async () => {
+test("Garbage collection: deletes the blobs of a deposit that was never committed, and keeps those with a record", async () => {
   await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
   cluster.node(0).replication.intercept = (command, order) => {
     if (command.type === "deposit") throw noQuorum;
@@ -51,7 +51,7 @@ test("Garbage collection: copies of a deposit that was never ordered are gone af
   for (const at of [0, 1, 2]) assert.equal((await cluster.retrieve(at, "kept")).length, 1000);
 });
 
-test("Garbage collection: a command that comes after the fence is refused, and names nothing that was deleted", async () => {
+test("Garbage collection: a deposit that is committed after the fence is refused, so no record refers to deleted blobs", async () => {
   const fenced = Promise.withResolvers<void>();
   cluster.node(0).replication.intercept = async (command, order): Promise<Outcome> => {
     if (command.type === "deposit") await fenced.promise;
@@ -67,11 +67,11 @@ test("Garbage collection: a command that comes after the fence is refused, and n
   assert.ok((readMember(cluster.node(1).replication.catalog, cluster.node(1).id)?.collectionFence ?? 0) > 0);
 });
 
-test("Garbage collection: a command that comes before the fence names copies that are not deleted, however late it is", async () => {
+test("Garbage collection: a deposit that is committed before the fence keeps its blobs, however late it is", async () => {
   const bytes = someBytes(1000);
   const fenced = Promise.withResolvers<void>();
   const ordered = Promise.withResolvers<void>();
-  // A node that looks for orphaned blobs after the deposit was ordered finds none: all three must have looked before.
+  // A node that scans after the deposit is committed finds no orphans, so all three must scan before that.
   const looked = new Set<unknown>();
   for (const { replication } of cluster.nodes)
     replication.intercept = async (command, order): Promise<Outcome> => {
@@ -87,14 +87,14 @@ test("Garbage collection: a command that comes before the fence names copies tha
       return outcome;
     };
   const late = cluster.deposit(0, "late", bytes, { replicas: 3 });
-  await untilSwept(() => looked.size === 3, "each node has a fence on its way");
+  await untilSwept(() => looked.size === 3, "each node has proposed a fence");
   assert.equal((await late).outcome, "created");
   await untilSwept(() => fences() >= 3, "a fence on each node");
   await cluster.untilReplicated("late", 3);
   for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "late")).equals(bytes));
 });
 
-test("Garbage collection: a copy that took hours is not collected while other nodes still make theirs, nor kept for ever", async () => {
+test("Garbage collection: a copy that took hours is kept long enough for other nodes to make theirs, but not forever", async () => {
   const [source] = cluster.nodes;
   assert.ok(source);
   const hour = 3_600_000;
@@ -109,8 +109,11 @@ test("Garbage collection: a copy that took hours is not collected while other no
   };
   await assert.rejects(cluster.deposit(0, "never", someBytes(500), { replicas: 3 }), { code: "no-quorum" });
   const madeMs = cluster.clock.monotonicMs();
-  await untilSwept(() => fences() >= 2, "the other nodes have collected what was never named");
-  await untilSwept(() => cluster.clock.monotonicMs() - madeMs > 12 * hour, "others have had hours for their copy");
+  await untilSwept(() => fences() >= 2, "the other nodes have collected their orphaned blobs");
+  await untilSwept(
+    () => cluster.clock.monotonicMs() - madeMs > 12 * hour,
+    "other nodes have had hours to make their copies",
+  );
   assert.equal(
     (await cluster.blobsOn(0)).some(({ blobId }) => blobId === facts.blobId),
     true,
@@ -119,7 +122,7 @@ test("Garbage collection: a copy that took hours is not collected while other no
   assert.ok(cluster.clock.monotonicMs() - madeMs >= 16 * hour);
 });
 
-test("Garbage collection: where there are no orphaned blobs no fence is ordered", async () => {
+test("Garbage collection: proposes no fence if there are no orphaned blobs", async () => {
   for (let at = 0; at < 10; at += 1) await cluster.deposit(at % 3, `f${at}`, someBytes(100), { replicas: 3 });
   await cluster.deposit(0, "f0", someBytes(200), { replicas: 2 });
   await cluster.node(1).service.remove(parseFileName("f1"), { ...noPreconditions, grant: cluster.grant });
@@ -131,7 +134,7 @@ test("Garbage collection: where there are no orphaned blobs no fence is ordered"
   assert.equal(fences(), 0);
 });
 
-test("Garbage collection: replicas that are not on the disk are found without a reader, and made anew", async () => {
+test("Garbage collection: finds replicas that are missing from the disk without a reader, and repairs them", async () => {
   const files = new Map(Array.from({ length: 12 }, (_, at) => [`f${at}`, someBytes(at < 9 ? 500 : 300_000)]));
   for (const [name, bytes] of files) await cluster.deposit(0, name, bytes, { replicas: 3 });
   const replicas = await locateReplicas(cluster.node(1).dataDir);
@@ -141,7 +144,7 @@ test("Garbage collection: replicas that are not on the disk are found without a 
   for (const [name, bytes] of files) assert.ok((await cluster.retrieve(1, name)).equals(bytes));
 });
 
-test("Garbage collection: what lay in a segment that is gone is forgotten once no row names it", async () => {
+test("Garbage collection: forgets a blob of a missing segment if no row refers to it", async () => {
   cluster.node(0).replication.intercept = (command, order) => {
     if (command.type === "deposit") throw noQuorum;
     return order();
@@ -151,10 +154,10 @@ test("Garbage collection: what lay in a segment that is gone is forgotten once n
   await cluster.until(() => blobs.isCounted, "the blobs are counted");
   await deleteReplicaFiles(dataDir);
   assert.equal(blobs.usage().files, 1);
-  await untilSwept(() => blobs.usage().files === 0, "nothing is counted that is not there");
+  await untilSwept(() => blobs.usage().files === 0, "the missing blob is not counted");
 });
 
-test("Garbage collection: a node that has not caught up looks for nothing: its catalog may be older than its disk", async () => {
+test("Garbage collection: does not run until the node has caught up, because its catalog may be older than its disk", async () => {
   cluster = await InProcessCluster.start({ nodes: 3 });
   await cluster.deposit(0, "kept", someBytes(500), { replicas: 3 });
   const { service, replication, dataDir } = cluster.node(1);
@@ -163,7 +166,7 @@ test("Garbage collection: a node that has not caught up looks for nothing: its c
   replication.caughtUp = caughtUp.promise;
   service.start();
   let turns = 0;
-  await untilSwept(() => ++turns > 50, "fifty turns");
+  await untilSwept(() => ++turns > 50, "fifty clock steps");
   assert.deepEqual(
     replication.proposed.filter(({ type }) => type === "report-replicas"),
     [],
@@ -172,7 +175,7 @@ test("Garbage collection: a node that has not caught up looks for nothing: its c
   await untilBlobs(3);
 });
 
-test("Garbage collection: after a restore no file is called safe before the catalog knows what is not on the disks", async () => {
+test("Garbage collection: after a restore, no file is reported as safe until the disks were compared with the catalog", async () => {
   cluster = await InProcessCluster.start({ nodes: 3, isRestored: true });
   await cluster.deposit(0, "lost", someBytes(500), { replicas: 3 });
   for (const { dataDir } of cluster.nodes) await deleteReplicaFiles(dataDir);

@@ -12,13 +12,13 @@ beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 2 }, t);
 });
 
-/** A file on both nodes, of which one falls silent; it finds out later what was ordered meanwhile. */
+/** Stores a file on both nodes and takes one down, so that it learns of later commands only when it returns. */
 async function keptByTwo(bytes: Uint8Array) {
   const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
   const [other, last] = record.holders;
   assert.ok(other?.state === "present" && last?.state === "present");
   const lastAt = cluster.ids.indexOf(last.node);
-  // What lay there when orphaned blobs were deleted cannot be named any more as it is.
+  // Put the replica behind the collection fence, so that no command can refer to it under its staged number.
   const { replication } = cluster.node(lastAt);
   await replication.propose({ type: "collection-fence", node: last.node, life: replication.epoch, upTo: last.staged });
   cluster.takeDown(lastAt);
@@ -34,11 +34,11 @@ async function untilPresent(at: number, node: NodeId): Promise<void> {
   await cluster.until(async () => {
     const { holders } = await cluster.record(at, "kept");
     return holders.some((holder) => holder.node === node && holder.state === "present");
-  }, "its replica counts again");
+  }, "the replica is present again");
 }
 
 for (const sizeBytes of [1000, 3_000_000]) {
-  test(`Reconcile: a replica of ${sizeBytes} B that was given up and wanted again counts where no node is left to pull from`, async () => {
+  test(`Reconcile: a surplus replica of ${sizeBytes} B that is needed again is reused if no node is left to pull from`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
     const { clientId, name, blob } = record;
@@ -55,7 +55,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
   });
 
-  test(`Reconcile: a replica of ${sizeBytes} B that was given up is not deleted where the others were lost since`, async () => {
+  test(`Reconcile: a surplus replica of ${sizeBytes} B is not deleted if the other replicas were lost in the meantime`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, other, otherAt, lastAt } = await keptByTwo(bytes);
     await recount(otherAt, record, 1);
@@ -70,7 +70,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     assert.ok((await cluster.retrieve(otherAt, "kept")).equals(bytes));
   });
 
-  test(`Reconcile: a replica of ${sizeBytes} B that could not be read for a while is kept on a full disk where the others are lost`, async () => {
+  test(`Reconcile: a temporarily unreadable replica of ${sizeBytes} B is kept on a full disk if the other replicas are lost`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
     const { blobId } = record.blob;
@@ -84,13 +84,13 @@ for (const sizeBytes of [1000, 3_000_000]) {
     cluster.freeBytes.set(last, 0);
     cluster.node(lastAt).service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
-    await cluster.until(() => pulls() >= 3, "it finds no room three times");
+    await cluster.until(() => pulls() >= 3, "three pulls fail for lack of space");
     cluster.freeBytes.delete(last);
     await untilPresent(lastAt, last);
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));
   });
 
-  test(`Reconcile: a replica of ${sizeBytes} B that could not be read for a while is kept on a full disk while the other one has rotted`, async () => {
+  test(`Reconcile: a temporarily unreadable replica of ${sizeBytes} B is kept on a full disk if the other replica is corrupt`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, otherAt, last, lastAt } = await keptByTwo(bytes);
     const { blobId } = record.blob;
@@ -102,7 +102,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     cluster.freeBytes.set(last, 0);
     for (const { service } of cluster.nodes) service.start();
     const pulls = () => cluster.calls.filter(({ type, to }) => type === "pull" && to === last).length;
-    await cluster.until(() => pulls() >= 3, "it finds no room three times");
+    await cluster.until(() => pulls() >= 3, "three pulls fail for lack of space");
     cluster.freeBytes.delete(last);
     await cluster.untilReplicated("kept", 2);
     assert.ok((await cluster.retrieve(lastAt, "kept")).equals(bytes));

@@ -10,14 +10,14 @@ import { blobOf } from "../../storage/blobs/builders.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
 
-// After a restore the catalog is that of the backup, and replicas lie where they were moved since.
+// After a restore, the catalog is the backup's, but replicas may have moved to other nodes since the backup.
 
 let cluster: InProcessCluster;
 beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
-/** A file with one replica, which lies with another node than the record says. */
+/** Creates a file whose only replica is on a different node than its record says. */
 async function moved(bytes: Uint8Array): Promise<{ record: FileRecord; namedAt: number; hasAt: number }> {
   const { record } = await cluster.deposit(0, "moved", bytes, { replicas: 1 });
   const [named] = record.holders;
@@ -29,7 +29,7 @@ async function moved(bytes: Uint8Array): Promise<{ record: FileRecord; namedAt: 
   return { record, namedAt, hasAt };
 }
 
-/** Lets hours pass, in which the nodes look for orphaned blobs again and again, until `isTrue`. */
+/** Advances the clock through many garbage collection passes, until `isTrue`. */
 async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise<void> {
   for (let turn = 0; turn < 2000; turn += 1) {
     if (await isTrue()) return;
@@ -39,7 +39,7 @@ async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise
   assert.fail(`never happened: ${what}`);
 }
 
-/** Looks for orphaned blobs on one node, which comes to it again after a year, unless there is a reason. */
+/** A garbage collector for one node that runs only once a year, unless something triggers it. */
 function seldomCollecting(at: number): GarbageCollector {
   const { id: self, replication, holder, service } = cluster.node(at);
   const { clock } = cluster;
@@ -69,29 +69,29 @@ async function isOn(at: number): Promise<boolean> {
 }
 
 for (const sizeBytes of [1000, 3_000_000]) {
-  test(`A file of ${sizeBytes} B is read from a node that no record names, where no other has it`, async () => {
+  test(`A file of ${sizeBytes} B is read from a node that its record does not list, if no other node has it`, async () => {
     const bytes = someBytes(sizeBytes);
     await moved(bytes);
     for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "moved")).equals(bytes));
   });
 
-  test(`A file of ${sizeBytes} B is made anew from a node that no record names, and is deleted there only then`, async () => {
+  test(`A file of ${sizeBytes} B is repaired from a node that its record does not list, and only then deleted there`, async () => {
     const bytes = someBytes(sizeBytes);
     const { namedAt, hasAt } = await moved(bytes);
-    // The node that shall have it finds nothing out for long.
+    // The listed holder stays down for a long time, so it does not notice the loss.
     cluster.takeDown(namedAt);
     const others = cluster.nodes.filter((_, at) => at !== namedAt);
     for (const { service } of others) service.start();
     let looks = 0;
-    await hoursUntil(async () => ++looks > 100, "a hundred looks for orphaned blobs");
-    assert.ok(await isOn(hasAt), "nothing is deleted on the word of a record");
+    await hoursUntil(async () => ++looks > 100, "a hundred garbage collection passes");
+    assert.ok(await isOn(hasAt), "the record alone does not justify deleting the copy");
     cluster.bringUp(namedAt);
     cluster.node(namedAt).service.start();
-    await hoursUntil(async () => (await isOn(namedAt)) && !(await isOn(hasAt)), "it lies where the record says");
+    await hoursUntil(async () => (await isOn(namedAt)) && !(await isOn(hasAt)), "the replica is where the record says");
     assert.ok((await cluster.retrieve(hasAt, "moved")).equals(bytes));
   });
 
-  test(`A node that is removed empties its disk at once, but for a file of ${sizeBytes} B that it alone has`, async () => {
+  test(`A node that is being removed empties its disk at once, except for the only copy of a file of ${sizeBytes} B`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, namedAt, hasAt } = await moved(bytes);
     cluster.takeDown(namedAt);
@@ -100,14 +100,14 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const collection = seldomCollecting(hasAt);
     collection.start();
     await replication.propose({ type: "remove-member", node: id, acceptLoss: false });
-    await cluster.until(async () => (await cluster.blobsOn(hasAt)).length === 1, "what is not needed is gone");
+    await cluster.until(async () => (await cluster.blobsOn(hasAt)).length === 1, "the orphaned blob is deleted");
     assert.deepEqual(
       (await cluster.blobsOn(hasAt)).map(({ blobId }) => blobId),
       [record.blob.blobId],
     );
     cluster.bringUp(namedAt);
     cluster.node(namedAt).service.start();
-    await cluster.until(async () => !(await isOn(hasAt)), "its disk is empty");
+    await cluster.until(async () => !(await isOn(hasAt)), "the disk is empty");
     await collection.close();
     assert.ok((await cluster.retrieve(namedAt, "moved")).equals(bytes));
   });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
-test("Proofs: a node that hears no majority has no other read replicas, and keeps its own", async () => {
+test("Proofs: a node without a quorum requests no proofs, and keeps its surplus replica", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
   const { record } = await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
   const [, , last] = record.holders;
@@ -11,7 +11,7 @@ test("Proofs: a node that hears no majority has no other read replicas, and keep
   await cluster.setReplicas("kept", 2);
   given.replication.isPartitioned = true;
   let turns = 0;
-  await cluster.until(() => ++turns > 300, "half a minute, in which it would delete its own");
+  await cluster.until(() => ++turns > 300, "half a minute, long enough to delete the replica");
   assert.deepEqual(
     cluster.calls.filter(({ type }) => type === "prove"),
     [],

@@ -15,7 +15,7 @@ function takeAll(order: PullPriorityQueue<string>): readonly string[] {
   return Array.from({ length: order.size }, () => order.take(always)?.key ?? assert.fail("nothing was taken"));
 }
 
-test("Pull order: repair before change before rebalance; in a lane the fewest copies first, then first come", () => {
+test("Pull order: repair before change before rebalance; within a lane the fewest copies first, then FIFO", () => {
   const order = new PullPriorityQueue<string>();
   order.set("rebalance", rank("rebalance", 0));
   order.set("change", rank("change", 1));
@@ -26,7 +26,7 @@ test("Pull order: repair before change before rebalance; in a lane the fewest co
   assert.deepEqual(takeAll(order), ["none", "one copy", "another with one", "two copies", "change", "rebalance"]);
 });
 
-test("Pull order: what becomes more urgent moves up, what stays as it was keeps its place", () => {
+test("Pull order: a key moves up when its priority rises, and keeps its position when it is unchanged", () => {
   const order = new PullPriorityQueue<string>();
   for (const key of ["a", "b", "c"]) order.set(key, rank("repair", 2));
   order.set("a", rank("repair", 2));
@@ -34,7 +34,7 @@ test("Pull order: what becomes more urgent moves up, what stays as it was keeps 
   assert.deepEqual(takeAll(order), ["c", "a", "b"]);
 });
 
-test("Pull order: lanes that may not move now are passed over", () => {
+test("Pull order: blocked lanes are skipped", () => {
   const order = new PullPriorityQueue<string>();
   order.set("a", rank("repair", 1));
   order.set("b", rank("rebalance", 1));
@@ -46,7 +46,7 @@ test("Pull order: lanes that may not move now are passed over", () => {
   assert.equal(order.size, 1);
 });
 
-test("Pull order: however much that is more urgent keeps coming, everything has its turn", () => {
+test("Pull order: a steady stream of urgent work starves no key", () => {
   for (const waiting of [rank("rebalance", 3), rank("change", 3), rank("repair", 3)]) {
     const order = new PullPriorityQueue<string>();
     for (let at = 0; at < 10; at++) order.set(`waiting/${at}`, waiting);
@@ -56,11 +56,11 @@ test("Pull order: however much that is more urgent keeps coming, everything has 
       order.set(`urgent change/${at}`, rank("change", 0));
       taken.push(order.take(always)?.key ?? assert.fail("nothing was taken"));
     }
-    assert.equal(taken.filter((key) => key.startsWith("waiting")).length, 10, `of ${waiting.lane}`);
+    assert.equal(taken.filter((key) => key.startsWith("waiting")).length, 10, `lane ${waiting.lane}`);
   }
 });
 
-test("Pull order: urgent work has four of five turns at least", () => {
+test("Pull order: urgent work gets at least four of five picks", () => {
   const order = new PullPriorityQueue<string>();
   for (let at = 0; at < 4000; at++) {
     order.set(`urgent/${at}`, rank("repair", 1));
@@ -73,7 +73,7 @@ test("Pull order: urgent work has four of five turns at least", () => {
   assert.ok(urgent >= 1280, `${urgent} of 1600`);
 });
 
-test("Pull order: agrees with a plain list on what waits, whatever is set, deleted, taken and given way", () => {
+test("Pull order: matches a simple model under any sequence of set, delete, take and evict", () => {
   const lane = fc.constantFrom(...pullLanes);
   const key = fc.integer({ min: 0, max: 12 }).map((at) => `k${at}`);
   const step = fc.oneof(

@@ -15,7 +15,7 @@ interface Controlled {
   readonly besideClients?: () => boolean;
 }
 
-/** A queue whose work ends when the test says so. */
+/** A scheduler whose work finishes when the test says so. */
 function controlled({
   width,
   maxWaiting,
@@ -56,7 +56,7 @@ function controlled({
   return { clock, started, queue, end, fail, fatal, givenWay, move: (key: string) => moved.get(key)?.() };
 }
 
-test("Pull queue: no more keys are under way than its width, first come, first served", async () => {
+test("Pull queue: runs keys in FIFO order, up to its concurrency limit", async () => {
   const { queue, started, end } = controlled({ width: 2, maxWaiting: 10 });
   for (const key of ["a", "b", "c", "d"]) queue.add(key);
   assert.deepEqual(started, ["a", "b"]);
@@ -64,7 +64,7 @@ test("Pull queue: no more keys are under way than its width, first come, first s
   assert.deepEqual(started, ["a", "b", "c"]);
 });
 
-test("Pull queue: a key added while it is under way is worked on once more, not twice at once", async () => {
+test("Pull queue: a key that is added while in flight runs once more afterwards, never concurrently", async () => {
   const { queue, started, end } = controlled({ width: 2, maxWaiting: 10 });
   queue.add("a");
   queue.add("a");
@@ -76,7 +76,7 @@ test("Pull queue: a key added while it is under way is worked on once more, not 
   assert.deepEqual(started, ["a", "a"]);
 });
 
-test("Pull queue: a key comes back after the time its work asked for, or at once when added again", async () => {
+test("Pull queue: a key is retried after the delay that its work returns, or at once if it is added again", async () => {
   const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 10 });
   queue.add("a");
   await end("a", 500);
@@ -92,7 +92,7 @@ test("Pull queue: a key comes back after the time its work asked for, or at once
   assert.equal(started.length, 3);
 });
 
-test("Pull queue: beyond its limit new keys are refused, known ones are not", () => {
+test("Pull queue: a full queue refuses new keys, but accepts known ones", () => {
   const { queue } = controlled({ width: 1, maxWaiting: 2 });
   assert.deepEqual(
     ["a", "b", "c", "d", "b", "a"].map((key) => queue.add(key)),
@@ -110,7 +110,7 @@ test("Pull queue: work that rejects is reported and does not stop the rest", asy
   assert.deepEqual(started, ["a", "b"]);
 });
 
-test("Pull queue: closing ends when what is under way has ended, and starts nothing any more", async () => {
+test("Pull queue: closing waits for the work in flight, and starts no more", async () => {
   const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 5 });
   queue.add("a");
   queue.add("b");
@@ -127,7 +127,7 @@ test("Pull queue: closing ends when what is under way has ended, and starts noth
   assert.deepEqual(started, ["a"]);
 });
 
-test("Pull queue: small replicas are made many at once, large ones a few", () => {
+test("Pull queue: runs many small pulls concurrently, but only a few large ones", () => {
   const many = controlled({ width: 64, maxWaiting: 1000 });
   for (let at = 0; at < 100; at++) many.queue.add(`small/${at}`);
   assert.equal(many.started.length, 64);
@@ -136,7 +136,7 @@ test("Pull queue: small replicas are made many at once, large ones a few", () =>
   assert.equal(few.started.length, 4);
 });
 
-test("Pull queue: who only waits to tell of its replica keeps its turn for itself, and lets others move theirs", async () => {
+test("Pull queue: a pull that is only waiting to report its replica frees its slot, but its key stays in flight", async () => {
   const { queue, started, end, move } = controlled({ width: 1, maxWaiting: 10 });
   for (const key of ["a", "b", "c"]) queue.add(key);
   move("a");
@@ -151,7 +151,7 @@ test("Pull queue: who only waits to tell of its replica keeps its turn for itsel
   assert.deepEqual(started, ["a", "b", "c", "a"]);
 });
 
-test("Pull queue: beside clients replicas are made in turns, and after each the node rests for as long as it took", async () => {
+test("Pull queue: during client traffic, pulls run in batches, each followed by a pause as long as the batch took", async () => {
   const { queue, started, end, move, clock } = controlled({ width: 2, maxWaiting: 10, besideClients: () => true });
   for (const key of ["a", "b", "c", "d", "e"]) queue.add(key);
   assert.deepEqual(started, ["a"], "the first does not wait");
@@ -164,7 +164,7 @@ test("Pull queue: beside clients replicas are made in turns, and after each the 
   assert.deepEqual(started, ["a", "b", "c"]);
   clock.advance(100);
   await end("b");
-  assert.deepEqual(started, ["a", "b", "c"], "the next turn begins when this one is over");
+  assert.deepEqual(started, ["a", "b", "c"], "the next batch waits for this one");
   clock.advance(100);
   await end("c");
   clock.advance(199);
@@ -173,7 +173,7 @@ test("Pull queue: beside clients replicas are made in turns, and after each the 
   assert.deepEqual(started, ["a", "b", "c", "d", "e"]);
 });
 
-test("Pull queue: a replica that took minutes is followed by the next within half a second", async () => {
+test("Pull queue: after a pull that took minutes, the pause is at most half a second", async () => {
   const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 10, besideClients: () => true });
   for (const key of ["a", "b"]) queue.add(key);
   clock.advance(120_000);
@@ -182,7 +182,7 @@ test("Pull queue: a replica that took minutes is followed by the next within hal
   assert.deepEqual(started, ["a", "b"]);
 });
 
-test("Pull queue: once the clients are gone nothing rests any more", async () => {
+test("Pull queue: does not pause once client traffic has stopped", async () => {
   let areThere = true;
   const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 10, besideClients: () => areThere });
   for (const key of ["a", "b", "c"]) queue.add(key);
@@ -195,7 +195,7 @@ test("Pull queue: once the clients are gone nothing rests any more", async () =>
   assert.deepEqual(started, ["a", "b", "c"]);
 });
 
-test("Pull queue: what the limits hold up begins no turn, and so no rest", async () => {
+test("Pull queue: a pull that the rate limit delays starts no batch, and so causes no pause", async () => {
   const { queue, started, end, clock } = controlled({
     width: 2 * maxPullWeight,
     maxWaiting: 10,
@@ -211,7 +211,7 @@ test("Pull queue: what the limits hold up begins no turn, and so no rest", async
   assert.deepEqual(started, ["change/1", "repair"]);
 });
 
-test("Pull queue: those that only wait to tell are not more than some thousands either", async () => {
+test("Pull queue: at most 2048 pulls wait to report their replicas", async () => {
   const { queue, started, end, move } = controlled({ width: 1, maxWaiting: 10_000, maxMiBPerSecond: 1_000_000 });
   for (let at = 0; at < 5000; at++) queue.add(`${at}`);
   for (let at = 0; at < started.length; at++) move(started[at] ?? "");
@@ -220,7 +220,7 @@ test("Pull queue: those that only wait to tell are not more than some thousands 
   assert.equal(started.length, 2049);
 });
 
-test("Pull queue: repair may use the limit, count changes half of it, rebalancing a quarter", async () => {
+test("Pull queue: repair may use the full rate limit, replica count changes half, and rebalancing a quarter", async () => {
   const seconds = 60;
   for (const [lane, limit] of [
     ["repair", 4],
@@ -239,7 +239,7 @@ test("Pull queue: repair may use the limit, count changes half of it, rebalancin
   }
 });
 
-test("Pull queue: all lanes together stay below the limit, and changes and rebalancing below theirs", async () => {
+test("Pull queue: all lanes together stay within the rate limit, and changes and rebalancing within their shares", async () => {
   const seconds = 100;
   const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 3000, maxMiBPerSecond: 4 });
   for (let at = 0; at < 1000; at++)
@@ -251,11 +251,11 @@ test("Pull queue: all lanes together stay below the limit, and changes and rebal
   }
   const madeIn = (lane: string) => started.filter((key) => key.startsWith(`${lane}/`)).length / seconds;
   const all = started.length / seconds;
-  assert.ok(all > 0.95 * 4 && all < 1.05 * 4, `${all} MiB/s in all`);
+  assert.ok(all > 0.95 * 4 && all < 1.05 * 4, `${all} MiB/s in total`);
   assert.ok(madeIn("change") < 2.1 && madeIn("rebalance") < 1.05, `${madeIn("change")}, ${madeIn("rebalance")}`);
 });
 
-test("Pull queue: what waits for the limit of count changes holds up no repair", async () => {
+test("Pull queue: a rate-limited replica count change does not delay a repair", async () => {
   const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   queue.add("change/1", { lane: "change", copies: 2, bytes: 4 * mebibyte });
   queue.add("change/2", { lane: "change", copies: 2, bytes: 4 * mebibyte });
@@ -267,7 +267,7 @@ test("Pull queue: what waits for the limit of count changes holds up no repair",
   assert.deepEqual(started, ["change/1", "repair", "change/2"]);
 });
 
-test("Pull queue: what waits for the limit of rebalancing holds up no repair", async () => {
+test("Pull queue: rate-limited rebalancing does not delay a repair", async () => {
   const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   queue.add("move/1", { lane: "rebalance", copies: 2, bytes: 4 * mebibyte });
   queue.add("move/2", { lane: "rebalance", copies: 2, bytes: 4 * mebibyte });
@@ -279,7 +279,7 @@ test("Pull queue: what waits for the limit of rebalancing holds up no repair", a
   assert.deepEqual(started, ["move/1", "repair", "move/2"]);
 });
 
-test("Pull queue: when it is full, what is least urgent gives way, and is asked for again later", async () => {
+test("Pull queue: a full queue evicts its least urgent key for a more urgent one, and reports the eviction", async () => {
   const { queue, started, end, givenWay } = controlled({ width: 1, maxWaiting: 2 });
   queue.add("in flight");
   queue.add("move", { lane: "rebalance", copies: 0, bytes: 1 });
@@ -293,7 +293,7 @@ test("Pull queue: when it is full, what is least urgent gives way, and is asked 
   assert.deepEqual(started, ["in flight", "at risk", "at risk too"]);
 });
 
-test("Byte rate: the first may begin at once; each next waits until the ones before are paid for", async () => {
+test("Byte throttle: the first caller proceeds at once, and each later one waits for the bytes of those before it", async () => {
   const clock = new ManualClock();
   const rate = new ByteThrottle(clock, 1);
   const begun: string[] = [];
@@ -317,7 +317,7 @@ test("Byte rate: the first may begin at once; each next waits until the ones bef
   assert.deepEqual(begun, ["first true", "second true", "third false"]);
 });
 
-test("Pull queue: keys that fail again and again keep no other out, however many they are", async () => {
+test("Pull queue: keys that keep failing do not crowd out new ones", async () => {
   const { queue, started, end } = controlled({ width: 1, maxWaiting: 2 });
   for (const key of ["a", "b"]) {
     assert.ok(queue.add(key, { ...small, copies: 0 }));
@@ -327,7 +327,7 @@ test("Pull queue: keys that fail again and again keep no other out, however many
   assert.deepEqual(started, ["a", "b", "c"]);
 });
 
-test("Pull queue: who must wait for less than those before him waits no longer than that", () => {
+test("Pull queue: a pull with a shorter rate-limit delay does not wait for the longer delay of an earlier one", () => {
   const { queue, started, clock } = controlled({ width: 10 * maxPullWeight, maxWaiting: 10, maxMiBPerSecond: 4 });
   for (const key of ["move/1", "move/2"]) queue.add(key, { lane: "rebalance", copies: 2, bytes: 40 * mebibyte });
   queue.add("repair", small);

@@ -12,7 +12,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 
-test("Sources: where no record knows of a replica every member that answers is asked at once, this one first", async () => {
+test("Sources: if the record lists no present replica, every reachable member is tried, starting with this node", async () => {
   const replication = new InProcessReplication(n1, new InProcessLog(foundingOf(...all)));
   const files = await FakeFiles.open({ id: n1, replicated: replication });
   const blobId = await files.deposit("f", [n1], 1);

@@ -11,7 +11,7 @@ beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
-test("Reconcile: a raised count is filled by the nodes that were named, verified byte for byte", async () => {
+test("Reconcile: after the replica count is raised, the assigned nodes pull identical copies", async () => {
   const bytes = someBytes(300_000);
   await cluster.deposit(0, "raised", bytes, { replicas: 1 });
   await cluster.setReplicas("raised", 3);
@@ -27,7 +27,7 @@ test("Reconcile: a raised count is filled by the nodes that were named, verified
   }
 });
 
-test("Reconcile: a lowered count leaves exactly that many replicas on disk, and no rows of the others", async () => {
+test("Reconcile: after the replica count is lowered, surplus replicas and their rows are deleted", async () => {
   await cluster.deposit(0, "lowered", someBytes(1000), { replicas: 3 });
   await cluster.setReplicas("lowered", 1);
   await cluster.untilReplicated("lowered", 1);
@@ -41,14 +41,14 @@ test("Reconcile: replaced and removed files leave nothing on any disk", async ()
   await cluster.until(async () => (await cluster.blobCount()) === 0, "empty disks");
 });
 
-test("Reconcile: copies of a deposit that changed nothing are dropped", async () => {
+test("Reconcile: the copies of a deposit that changed nothing are deleted", async () => {
   const bytes = someBytes(100_000);
   await cluster.deposit(0, "same", bytes, { replicas: 2 });
   await cluster.deposit(1, "same", bytes, { replicas: 2 });
   await cluster.until(async () => (await cluster.blobCount()) === 2, "two blobs");
 });
 
-test("Reconcile: a doomed replica stays readable for a moment, for readers who saw its record", async () => {
+test("Reconcile: a replica pending deletion stays readable briefly, for readers that already have its record", async () => {
   const bytes = someBytes(100_000);
   await cluster.deposit(0, "moment", bytes, { replicas: 2 });
   const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("moment"));
@@ -61,7 +61,7 @@ test("Reconcile: a doomed replica stays readable for a moment, for readers who s
   assert.equal(got, bytes.length);
 });
 
-test("Reconcile: a node that was silent at deposit time makes its replica when it returns", async () => {
+test("Reconcile: a node that was down during a deposit pulls its replica when it returns", async () => {
   cluster.takeDown(2);
   const bytes = someBytes(200_000);
   const { record } = await cluster.deposit(0, "returned", bytes, { replicas: 3 });
@@ -70,7 +70,7 @@ test("Reconcile: a node that was silent at deposit time makes its replica when i
   await cluster.untilReplicated("returned", 3);
 });
 
-test("Reconcile: a missing replica is pulled from another holder when the first source dies in the middle", async () => {
+test("Reconcile: a missing replica is pulled from another holder if the first source fails mid-transfer", async () => {
   const bytes = someBytes(2_000_000);
   const { record } = await cluster.deposit(0, "source", bytes, { replicas: 2 });
   const sources: string[] = [];
@@ -85,7 +85,7 @@ test("Reconcile: a missing replica is pulled from another holder when the first 
   assert.deepEqual(sources.slice(0, 2).sort(), record.holders.map(({ node }) => node).sort());
 });
 
-test("Reconcile: with every source out of reach the pull waits, and succeeds when one returns", async () => {
+test("Reconcile: a pull retries while every source is unreachable, and succeeds when one returns", async () => {
   await cluster.deposit(0, "patient", someBytes(1000), { replicas: 1 });
   let attempts = 0;
   let isOut = true;
@@ -100,7 +100,7 @@ test("Reconcile: with every source out of reach the pull waits, and succeeds whe
   await cluster.untilReplicated("patient", 3);
 });
 
-test("Reconcile: a file that no node has which answers is asked for once, and again at once when a node returns", async () => {
+test("Reconcile: a pull stops retrying if no reachable node has the file, and resumes when a node returns", async () => {
   const { record } = await cluster.deposit(2, "only", someBytes(1000), { replicas: 1 });
   assert.equal(record.holders[0]?.node, cluster.ids[2]);
   cluster.takeDown(2);
@@ -111,12 +111,12 @@ test("Reconcile: a file that no node has which answers is asked for once, and ag
     await new Promise((resolve) => setImmediate(resolve));
   }
   const asked = cluster.calls.filter(({ type }) => type === "read").length;
-  assert.ok(asked > 0 && asked <= 8, `each asks itself and the other, once or twice: ${asked}`);
+  assert.ok(asked > 0 && asked <= 8, `each node tries itself and the other node once or twice: ${asked}`);
   cluster.bringUp(2);
   await cluster.untilReplicated("only", 3);
 });
 
-test("Reconcile: a large replica that no node can give takes no time from those that can be made", async () => {
+test("Reconcile: a large replica that no node can serve does not use up the rate limit of other pulls", async () => {
   cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, repair: { maxMiBPerSecond: 0.001 } });
   const { record } = await cluster.deposit(0, "large", someBytes(3_000_000), { replicas: 1 });
   await cluster.deposit(1, "small", someBytes(100), { replicas: 1 });
@@ -132,10 +132,10 @@ test("Reconcile: a large replica that no node can give takes no time from those 
   await cluster.setReplicas("small", 3);
   await cluster.untilReplicated("small", 3);
   const tookMs = cluster.clock.monotonicMs() - startMs;
-  assert.ok(tookMs < 2_000_000, `${tookMs} ms: one attempt at the large one would have been paid for after 2,861 s`);
+  assert.ok(tookMs < 2_000_000, `${tookMs} ms: charging one attempt at the large replica would cost 2,861 s`);
 });
 
-/** The first node that tries to make a replica finds no room, until the result is called; `node` says which it was. */
+/** Makes the first node that pulls fail for lack of space until `empty` is called. `node` is that node. */
 function firstPullerIsFull() {
   const found: { node: string | undefined; attempts: number; empty: () => void } = {
     node: undefined,
@@ -148,22 +148,22 @@ function firstPullerIsFull() {
     if (type !== "pull" || from !== to || to !== (found.node ?? to)) return;
     found.node = to;
     found.attempts += 1;
-    throw new DepositoError("not-enough-space", "no room for it");
+    throw new DepositoError("not-enough-space", "the disk is full");
   };
   return found;
 }
 
-test("Reconcile: a node without room for a replica has another one named for it, which makes it", async () => {
+test("Reconcile: a node without space for a replica reassigns it to another node, which pulls it", async () => {
   await cluster.deposit(0, "roomless", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
   await cluster.setReplicas("roomless", 2);
   await cluster.untilReplicated("roomless", 2);
   const { holders } = await cluster.record(0, "roomless");
   assert.ok(!holders.some(({ node }) => node === full.node));
-  assert.equal(full.attempts, 2, "once more, for what was only on its way");
+  assert.equal(full.attempts, 2, "one retry, in case the space was only reserved by transfers in flight");
 });
 
-test("Reconcile: a node is not named for a replica that would take it below its mark", async () => {
+test("Reconcile: a replica is not reassigned to a node that it would take below the low-water mark", async () => {
   const { record } = await cluster.deposit(0, "marked", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
   await cluster.setReplicas("marked", 2);
@@ -178,7 +178,7 @@ test("Reconcile: a node is not named for a replica that would take it below its 
   );
 });
 
-test("Reconcile: where no other node has room either, a replica is made as soon as there is some", async () => {
+test("Reconcile: if no other node can take a replica, it is pulled as soon as space is available", async () => {
   await cluster.deposit(0, "crowded", someBytes(300_000), { replicas: 1 });
   const full = firstPullerIsFull();
   await cluster.setReplicas("crowded", 3);
@@ -188,7 +188,7 @@ test("Reconcile: where no other node has room either, a replica is made as soon 
   await cluster.untilReplicated("crowded", 3);
 });
 
-test("Reconcile: a replica for which no disk is large enough keeps no other from a node that has room", async () => {
+test("Reconcile: a replica that fits on no disk does not keep a smaller one from a node with space for it", async () => {
   await cluster.deposit(0, "large", someBytes(300_000), { replicas: 1 });
   const { record } = await cluster.deposit(0, "small", someBytes(10_000), { replicas: 1 });
   cluster.onCall = ({ type, to }) => {
@@ -204,7 +204,7 @@ test("Reconcile: a replica for which no disk is large enough keeps no other from
   await cluster.untilReplicated("small", 2);
 });
 
-test("Reconcile: no holder serves all pulls of a node", async () => {
+test("Reconcile: pulls are spread over the holders", async () => {
   const names = Array.from({ length: 30 }, (_, at) => `spread/${at}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(500), { replicas: 2 });
   const servedBy = new Map<string, number>();
@@ -217,7 +217,7 @@ test("Reconcile: no holder serves all pulls of a node", async () => {
   assert.ok(most < 25, `one served ${most} of ${names.length}`);
 });
 
-test("Reconcile: attempts get rarer while nothing changes", async () => {
+test("Reconcile: failing pulls back off", async () => {
   await cluster.deposit(0, "rare", someBytes(1000), { replicas: 1 });
   const triedAtMs: number[] = [];
   cluster.onCall = ({ type, from, to }) => {
@@ -231,14 +231,14 @@ test("Reconcile: attempts get rarer while nothing changes", async () => {
   assert.ok((gaps[0] ?? 0) <= 1000 && (gaps[4] ?? 0) >= 4000, `gaps ${gaps.join(", ")}`);
 });
 
-test("Reconcile: reports whose command is lost are proposed again until they are decided", async () => {
+test("Reconcile: a report whose proposal fails is retried until it is committed", async () => {
   await cluster.deposit(0, "unlucky", someBytes(1000), { replicas: 1 });
   let lost = 0;
   for (const { replication } of cluster.nodes) {
     replication.intercept = (command, order) => {
       if (command.type !== "report-replicas" || lost >= 4) return order();
       lost += 1;
-      if (lost % 2 === 0) order(); // decided, but the answer is lost
+      if (lost % 2 === 0) order(); // committed, but the response is lost
       throw new DepositoError("no-quorum", "no answer");
     };
   }
@@ -247,7 +247,7 @@ test("Reconcile: reports whose command is lost are proposed again until they are
   assert.equal(lost, 4);
 });
 
-test("Reconcile: a count raised and lowered in quick turns ends with what was asked last", async () => {
+test("Reconcile: rapid changes of the replica count converge on the last one", async () => {
   const bytes = someBytes(50_000);
   await cluster.deposit(0, "restless", bytes, { replicas: 1 });
   for (const replicas of [3, 1, 2, 3, 1, 3, 2]) {
@@ -273,7 +273,7 @@ test("Reconcile: a blob is never pulled and deleted at once", async () => {
     inFlight.set(to, (inFlight.get(to) ?? 0) - 1);
   };
   await cluster.setReplicas("clash", 3);
-  await cluster.until(() => inFlight.size === 2, "two pulls under way");
+  await cluster.until(() => inFlight.size === 2, "two pulls in flight");
   await cluster.setReplicas("clash", 1);
   cluster.clock.advance(10_000);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
@@ -282,7 +282,7 @@ test("Reconcile: a blob is never pulled and deleted at once", async () => {
   assert.equal(clashes, 0);
 });
 
-test("Reconcile: a replica wanted again while it is being deleted is pulled only after that", async () => {
+test("Reconcile: a replica that is needed again while it is being deleted is pulled only after the deletion", async () => {
   const deleting = Promise.withResolvers<void>();
   const hold = Promise.withResolvers<void>();
   const isPull = ({ type, from, to }: { type: string; from: string; to: string }) => type === "pull" && from === to;
@@ -305,8 +305,8 @@ test("Reconcile: a replica wanted again while it is being deleted is pulled only
   assert.equal(cluster.calls.some(isPull), true);
 });
 
-test("Reconcile: a replica doomed while its pull fails is dropped when the pull is tried again", async () => {
-  cluster.clock.advance(1); // the first scan, which must not find what is tested here
+test("Reconcile: a replica that becomes surplus during a failing pull is dropped when the pull is retried", async () => {
+  cluster.clock.advance(1); // run the first scan early, so that it cannot find the row under test
   await cluster.deposit(0, "hopeless", someBytes(1000), { replicas: 1 });
   const pulling = Promise.withResolvers<void>();
   const hold = Promise.withResolvers<void>();
@@ -319,16 +319,16 @@ test("Reconcile: a replica doomed while its pull fails is dropped when the pull 
   await cluster.setReplicas("hopeless", 2);
   await pulling.promise;
   await cluster.setReplicas("hopeless", 1);
-  cluster.clock.advance(2000); // due, but its pull is still under way
+  cluster.clock.advance(2000); // the deletion is due, but the pull is still in flight
   hold.resolve();
   const startMs = cluster.clock.monotonicMs();
   const { blob } = await cluster.record(0, "hopeless");
   const rows = () => cluster.ids.filter((id) => readReplica(cluster.node(0).replication.catalog, id, blob.blobId));
-  await cluster.until(() => rows().length === 1, "the doomed row is gone");
+  await cluster.until(() => rows().length === 1, "the pending deletion is gone");
   assert.ok(cluster.clock.monotonicMs() - startMs < 20_000, "before the next scan");
 });
 
-test("Reconcile: a pull that ends after its file was replaced leaves no blob", async () => {
+test("Reconcile: a pull that finishes after its file was replaced leaves no blob", async () => {
   const hold = Promise.withResolvers<void>();
   const pulling = Promise.withResolvers<void>();
   await cluster.deposit(0, "late", someBytes(1000), { replicas: 1 });
@@ -346,7 +346,7 @@ test("Reconcile: a pull that ends after its file was replaced leaves no blob", a
   await cluster.until(async () => (await cluster.blobCount()) === 1, "one blob");
 });
 
-test("Reconcile: rows from before the start are found by the scan", async () => {
+test("Reconcile: the scan finds tasks from before the start", async () => {
   const idle = await InProcessCluster.start({ nodes: 3 });
   const names = Array.from({ length: 6 }, (_, at) => `old/${at}`);
   for (const name of names) {
@@ -358,7 +358,7 @@ test("Reconcile: rows from before the start are found by the scan", async () => 
   await idle.until(async () => (await idle.blobCount()) === 18, "18 blobs");
 });
 
-test("Reconcile: many reports share few commands", async () => {
+test("Reconcile: reports are batched into few commands", async () => {
   const names = Array.from({ length: 25 }, (_, at) => `many/${at}`);
   await Promise.all(names.map((name) => cluster.deposit(0, name, someBytes(10), { replicas: 3 })));
   for (const { replication } of cluster.nodes) replication.proposed.length = 0;
@@ -372,7 +372,7 @@ test("Reconcile: many reports share few commands", async () => {
   }
 });
 
-test("Reconcile: replicas are pulled while the report of others waits to be decided", async () => {
+test("Reconcile: pulls continue while earlier reports wait to be committed", async () => {
   const names = Array.from({ length: 12 }, (_, at) => `piled/${at}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(4 * 1024 * 1024), { replicas: 1 });
   for (const { replication } of cluster.nodes)
@@ -382,10 +382,10 @@ test("Reconcile: replicas are pulled while the report of others waits to be deci
     };
   for (const name of names) await cluster.setReplicas(name, 3);
   const made = async () => (await Promise.all(cluster.ids.map((_, at) => cluster.blobsOn(at)))).flat();
-  await cluster.until(async () => (await made()).length === 3 * names.length, "all of them on all disks");
+  await cluster.until(async () => (await made()).length === 3 * names.length, "all replicas are on all disks");
 });
 
-test("Reconcile: closing waits for what is under way and starts nothing new", async () => {
+test("Reconcile: closing waits for the work in flight", async () => {
   const hold = Promise.withResolvers<void>();
   const pulling = Promise.withResolvers<void>();
   await cluster.deposit(0, "closing", someBytes(1000), { replicas: 1 });

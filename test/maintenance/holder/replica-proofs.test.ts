@@ -1,4 +1,4 @@
-/** No node destroys a copy of bytes that a record names until another holder has just proved its own. */
+/** A node deletes a copy of a blob that a record refers to only after another holder has just verified its own. */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import type { BlobId, NodeId, ReplicaCount } from "../../../node/base/ids.ts";
@@ -18,7 +18,7 @@ beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
-/** Places of the nodes that hold a file, in its order, and of one that does not. */
+/** The indexes of a file's two holders, in record order, and of the third node. */
 function placesOf({ holders }: FileRecord): readonly [number, number, number] {
   const [first, second] = holders.map(({ node }) => cluster.ids.indexOf(node));
   const third = [0, 1, 2].find((at) => at !== first && at !== second);
@@ -39,7 +39,7 @@ async function pass(seconds: number): Promise<void> {
 }
 
 for (const sizeBytes of [1000, 400_000]) {
-  test(`Proofs: a count of a file of ${sizeBytes} B is lowered while the copy that stays has rotted: the good one heals it`, async () => {
+  test(`Proofs: if the replica count is lowered and the remaining copy of ${sizeBytes} B is corrupt, the surplus copy repairs it`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "rot", bytes, { replicas: 2 });
     const [first, , coordinator] = placesOf(record);
@@ -49,13 +49,13 @@ for (const sizeBytes of [1000, 400_000]) {
     assert.ok((await cluster.retrieve(coordinator, "rot")).equals(bytes));
   });
 
-  test(`Proofs: a count of a file of ${sizeBytes} B is lowered right after the holder that stays died: it is made anew from the copy that was to go`, async () => {
+  test(`Proofs: if the replica count is lowered just after the remaining holder of ${sizeBytes} B died, the surplus copy is the repair source`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "dead", bytes, { replicas: 2 });
     const [first, second, coordinator] = placesOf(record);
     cluster.takeDown(first);
     const { replication } = cluster.node(second);
-    // By a node that has not noticed yet: it would have the other one stay.
+    // Propose as a node that has not noticed the failure; one that has would keep the other replica.
     const { clientId, name, blob } = record;
     const unsaid = { contentType: undefined, preconditions: noPreconditions, ranking: [], at: 1 };
     await replication.propose({ type: "edit", clientId, name, replicas: 1 as ReplicaCount, ...unsaid });
@@ -65,13 +65,13 @@ for (const sizeBytes of [1000, 400_000]) {
     await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.epoch, away: true });
     const ranking = [cluster.node(coordinator).id];
     await replication.propose({ type: "reassign-replicas", files: [{ clientId, name, blobId: blob.blobId, ranking }] });
-    await cluster.until(() => stateOn(second, record) === undefined, "another node has made it");
+    await cluster.until(() => stateOn(second, record) === undefined, "another node has pulled the replica");
     assert.equal(stateOn(coordinator, record), "present");
     assert.ok((await cluster.retrieve(coordinator, "dead")).equals(bytes));
   });
 }
 
-test("Proofs: many small replicas are proved in one question to each holder, and none of their bytes travels", async () => {
+test("Proofs: small replicas are verified in batches per holder, without transferring their content", async () => {
   const records: FileRecord[] = [];
   for (let file = 0; file < 40; file++)
     records.push((await cluster.deposit(0, `f${file}`, someBytes(100 + file), { replicas: 3 })).record);
@@ -79,14 +79,14 @@ test("Proofs: many small replicas are proved in one question to each holder, and
   for (const { name } of records) await cluster.setReplicas(name, 2);
   for (const { name } of records) await cluster.untilReplicated(name, 2);
   const asked = cluster.calls.filter(({ type }) => type === "prove").length;
-  assert.ok(asked <= 6, `${asked} questions`);
+  assert.ok(asked <= 6, `${asked} calls`);
   assert.deepEqual(
     cluster.calls.filter(({ type, from, to }) => type === "read" && from !== to),
     [],
   );
 });
 
-test("Proofs: a holder reads its disk for them, not what it keeps in memory", async () => {
+test("Proofs: a holder verifies its disk, not its cache", async () => {
   cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, blobCacheBytes: 1_000_000 });
   const { record } = await cluster.deposit(0, "recent", someBytes(1000), { replicas: 3 });
   const { dataDir, service } = cluster.node(0);
@@ -97,7 +97,7 @@ test("Proofs: a holder reads its disk for them, not what it keeps in memory", as
 });
 
 for (const sizeBytes of [1000, 400_000]) {
-  test(`Proofs: a holder of ${sizeBytes} B that is given up right after it has proved its replica proves nothing`, async () => {
+  test(`Proofs: a proof of ${sizeBytes} B is void if its holder is declared lost right afterwards`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "given-up", bytes, { replicas: 2 });
     const [first, second, coordinator] = placesOf(record);
@@ -110,11 +110,11 @@ for (const sizeBytes of [1000, 400_000]) {
     const { clientId, name, blob } = record;
     const files = [{ clientId, name, blobId: blob.blobId, ranking: [cluster.node(coordinator).id] }];
     await replication.propose({ type: "reassign-replicas", files });
-    await cluster.until(() => stateOn(coordinator, record) === "present", "another node has made it");
+    await cluster.until(() => stateOn(coordinator, record) === "present", "another node has pulled the replica");
     assert.ok((await cluster.retrieve(coordinator, "given-up")).equals(bytes));
   });
 
-  test(`Proofs: who is cut off after it was told of a replica of ${sizeBytes} B keeps its own until it knows what became of the other`, async () => {
+  test(`Proofs: a node that is partitioned after receiving a proof of ${sizeBytes} B keeps its copy until it has caught up`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "slept", bytes, { replicas: 2 });
     const [first, second, coordinator] = placesOf(record);
@@ -129,7 +129,7 @@ for (const sizeBytes of [1000, 400_000]) {
     await recount(coordinator, record, 1);
     await cluster.until(
       () => cuts > 0 && stateOn(coordinator, record, first) === "missing",
-      "the other is known to be lost",
+      "the verified replica is known to be lost",
     );
     cluster.bringUp(second);
     await cluster.untilReplicated("slept", 1);
@@ -137,7 +137,7 @@ for (const sizeBytes of [1000, 400_000]) {
   });
 }
 
-test("Proofs: a disk that tried for long to show a replica is left alone with it for longer", async () => {
+test("Proofs: after a slow failure to read a replica, the next attempt is delayed for longer still", async () => {
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
   const [, second, coordinator] = placesOf(record);
   const { prove } = cluster;
@@ -156,7 +156,7 @@ test("Proofs: a disk that tried for long to show a replica is left alone with it
   await cluster.untilReplicated("unreadable", 1);
 });
 
-test("Proofs: a node that is noted as away reads nothing in vain, though this one can reach it", async () => {
+test("Proofs: no proof is requested from a node that is marked away, even if it is reachable", async () => {
   const { record } = await cluster.deposit(0, "away", someBytes(1000), { replicas: 2 });
   const [first, second, coordinator] = placesOf(record);
   const { id: node, replication } = cluster.node(first);
@@ -169,7 +169,7 @@ test("Proofs: a node that is noted as away reads nothing in vain, though this on
   await cluster.untilReplicated("away", 1);
 });
 
-test("Proofs: a copy goes as soon as another is proved, not after all others that were asked about", async () => {
+test("Proofs: each copy is deleted as soon as its proof arrives, without waiting for the other proofs", async () => {
   const blobIds: BlobId[] = [];
   for (const name of ["one", "two", "three"])
     blobIds.push((await cluster.deposit(0, name, someBytes(1_500_000), { replicas: 3 })).record.blob.blobId);
@@ -197,7 +197,7 @@ test("Proofs: a copy goes as soon as another is proved, not after all others tha
   assert.deepEqual(gone.toSorted(), blobIds.toSorted());
 });
 
-/** Has something happen between each proof and the moment in which its asker hears of it. */
+/** Runs an action after each proof is made, before the requester receives it. */
 function afterProofs(happens: () => Promise<unknown>): void {
   const { prove } = cluster;
   cluster.prove = async (...asked) => {
@@ -207,7 +207,7 @@ function afterProofs(happens: () => Promise<unknown>): void {
   };
 }
 
-/** What one node knows of its own replica, or of that of another. */
+/** The state of the replica on node `of`, according to the catalog of node `at`. */
 function stateOn(at: number, { blob }: FileRecord, of = at): string | undefined {
   return readReplica(cluster.node(at).replication.catalog, cluster.node(of).id, blob.blobId)?.state;
 }

@@ -19,7 +19,7 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
-/** Reports of a node whose commands are answered by hand, on a clock that is moved by hand. */
+/** A reporter with a manual clock, whose proposals the test resolves by hand. */
 function reporting(reported?: { readonly boots: number; readonly life?: number }, fence = 0) {
   const commands: { readonly position: number; readonly reports: number }[] = [];
   const answers: (() => void)[] = [];
@@ -54,7 +54,7 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
   return { reports, lose, clock, commands, answers, fatal };
 }
 
-test("Reports: a node's commands never overtake each other, also not the one with which it is heard at first", async () => {
+test("Reports: a node's commands are proposed in order, including the one that announces its start", async () => {
   const { reports, lose, clock, commands, answers } = reporting();
   const lost = lose();
   const begun = reports.announceStart();
@@ -73,7 +73,7 @@ test("Reports: a node's commands never overtake each other, also not the one wit
   assert.ok(first.position >= 2 ** 31 && second.position > first.position);
 });
 
-test("Reports: the first one is told at once, and those that follow it soon share a command", async () => {
+test("Reports: the first report is proposed at once, and those soon after it share a command", async () => {
   const { lose, clock, commands, answers } = reporting();
   const first = lose();
   await turn();
@@ -93,7 +93,7 @@ test("Reports: the first one is told at once, and those that follow it soon shar
   );
 });
 
-test("Reports: an older copy of a data directory ends its node, before anything is reported from it", async () => {
+test("Reports: a node on an older copy of its data directory exits before it reports anything", async () => {
   for (const boots of [2, 3]) {
     const { reports, commands, fatal } = reporting({ boots });
     await assert.rejects(reports.announceStart(), { code: "no-quorum" });
@@ -102,7 +102,7 @@ test("Reports: an older copy of a data directory ends its node, before anything 
   }
 });
 
-test("Reports: a directory that was copied while its node ran is older where a fence lies behind all it has staged", async () => {
+test("Reports: a directory that was copied while its node ran is detected by a fence above its last staged number", async () => {
   const { reports, commands, fatal } = reporting({ boots: 1 }, 501);
   await assert.rejects(reports.announceStart(), { code: "no-quorum" });
   assert.deepEqual([commands, fatal.length], [[], 1]);
@@ -114,7 +114,7 @@ test("Reports: a directory that was copied while its node ran is older where a f
   assert.deepEqual(none, []);
 });
 
-test("Reports: a node that was killed, or that came back in another life, is no older copy", async () => {
+test("Reports: a node that was killed, or rejoined in another membership epoch, is not mistaken for an older copy", async () => {
   for (const reported of [{ boots: 1 }, { boots: 9, life: 5 }]) {
     const { reports, answers, fatal } = reporting(reported);
     const begun = reports.announceStart();
@@ -125,7 +125,7 @@ test("Reports: a node that was killed, or that came back in another life, is no 
   }
 });
 
-test("Reports: who has no catalog at the moment tells its peers what it has heard of them before", () => {
+test("Reports: while its catalog is unavailable, a node returns the last report that it saw from a peer", () => {
   const self = "n1" as NodeId;
   const last = { node: self, life: logIndex(1), position: 7 };
   const catalog = new MapCatalog();
@@ -135,17 +135,17 @@ test("Reports: who has no catalog at the moment tells its peers what it has hear
   const reports = new LastReports({
     applied: known.applied,
     get catalog(): MapCatalog {
-      if (isReplacing) throw new DepositoError("no-quorum", "this node is being installed anew");
+      if (isReplacing) throw new DepositoError("no-quorum", "the catalog is being replaced");
       return catalog;
     },
   });
   assert.deepEqual(reports.of(self), known);
   isReplacing = true;
-  assert.deepEqual(reports.of(self), known, "an older copy of its data directory would vote");
+  assert.deepEqual(reports.of(self), known, "otherwise an older copy of the peer's data directory could vote");
   assert.equal(reports.of("n2" as NodeId), undefined);
 });
 
-test("Reports: a peer that has applied as much, and has not heard the last one, has lost it", () => {
+test("Reports: a peer that has applied the last report's entry but does not know the report has lost it", () => {
   const at = (position: number, applied: number | undefined, life = 1) => ({
     life: logIndex(life),
     position,
@@ -153,7 +153,8 @@ test("Reports: a peer that has applied as much, and has not heard the last one, 
   });
   const last = at(7, 100);
   for (const heard of [at(6, 100), at(0, 900)]) assert.equal(peerLostReport(heard, last), true, JSON.stringify(heard));
-  // It has heard it, is behind, speaks of another life of this node, or is of a release that does not say how far it was.
+  // The peer has the report, lags behind, refers to another epoch of this node, or runs a release that sends no applied
+  // index.
   for (const heard of [undefined, at(7, 100), at(6, 99), at(6, 900, 2), at(6, undefined)])
     assert.equal(peerLostReport(heard, last), false, JSON.stringify(heard));
 });

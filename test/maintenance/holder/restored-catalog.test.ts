@@ -8,7 +8,7 @@ beforeEach(async (t) => {
 });
 
 for (const sizeBytes of [1000, 300_000]) {
-  test(`After a restore, a replica of ${sizeBytes} B is not deleted because an old row says that another node has one`, async () => {
+  test(`After a restore, a replica of ${sizeBytes} B is not deleted just because a stale row says that another node has one`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "moved", bytes, { replicas: 2 });
     const { holders } = await cluster.setReplicas("moved", 1);
@@ -16,11 +16,11 @@ for (const sizeBytes of [1000, 300_000]) {
     assert.ok(named !== undefined);
     const namedAt = cluster.ids.indexOf(named.node);
     const lastAt = 1 - namedAt;
-    // The backup says so; since then the file had moved to the other node.
+    // The backup lists this node as the holder, but the file has since moved to the other node.
     await cluster.node(namedAt).holder.discard([record.blob.blobId]);
     cluster.node(lastAt).service.start();
     let turns = 0;
-    await cluster.until(() => ++turns > 300, "half a minute, in which the other has not compared its disk");
+    await cluster.until(() => ++turns > 300, "half a minute, during which the listed holder has not compared its disk");
     assert.equal((await cluster.blobsOn(lastAt)).length, 1);
     cluster.node(namedAt).service.start();
     await cluster.untilReplicated("moved", 1);

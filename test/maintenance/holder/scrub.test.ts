@@ -16,19 +16,19 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 
 const [n1, n2] = nodes(2) as [ReturnType<typeof nodes>[number], ReturnType<typeof nodes>[number]];
 const hourMs = 3_600_000;
-/** A round takes an hour of it. */
+/** Chosen so that a round takes one hour. */
 const intervalMs = hourMs / 0.45;
 const content = "x".repeat(1000);
 
-/** The blob whose place in the order of all ids is `at` of 256. */
+/** The blob id at position `at` of 256 in the id space. */
 function blob(at: number): BlobId {
   return `${at.toString(16).padStart(2, "0")}000000-0000-4000-8000-000000000000` as BlobId;
 }
 
-/** What n1's disk does when it is asked for a blob. */
+/** What n1's disk does when a blob is read. */
 type Disk = (blobId: BlobId) => Promise<void> | void;
 
-/** The scrub of n1 in a group where each of `places` is the blob of a file on n1 and n2; a round takes an hour. */
+/** Starts the scrub of n1, with one file on n1 and n2 for each position in `places`. A round takes one hour. */
 function scrubbing(places: readonly number[], disk: Disk, changes: Partial<ScrubOptions> = {}) {
   const founded = new TestCatalog();
   for (const at of places)
@@ -82,7 +82,7 @@ function scrubbing(places: readonly number[], disk: Disk, changes: Partial<Scrub
   return { scrub, clock, catalog, read, reported, saved, fatal, metrics, options };
 }
 
-/** Lets `ms` pass in small steps, and whatever is under way happen. */
+/** Advances the clock by `ms` in small steps, and lets pending work run in between. */
 async function pass(clock: ManualClock, ms: number, steps = 64): Promise<void> {
   for (let step = 0; step < steps; step += 1) {
     for (let turn = 0; turn < 6; turn += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -94,7 +94,7 @@ async function pass(clock: ManualClock, ms: number, steps = 64): Promise<void> {
 const notFound = new DepositoError("blob-not-found", "no such blob");
 
 describe("Scrub", () => {
-  test("reads every replica once a round, each when its turn is, and the rounds never end", async () => {
+  test("reads every replica once per round, on schedule, and keeps starting new rounds", async () => {
     const { scrub, clock, read } = scrubbing([16, 128, 240], () => undefined);
     await pass(clock, hourMs / 4);
     assert.deepEqual(read, [blob(16)]);
@@ -106,7 +106,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("tells what is damaged, gone, of another size or of another digest, and goes on", async () => {
+  test("reports replicas that are damaged, missing or truncated, and continues", async () => {
     const damaged = new DepositoError("blob-damaged", "a wrong checksum");
     const shorter = new DepositoError("range-not-satisfiable", "it is shorter");
     const failures = new Map([
@@ -130,7 +130,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("a replica that the disk does not show is no loss: it is renewed from another holder, and the round goes on", async () => {
+  test("replaces an unreadable replica from another holder without reporting it lost, and continues", async () => {
     const unreadable = new DepositoError("storage-unreadable", "EACCES");
     const { scrub, clock, read, reported } = scrubbing([1, 2], (blobId) => {
       if (blobId === blob(1)) throw unreadable;
@@ -142,7 +142,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("tells it again when too much waits to be mended already", async () => {
+  test("retries a loss report that is refused because the repair queue is full", async () => {
     let refusals = 3;
     const { scrub, clock, read } = scrubbing(
       [1, 2],
@@ -156,7 +156,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("goes on behind its cursor after a restart, in the same round, and catches up", async () => {
+  test("resumes the same round at its cursor after a restart, and catches up", async () => {
     const places = [10, 20, 30, 40, 250];
     const first = scrubbing(places, () => undefined);
     await pass(first.clock, (hourMs * 25) / 256);
@@ -178,7 +178,7 @@ describe("Scrub", () => {
     await second.scrub.close();
   });
 
-  test("goes on behind its cursor, and not from the beginning of its time, where the wall clock is behind after each restart", async () => {
+  test("keeps advancing from its cursor even if the wall clock is behind after each restart", async () => {
     let saved: ScrubProgress = { roundStartedAt: 2e12, cursor: blob(1), previousRoundStartedAt: undefined };
     const read: BlobId[] = [];
     for (let start = 0; start < 5; start++) {
@@ -193,7 +193,7 @@ describe("Scrub", () => {
     assert.deepEqual(read, [50, 100, 150, 200].map(blob));
   });
 
-  test("stopped between two rounds it begins none, and the next waits for its time after the restart", async () => {
+  test("starts no round when it is stopped between two, and starts the next on schedule after the restart", async () => {
     const first = scrubbing([10, 20], () => undefined);
     await pass(first.clock, hourMs / 2);
     const { progress } = first.scrub;
@@ -211,7 +211,7 @@ describe("Scrub", () => {
     await second.scrub.close();
   });
 
-  test("after any time everything was verified within the interval, as the progress tells it", async () => {
+  test("its progress always shows that every replica was verified within the interval", async () => {
     const { scrub, clock } = scrubbing([0, 99, 255], () => undefined);
     await pass(clock, 2.5 * hourMs, 256);
     for (let step = 0; step < 50; step += 1) {
@@ -224,7 +224,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("reads no faster than repair may, large replicas chunk by chunk", async () => {
+  test("reads no faster than the repair rate limit", async () => {
     const repair = { graceMs: 0, scrubIntervalHours: 0.000_001, maxMiBPerSecond: 0.01 };
     const { scrub, clock, read } = scrubbing([1, 2, 3, 4, 5, 6, 7, 8], () => undefined, { repair });
     await pass(clock, 1000);
@@ -234,7 +234,7 @@ describe("Scrub", () => {
     await scrub.close();
   });
 
-  test("skips what was doomed since its page was read, and goes on while the catalog is installed anew", async () => {
+  test("skips replicas whose rows were deleted after their page was read, and survives a catalog replacement", async () => {
     const { scrub, clock, catalog, read } = scrubbing([10, 200], () => undefined);
     await pass(clock, hourMs / 4);
     const range = catalog.range.bind(catalog);
@@ -256,7 +256,7 @@ describe("Scrub", () => {
 });
 
 describe("Scrub of a catalog", () => {
-  test("a row that is not as it was written, though its checksum is right, ends the process for a new catalog", async () => {
+  test("an altered row is a fatal error, even if its checksum is valid", async () => {
     const { scrub, clock, catalog, fatal, options } = scrubbing([1], () => undefined);
     await pass(clock, 1000);
     assert.deepEqual(fatal, []);
@@ -274,7 +274,7 @@ describe("Scrub of a catalog", () => {
 });
 
 describe("Scrub of a restored disk", () => {
-  test("reads everything at once, from the start, whatever was verified before, and then says so", async () => {
+  test("reads all replicas at once, ignoring saved progress, and then reports completion once", async () => {
     const done: number[] = [];
     const saved = { roundStartedAt: 1_700_000_000_000, cursor: blob(128), previousRoundStartedAt: undefined };
     const { scrub, clock, read, reported } = scrubbing(
@@ -297,7 +297,7 @@ describe("Scrub of a restored disk", () => {
     await scrub.close();
   });
 
-  test("that is stopped in the middle is not done", async () => {
+  test("does not report completion if it is stopped midway", async () => {
     const done: string[] = [];
     const { scrub, clock } = scrubbing([1, 2, 3], () => new Promise((resolve) => setImmediate(resolve)), {
       onCompared: async () => void done.push("done"),
@@ -309,7 +309,7 @@ describe("Scrub of a restored disk", () => {
   });
 });
 
-test("Scrub: a bug in it ends the process", async () => {
+test("Scrub: an unexpected error is fatal", async () => {
   const bug = new TypeError("a bug");
   const { scrub, clock, fatal } = scrubbing([0], () => {
     throw bug;

@@ -12,19 +12,19 @@ beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
-/** From now on each node announces its start, and looks after its replicas. */
+/** Makes each node announce its start and begin to maintain its replicas. */
 function startNodes(): void {
   for (const { service } of cluster.nodes) service.start();
 }
 
-test("Reconcile: each start of a node is reported, also where there is nothing else to report", async () => {
+test("Reconcile: a node announces each start, even with nothing else to report", async () => {
   startNodes();
   const isReported = ({ id, replication }: InProcessNode) =>
     readLastReport(replication.catalog, id)?.life === replication.epoch;
-  await cluster.until(() => cluster.nodes.every(isReported), "the group has heard of every start");
+  await cluster.until(() => cluster.nodes.every(isReported), "every start is in the catalog");
 });
 
-test("Reconcile: a node deletes nothing before no report of an earlier start of it can come to pass any more", async () => {
+test("Reconcile: a node deletes nothing while a report from its previous process could still take effect", async () => {
   await cluster.deposit(0, "early", someBytes(1000), { replicas: 3 });
   let isHeld = true;
   let asked = 0;
@@ -36,13 +36,13 @@ test("Reconcile: a node deletes nothing before no report of an earlier start of 
     };
   startNodes();
   await cluster.node(0).service.remove(parseFileName("early"), { ...noPreconditions, grant: cluster.grant });
-  await cluster.until(() => asked >= 6, "every node asked twice");
+  await cluster.until(() => asked >= 6, "every node has proposed twice");
   assert.equal(await cluster.blobCount(), 3);
   isHeld = false;
   await cluster.until(async () => (await cluster.blobCount()) === 0, "the bytes are deleted");
 });
 
-test("Reconcile: a replica that a report of an earlier start saved is not deleted", async () => {
+test("Reconcile: a replica that a report from the previous process made present again is not deleted", async () => {
   const { record } = await cluster.deposit(0, "saved", someBytes(1000), { replicas: 3 });
   const asked = Promise.withResolvers<void>();
   const hold = Promise.withResolvers<void>();
@@ -73,7 +73,7 @@ test("Reconcile: a replica that a report of an earlier start saved is not delete
   );
 });
 
-test("Reconcile: a node without room does not give up a replica that a report of an earlier start saved meanwhile", async () => {
+test("Reconcile: a node without space keeps a replica that a report from its previous process made present again", async () => {
   const bytes = someBytes(1000);
   const { record } = await cluster.deposit(0, "crowded", bytes, { replicas: 2 });
   const { blobId } = record.blob;
@@ -94,7 +94,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
     isPulling = true;
     await hold.promise;
   };
-  // All of it was ordered before the node was killed. Its new start hears of one after the other.
+  // These commands were proposed before the node was killed. The new process applies them one by one.
   await replication.propose({
     type: "report-replicas",
     node,
@@ -102,7 +102,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
     position: 0,
     reports: [{ type: "lost", blobId }],
   });
-  await cluster.until(() => isPulling, "it is to be made");
+  await cluster.until(() => isPulling, "the pull starts");
   const { staged } = own;
   await replication.propose({
     type: "report-replicas",
@@ -124,7 +124,7 @@ test("Reconcile: a node without room does not give up a replica that a report of
   );
 });
 
-test("Garbage collection: a replica that was made anew while others were looked for is not reported as gone", async () => {
+test("Garbage collection: a replica that was repaired while others were being checked is not reported lost again", async () => {
   startNodes();
   const records: FileRecord[] = [];
   for (const name of ["one", "other"])
@@ -139,13 +139,13 @@ test("Garbage collection: a replica that was made anew while others were looked 
     const isLook = type === "read" && from === node && to === node;
     if (isLook && ++looks === 2) await hold.promise;
   };
-  await cluster.until(() => looks >= 2, "the garbage collection looks for both, and is kept waiting for the second");
+  await cluster.until(() => looks >= 2, "garbage collection checks both replicas, and blocks on the second");
   const stateOf = (blobId: BlobId) => readReplica(replication.catalog, node, blobId)?.state;
   const reports = () =>
     replication.proposed.flatMap((command) => (command.type === "report-replicas" ? command.reports : []));
   const timesLost = () => reports().filter(({ type, blobId }) => type === "lost" && blobId === first).length;
   service.reportLost({ blobId: first, how: "gone" });
-  await cluster.until(() => timesLost() === 1 && stateOf(first) === "present", "a reader has the first made anew");
+  await cluster.until(() => timesLost() === 1 && stateOf(first) === "present", "the first replica is repaired");
   hold.resolve();
   await cluster.until(() => reports().some(({ blobId }) => blobId === second), "the second is reported");
   assert.deepEqual([timesLost(), stateOf(first)], [1, "present"]);

@@ -17,14 +17,14 @@ import { count, deposit, id, n1, n2, n3, TestCatalog } from "../../catalog/suppo
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 
-// What goes over everything a node has may take long, but never much of its time at once.
+// A scan of all of a node's data may take long, but must run in short slices.
 
 const files = 600;
-/** A row costs some microseconds: so many are a few milliseconds. */
+/** A row costs a few microseconds, so this many take a few milliseconds. */
 const mostRowsAtOnce = 256;
 const never = new AbortController().signal;
 
-/** A file that n1 shall have too, and has not. */
+/** A file with a replica that is assigned to n1 but missing there. */
 const onlyOthers = deposit("y", 1, [n2, n3], {
   name: "late",
   blobId: id<BlobId>(5000),
@@ -34,7 +34,7 @@ const onlyOthers = deposit("y", 1, [n2, n3], {
 
 const nothingDone = (): ScanProgressStore => ({ saved: undefined, save: async () => undefined });
 
-/** Does pieces at once, and notes how many rows were read in each, and outside of any. */
+/** Runs each slice at once, and records how many rows it read. */
 class CountingPace implements Throttle {
   readonly rows: number[] = [];
   readonly #catalog: MapCatalog;
@@ -55,7 +55,7 @@ class CountingPace implements Throttle {
   }
 }
 
-describe("What goes over all of a node's files", () => {
+describe("Scans of all of a node's files", () => {
   let founded: TestCatalog;
   let catalog: MapCatalog;
   let throttle: CountingPace;
@@ -75,19 +75,19 @@ describe("What goes over all of a node's files", () => {
   }
 
   function assertSmallPieces(leastRows: number): void {
-    assert.ok(Math.max(...throttle.rows) <= mostRowsAtOnce, `${Math.max(...throttle.rows)} rows in one piece`);
-    assert.equal(throttle.inPieces, catalog.rowsRead, "rows were read outside of pieces");
+    assert.ok(Math.max(...throttle.rows) <= mostRowsAtOnce, `${Math.max(...throttle.rows)} rows in one slice`);
+    assert.equal(throttle.inPieces, catalog.rowsRead, "rows were read outside the throttle");
     assert.ok(catalog.rowsRead >= leastRows, `only ${catalog.rowsRead} rows were read`);
   }
 
-  test("the comparison of disk and catalog is made of small pieces, and reads each row once", async () => {
+  test("the comparison of disk and catalog runs in small slices, and reads each row once", async () => {
     const own = { self: n1, replication: { catalog }, throttle };
     for await (const difference of compareDisk(own, { blobIds: namesOnDisk }, never)) assert.fail(difference.type);
     assertSmallPieces(files);
     assert.equal(catalog.rowsRead, files);
   });
 
-  test("the check of the catalog is made of small pieces", async () => {
+  test("the catalog check runs in small slices", async () => {
     const rows = await checkCatalog(catalog, { throttle, signal: never, takeBytes: async () => true });
     assert.equal(rows, founded.rows.size);
     assertSmallPieces(files);
@@ -117,12 +117,12 @@ describe("What goes over all of a node's files", () => {
     await running.scan.close();
   }
 
-  test("a node that has all it should does not look for what is missing", async () => {
+  test("the task scan reads no rows on a node without tasks", async () => {
     await runOnce([]);
     assert.equal(catalog.rowsRead, 0);
   });
 
-  test("one that was not there when it got something to do finds that, and reads nothing else", async () => {
+  test("the task scan finds a task that was assigned while the node was down, and reads nothing else", async () => {
     founded.deposited(onlyOthers);
     catalog.write([...founded.rows.values()]);
     const noted: TaskRow[] = [];
@@ -134,7 +134,7 @@ describe("What goes over all of a node's files", () => {
     assert.equal(catalog.rowsRead, 1);
   });
 
-  test("what is to be made waits for nothing that is to be deleted, however much that is", async () => {
+  test("a backlog of pending deletions does not keep the task scan from finding a missing replica", async () => {
     for (const at of blobIds.keys()) founded.apply(deposit("z", at + 1, [n2], { name: `f${at}`, replicas: count(1) }));
     founded.deposited(onlyOthers);
     catalog.write([...founded.rows.values()]);
@@ -146,9 +146,9 @@ describe("What goes over all of a node's files", () => {
     );
   });
 
-  test("a node that stops does not first look at all of its disk", async () => {
+  test("a stopping node does not wait for its disk comparison to finish", async () => {
     const begun = Promise.withResolvers<void>();
-    /** Rests for ever after its first piece. */
+    /** Blocks until it is aborted. */
     const resting: Throttle = {
       run: async (signal) => {
         begun.resolve();
@@ -182,7 +182,7 @@ describe("What goes over all of a node's files", () => {
     assert.equal(catalog.rowsRead, 0);
   });
 
-  test("a comparison goes on from where the former process was, or it was interrupted, and comes to everything", async () => {
+  test("a disk comparison resumes after a restart or an interruption, and covers every blob", async () => {
     const clock = new ManualClock();
     const passed: BlobId[] = [];
     const begins: (BlobId | undefined)[] = [];
@@ -220,7 +220,7 @@ describe("What goes over all of a node's files", () => {
       gc: { collectEveryMs: 1000 },
       metrics: undefined,
       onFatal: (error) => assert.fail(String(error)),
-      reportGone: async () => assert.fail("all are there"),
+      reportGone: async () => assert.fail("no blob is missing"),
     });
     collection.start();
     const time = setInterval(() => clock.advance(1000), 1);
@@ -230,11 +230,11 @@ describe("What goes over all of a node's files", () => {
     assert.deepEqual(begins.slice(0, 3), [id<BlobId>(1), blobIds[149], undefined]);
     assert.equal(new Set(passed).size, files);
     assert.equal(scanProgress.comparedUpTo, blobIds[149]);
-    // Once round, and what was done before the interruption is not done again first.
+    // It continues after the interruption instead of first repeating what it had done.
     assert.deepEqual(passed.slice(150, 200), blobIds.slice(150, 200));
   });
 
-  test("a blob's row tells of one node whether it has a replica", () => {
+  test("a blob's row shows whether a given node has a replica", () => {
     founded.deposited(onlyOthers);
     for (const row of founded.range(blobRange(undefined))) {
       const { blob, present } = blobOfRow(row);

@@ -1,4 +1,7 @@
-/** Who is removed and silent is forgotten only after others have proved what it had. */
+/**
+ * The replicas of an unreachable node that is being removed are forgotten only after other holders have verified
+ * theirs.
+ */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import type { NodeId } from "../../../node/base/ids.ts";
@@ -13,7 +16,9 @@ beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3, reconciling: true }, t);
 });
 
-/** A file that one node is to keep; the other that had it is being removed, and silent. The first node leads. */
+/**
+ * Creates a file whose surplus replica is on an unreachable node that is being removed. The first node is the leader.
+ */
 async function leftBehind(bytes: Uint8Array, rots: boolean) {
   for (const at of [1, 2]) cluster.node(at).replication.setLeader(cluster.ids[0]);
   const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
@@ -38,26 +43,26 @@ function rowOf(node: NodeId, { blob }: FileRecord) {
 }
 
 for (const sizeBytes of [1000, 400_000]) {
-  test(`Removal: what a silent node had of ${sizeBytes} B is forgotten once who stays has read all of its own`, async () => {
+  test(`Removal: an unreachable node's replica of ${sizeBytes} B is forgotten once the remaining holder has verified its own`, async () => {
     const { record, leaves } = await leftBehind(someBytes(sizeBytes), false);
-    await cluster.until(() => rowOf(leaves, record) === undefined, "its row is forgotten");
+    await cluster.until(() => rowOf(leaves, record) === undefined, "the row is forgotten");
   });
 
-  test(`Removal: a silent node is not forgotten while it may have the last good copy of ${sizeBytes} B`, async () => {
+  test(`Removal: an unreachable node is not forgotten while it may have the last intact copy of ${sizeBytes} B`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, stays, leaves, leavesAt } = await leftBehind(bytes, true);
     await cluster.until(async () => {
       const { holders } = await cluster.record(0, "kept");
       return holders.every(({ state }) => state === "missing");
-    }, "who stays finds its copy damaged");
+    }, "the remaining holder finds its copy damaged");
     assert.equal(rowOf(leaves, record)?.state, "doomed");
     cluster.bringUp(leavesAt);
-    await cluster.until(() => rowOf(stays, record)?.state === "present", "it is healed from who leaves");
+    await cluster.until(() => rowOf(stays, record)?.state === "present", "the copy is repaired from the leaving node");
     assert.ok((await cluster.retrieve(0, "kept")).equals(bytes));
   });
 }
 
-test("Removal: what a silent node had of many files costs one question and one command for each node that stays", async () => {
+test("Removal: forgetting many replicas of an unreachable node takes at most one command per remaining node", async () => {
   const names = Array.from({ length: 100 }, (_, file) => `f${file}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(100), { replicas: 3 });
   const [leads, , leaves] = cluster.ids as [NodeId, NodeId, NodeId];
@@ -68,7 +73,7 @@ test("Removal: what a silent node had of many files costs one question and one c
   const toForget = () => replication.totals().nodes.get(leaves)?.doomed ?? 0;
   assert.ok(toForget() > 16);
   await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
-  await cluster.until(() => toForget() === 0, "all of them are forgotten");
+  await cluster.until(() => toForget() === 0, "all replicas are forgotten");
   const commands = replication.proposed.filter(({ type }) => type === "forget-replicas");
   assert.ok(commands.length <= 2, `${commands.length} commands`);
 });

@@ -13,7 +13,7 @@ function record(id: NodeId, away = false): MemberRecord {
   return { ...facts, state: "member", away, life: logIndex(1), collectionFence: staged(0) };
 }
 
-/** n1 leads and looks every 250 ms; `alive` are heard of. */
+/** The detector of the leader n1, which checks every 250 ms. `alive` holds the reachable nodes. */
 class Watched {
   readonly alive = new Set<NodeId>([n2, n3]);
   readonly watch = new AwayDetector({ self: n1, graceMs });
@@ -27,7 +27,7 @@ class Watched {
     return notes.map(({ id, away }) => `${id} ${away ? "away" : "back"}`);
   }
 
-  /** What was to be noted in all looks of so long. */
+  /** Runs checks for `ms`, and returns the distinct changes that they report. */
   pass(ms: number): readonly string[] {
     const said = new Set<string>();
     for (let passed = 0; passed < ms; passed += 250) {
@@ -38,7 +38,7 @@ class Watched {
   }
 }
 
-test("Away watch: a node is away once it was silent for the whole grace, and not before", () => {
+test("Away detector: a node is away after being unreachable for the full grace period, and not before", () => {
   const watched = new Watched();
   watched.look();
   watched.alive.delete(n3);
@@ -46,7 +46,7 @@ test("Away watch: a node is away once it was silent for the whole grace, and not
   assert.deepEqual(watched.pass(250), ["n3 away"]);
 });
 
-test("Away watch: who is heard of within the grace begins anew", () => {
+test("Away detector: any contact with a node restarts its grace period", () => {
   const watched = new Watched();
   watched.look();
   for (let restart = 0; restart < 3; restart++) {
@@ -57,7 +57,7 @@ test("Away watch: who is heard of within the grace begins anew", () => {
   }
 });
 
-test("Away watch: a new leader, or the same in another term, waits for the whole grace again", () => {
+test("Away detector: a new leader, or the same leader in a new term, waits for the full grace period again", () => {
   const watched = new Watched();
   watched.look();
   watched.alive.delete(n3);
@@ -69,7 +69,7 @@ test("Away watch: a new leader, or the same in another term, waits for the whole
   assert.deepEqual(watched.pass(250), ["n3 away"]);
 });
 
-test("Away watch: a leader that slept does not count what was silent meanwhile", () => {
+test("Away detector: time during which the leader was paused does not count", () => {
   const watched = new Watched();
   watched.look();
   watched.alive.clear();
@@ -79,7 +79,7 @@ test("Away watch: a leader that slept does not count what was silent meanwhile",
   assert.deepEqual(watched.pass(250), []);
 });
 
-test("Away watch: a node that was noted stays away until it is heard of, whichever leads", () => {
+test("Away detector: a node that is marked away stays away until it is reachable, even under a new leader", () => {
   const watched = new Watched();
   watched.members = [record(n1), record(n2), record(n3, true)];
   watched.alive.delete(n3);
@@ -89,7 +89,7 @@ test("Away watch: a node that was noted stays away until it is heard of, whichev
   assert.deepEqual(watched.look(), ["n3 back"]);
 });
 
-test("Away watch: this node is never away", () => {
+test("Away detector: the local node is never away", () => {
   const watched = new Watched();
   watched.members = [record(n1, true), record(n2), record(n3)];
   assert.deepEqual(watched.look(), ["n1 back"]);

@@ -9,7 +9,7 @@ import { nodeStatus } from "../../support/node-status.ts";
 const member = (id: string) => ({ id: id as NodeId, state: "member", away: false }) as const;
 const [n1, n2, n3] = [member("n1"), member("n2"), member("n3")];
 
-/** What nodes tell: the highest level that each can follow. */
+/** Gossip in which each node reports the highest level that it supports. */
 function telling(levels: Readonly<Record<string, number>>) {
   return (node: NodeId) => {
     const level = levels[node];
@@ -18,7 +18,7 @@ function telling(levels: Readonly<Record<string, number>>) {
   };
 }
 
-test("Level: a group goes as far as the node that can follow least, and no further than this build", () => {
+test("Level: the common level is the lowest that any node supports, and at most that of this build", () => {
   assert.equal(
     highestCommonLevel([n1, n2, n3], telling({ n1: currentLevel, n2: currentLevel, n3: firstLevel })),
     firstLevel,
@@ -26,7 +26,7 @@ test("Level: a group goes as far as the node that can follow least, and no furth
   assert.equal(highestCommonLevel([n1, n2], telling({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
 });
 
-test("Level: a node that has not told may not be able to follow, also one that is away; one that was given up holds up no other", () => {
+test("Level: a node that has not reported its level blocks the raise, even if it is away or leaving, but a lost node does not", () => {
   const heard = telling({ n1: currentLevel, n2: currentLevel });
   for (const silent of [n3, { ...n3, away: true }, { ...n3, state: "leaving" } as const])
     assert.equal(highestCommonLevel([n1, n2, silent], heard), undefined);
@@ -34,7 +34,7 @@ test("Level: a node that has not told may not be able to follow, also one that i
     assert.equal(highestCommonLevel([n1, n2, ...others], heard), currentLevel);
 });
 
-test("Level: it rises once all have been up for ten times as long as a node may be silent, counted anew after each end", () => {
+test("Level: rises once all nodes have been up for ten grace periods, and any outage restarts the wait", () => {
   const clock = new ManualClock();
   const all = telling({ n1: currentLevel, n2: currentLevel });
   let isUp = true;
@@ -48,13 +48,13 @@ test("Level: it rises once all have been up for ten times as long as a node may 
     return watch.check([n1, n2]);
   };
   assert.deepEqual([after(0), after(299_000)], [undefined, undefined]);
-  isUp = false; // the last node that was upgraded dies after all
+  isUp = false; // the last node to be upgraded crashes
   assert.equal(after(1_000), undefined);
   isUp = true;
   assert.deepEqual([after(1_000), after(299_999), after(1)], [undefined, undefined, currentLevel]);
 });
 
-test("Level: the time for which this node was paused does not count, since it has seen no other then", () => {
+test("Level: time during which this node was paused does not count, because it observed no peers", () => {
   const clock = new ManualClock();
   const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf: telling({ n1: currentLevel, n2: currentLevel }) });
   watch.check([n1, n2]);

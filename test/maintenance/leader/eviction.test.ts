@@ -16,14 +16,14 @@ import { nodeStatus } from "../../support/node-status.ts";
 const dayMs = 86_400_000;
 const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
 
-/** One node with both APIs, whose client keeps an undo history, and the leader's work on histories. */
+/** Starts one node with both APIs, a client that keeps an undo history, and the leader's version expiry. */
 async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
   const { cluster, s3 } = await startS3Server();
   const http = await HttpClient.open(cluster, 0);
   const { service, replication: group } = cluster.node(0);
   await service.rules.set(cluster.grant, "", rules);
   const disk = { bytes: 1_000_000, freeBytes: 1_000_000 };
-  // Nothing deletes replicas here, which the leader would wait for.
+  // Nothing deletes replicas in this setup, so hide the pending deletions that the leader would wait for.
   const totals = () => ({ ...group.totals(), nodes: new Map() });
   const leader = { catalog: group.catalog, members: () => group.members(), propose: group.propose.bind(group), totals };
   const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
@@ -39,7 +39,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
       cluster.clock.advance(10_000);
       while (await ends.step());
     },
-    /** New bytes each time. */
+    /** Deposits different bytes each time. */
     async put(name: string, sizeBytes: number, asked: Parameters<HttpClient["request"]>[2] = {}) {
       cluster.clock.advance(1000);
       const body = `${++sent}`.padEnd(sizeBytes, ".");
@@ -61,13 +61,13 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
   };
 }
 
-test("Eviction: a key for one folder is refused where the client's own secret evicts the undo history", async () => {
+test("Eviction: a limited key is refused over the quota, whereas the client's own secret evicts the undo history", async () => {
   const node = await start();
   await node.service.editClient(node.cluster.client, { quotaBytes: 1000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 200);
   const as = await node.key("write", "inbox/");
   assert.deepEqual([await node.put("inbox/a", 300, { as }), await node.put("inbox/b", 300, { as })], [201, 507]);
-  assert.equal(await node.put("inbox/a", 300, { as }), 507, "what it replaces is kept, and counts too");
+  assert.equal(await node.put("inbox/a", 300, { as }), 507, "the replaced version is kept, and counts too");
   await node.round();
   assert.equal(node.undoBytes(), 400);
   assert.equal(await node.put("inbox/b", 300), 201);
@@ -75,7 +75,7 @@ test("Eviction: a key for one folder is refused where the client's own secret ev
   assert.equal(node.undoBytes(), 200);
 });
 
-test("Eviction: an add-only key that completes a multipart upload evicts nothing, also while its parts still exist", async () => {
+test("Eviction: an add-only key that completes a multipart upload evicts nothing, even while its parts still exist", async () => {
   const node = await start();
   const { s3, cluster } = node;
   await node.service.editClient(cluster.client, { quotaBytes: 10_000 });
@@ -122,7 +122,7 @@ test("Eviction: moving, locking and deleting does not escape the quota", async (
 });
 
 for (const what of ["a disk", "the quota"])
-  test(`Eviction: where there is no room in ${what}, the undo history goes and the versions of S3 stay`, async () => {
+  test(`Eviction: when ${what} is full, the undo history is evicted and S3 versions stay`, async () => {
     const node = await start();
     await node.s3.request("PUT", "/photos");
     await node.s3.request("PUT", "/photos?versioning", { body: enabled });
@@ -143,7 +143,7 @@ for (const what of ["a disk", "the quota"])
     );
   });
 
-test("Eviction: a quota costs no other client anything, and a full disk only the clients over their share", async () => {
+test("Eviction: a quota affects only its own client, and a full disk only the clients over their share", async () => {
   const node = await start();
   const { cluster, service } = node;
   const { client, secret } = await service.registerClient("modest");
@@ -155,14 +155,18 @@ test("Eviction: a quota costs no other client anything, and a full disk only the
   await node.round();
   node.disk.freeBytes = 0;
   await node.round();
-  assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [200, 200], "though the other's are older");
+  assert.deepEqual(
+    [node.undoBytes(), node.undoBytes(as.clientId)],
+    [200, 200],
+    "although the other client's versions are older",
+  );
   node.disk.freeBytes = 1_000_000;
   await service.editClient(cluster.client, { quotaBytes: 1 });
   await node.round();
   assert.deepEqual([node.undoBytes(), node.undoBytes(as.clientId)], [0, 200]);
 });
 
-test("Expiry: markers and moves expire with the undo history", async () => {
+test("Expiry: delete markers and moves expire with the undo history", async () => {
   const node = await start({ keepFormerMs: dayMs });
   const { cluster, service } = node;
   await node.put("a", 10);
@@ -178,7 +182,7 @@ test("Expiry: markers and moves expire with the undo history", async () => {
   assert.equal(await left(), 0);
 });
 
-test("Expiry: a delete marker of S3 stays for as long as it hides a version", async () => {
+test("Expiry: an S3 delete marker stays as long as it hides a version", async () => {
   const node = await start();
   const { cluster, s3 } = node;
   await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
@@ -198,7 +202,7 @@ for (const [what, rule, afterMs] of [
   ["at once", { expiresLoneMarkers: true }, 0],
   ["at the age at which files expire", { removeAfterMs: 30 * dayMs }, 31 * dayMs],
 ] as const)
-  test(`Expiry: a delete marker that is all that is left of its name goes ${what} by a rule`, async () => {
+  test(`Expiry: a rule removes a delete marker without versions ${what}`, async () => {
     const node = await start();
     const { cluster, s3 } = node;
     await s3.request("PUT", "/photos");

@@ -12,7 +12,7 @@ const dayMs = 86_400_000;
 const three = 3 as ReplicaCount;
 const one = 1 as ReplicaCount;
 
-/** Three nodes, the first of which leads and carries out the rules of a client. */
+/** Three nodes; the first is the leader and applies a client's lifecycle rules. */
 class Ruled {
   readonly walk: LifecycleScanner;
   readonly cluster: InProcessCluster;
@@ -42,7 +42,7 @@ class Ruled {
     return this.cluster.node(0).service.rules.set(this.cluster.grant, folder, change);
   }
 
-  /** What it orders until it rests: `edit a/1`. */
+  /** Runs the scanner until it is idle, and returns what it proposed, such as `edit a/1`. */
   async pass(): Promise<readonly string[]> {
     const { proposed } = this.cluster.node(0).replication;
     const before = proposed.length;
@@ -51,7 +51,7 @@ class Ruled {
     return ordered.map(({ type, name }) => `${type} ${name}`);
   }
 
-  /** An upload by S3 with one part. */
+  /** Starts an S3 multipart upload with one part. */
   async beginUpload(upload: string, name: string): Promise<void> {
     const bytes = Buffer.from(upload);
     const { cluster } = this;
@@ -82,7 +82,7 @@ class Ruled {
   }
 }
 
-test("Rules: files get another count, and end, when they are old enough, each once", async () => {
+test("Rules: a file's replica count is changed, and the file is deleted, once each at the configured ages", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   const names = ["logs/1", "logs/2", "logs/3", "other"];
@@ -106,7 +106,7 @@ test("Rules: files get another count, and end, when they are old enough, each on
   assert.deepEqual(await ruled.pass(), ["remove logs/2"]);
 });
 
-test("Rules: a folder's usual count holds for the files in it, but not where another was asked for", async () => {
+test("Rules: a folder's default replica count applies to its files, except those with an explicit count", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   await cluster.deposit(0, "a/usual", Buffer.from("1"));
@@ -118,7 +118,7 @@ test("Rules: a folder's usual count holds for the files in it, but not where ano
 
 for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {
   const besides = drained === undefined ? "" : `, while node ${drained} is drained,`;
-  test(`Rules: a count that is lowered just after node ${down} fell silent${besides} leaves replicas that can be read`, async () => {
+  test(`Rules: lowering the replica count just after node ${down} went down${besides} leaves a readable replica`, async () => {
     const ruled = await Ruled.start();
     const { cluster } = ruled;
     const [byRule, byRequest] = ["ruled", "asked"].map((folder) => [1, 2, 3, 4, 5, 6].map((at) => `${folder}/${at}`));
@@ -141,7 +141,7 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
   });
 }
 
-test("Rules: what changes while a rule is carried out stays as it was changed", async () => {
+test("Rules: a file that changes while a rule is being applied keeps that change", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   for (const name of ["edited", "replaced"]) await cluster.deposit(0, name, Buffer.from("old"));
@@ -161,7 +161,7 @@ test("Rules: what changes while a rule is carried out stays as it was changed", 
   assert.deepEqual(await ruled.replicasOf("edited", "replaced"), [3, 2]);
 });
 
-test("Rules: a rule that is withdrawn while it is carried out does nothing any more", async () => {
+test("Rules: a rule that is withdrawn while it is being applied has no further effect", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   const names = Array.from({ length: 100 }, (_, at) => `f/${at}`);
@@ -177,7 +177,7 @@ test("Rules: a rule that is withdrawn while it is carried out does nothing any m
   assert.equal((await ruled.replicasOf(...names)).length, 100);
 });
 
-test("Rules: thousands of files are passed a page at a time, and a round without rules reads none", async () => {
+test("Rules: hundreds of files are processed page by page, and a pass without rules proposes nothing", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   for (let at = 0; at < 300; at++) await cluster.deposit(0, `f/${at}`, Buffer.from("1"));
@@ -188,7 +188,7 @@ test("Rules: thousands of files are passed a page at a time, and a round without
   assert.equal((await cluster.record(0, parseFileName("f/299"))).replicas, 1);
 });
 
-test("Rules: uploads that are unfinished for too long end with their parts, by the rule for what they were to become", async () => {
+test("Rules: a stale multipart upload is deleted with its parts, under the rule for its target name", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   await ruled.beginUpload("old", "logs/1");
@@ -204,7 +204,7 @@ test("Rules: uploads that are unfinished for too long end with their parts, by t
   assert.deepEqual(await ruled.pass(), [`remove ${uploadName("young")}`, `remove ${partName("young", 1)}`]);
 });
 
-test("Rules: an upload stays where the rule that would end it is withdrawn while files are gone over", async () => {
+test("Rules: an upload is kept if the rule that would delete it is withdrawn during the file scan", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   await cluster.deposit(0, "logs/1", Buffer.from("1"));
@@ -218,7 +218,7 @@ test("Rules: an upload stays where the rule that would end it is withdrawn while
   assert.deepEqual(await ruled.pass(), ["remove logs/1"]);
 });
 
-test("Rules: a locked file keeps its count, and is not proposed until its lock ends", async () => {
+test("Rules: no replica count change is proposed for a locked file until its lock expires", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + dayMs } } as const;
@@ -229,7 +229,7 @@ test("Rules: a locked file keeps its count, and is not proposed until its lock e
   assert.deepEqual(await ruled.pass(), ["edit a/locked"]);
 });
 
-test("Rules: hundreds of folders cost a few reads each, and none while no rule changes", async () => {
+test("Rules: hundreds of folders cost a few reads each, and almost none while no rule changes", async () => {
   const ruled = await Ruled.start();
   const { cluster } = ruled;
   const { catalog } = cluster.node(0).replication;

@@ -25,7 +25,7 @@ function configuration(voters: readonly NodeId[], learners: readonly NodeId[] = 
 const three = [n1, n2, n3].map((id) => record(id));
 const leaving = (id: NodeId) => record(id, { state: "leaving" });
 
-test("Wanted members: a new voter is a learner first, and votes then", () => {
+test("Membership plan: a new voter joins as a learner, and is then promoted", () => {
   const members = [...three, record(n4)];
   const learning = planMembershipChange(members, configuration([n1, n2, n3]), everybody);
   assert.deepEqual(learning, { voters: [n1, n2, n3], learners: [n4] });
@@ -34,13 +34,13 @@ test("Wanted members: a new voter is a learner first, and votes then", () => {
   assert.equal(planMembershipChange(members, configuration([n1, n2, n3, n4]), everybody), undefined);
 });
 
-test("Wanted members: a storage node is a learner for ever", () => {
+test("Membership plan: a storage node stays a learner", () => {
   const members = [...three, record(n4, { role: "storage" })];
   assert.deepEqual(planMembershipChange(members, configuration([n1, n2, n3]), everybody)?.learners, [n4]);
   assert.equal(planMembershipChange(members, configuration([n1, n2, n3], [n4]), everybody), undefined);
 });
 
-test("Wanted members: a leaving voter is a learner until it is forgotten", () => {
+test("Membership plan: a leaving voter is a learner until it is forgotten", () => {
   const members = [record(n1), record(n2), leaving(n3)];
   const demoted = planMembershipChange(members, configuration([n1, n2, n3]), everybody);
   assert.deepEqual(demoted, { voters: [n1, n2], learners: [n3] });
@@ -49,16 +49,16 @@ test("Wanted members: a leaving voter is a learner until it is forgotten", () =>
   assert.deepEqual(gone, { voters: [n1, n2], learners: [] });
 });
 
-test("Wanted members: a node that leaves before it had a seat gets none", () => {
+test("Membership plan: a node that leaves before it is in the Raft configuration is not added", () => {
   assert.equal(planMembershipChange([...three, leaving(n4)], configuration([n1, n2, n3]), everybody), undefined);
 });
 
-test("Wanted members: nothing is asked for while the configuration is joint", () => {
+test("Membership plan: no change is planned while the configuration is joint", () => {
   const joint = { voters: [n1, n2, n3, n4], outgoing: [n1, n2, n3], learners: [], learnersNext: [] };
   assert.equal(planMembershipChange([...three, leaving(n4)], joint, everybody), undefined);
 });
 
-test("Wanted members: no change to voters of whom too few answer", () => {
+test("Membership plan: no change is planned if too few of the new voters are reachable", () => {
   const without = (dead: NodeId) => (node: NodeId) => node !== dead;
   const members = [record(n1), leaving(n2), record(n3)];
   assert.equal(planMembershipChange(members, configuration([n1, n2, n3]), without(n3)), undefined);
@@ -67,7 +67,7 @@ test("Wanted members: no change to voters of whom too few answer", () => {
   assert.equal(planMembershipChange(grown, configuration([n1], [n2]), without(n2)), undefined);
 });
 
-test("Wanted members: from wherever consensus stands, it comes to what the members want, and voters are changed one by one", () => {
+test("Membership plan: any Raft configuration converges on the member list, promoting one voter at a time", () => {
   const anyMember = fc
     .record({
       id: fc.constantFrom(...all),

@@ -34,7 +34,7 @@ const lifecycle =
 const buckets = ["empty", "plain", "site", "suspended", "versioned"];
 const names = ["deleted", "twice-deleted", "moved", "replaced"];
 
-/** Three nodes with what a client can leave at level 3. */
+/** Three nodes with the kinds of data that a client can create at level 3. */
 class Upgrade {
   readonly cluster: InProcessCluster;
   readonly s3: S3Client;
@@ -73,7 +73,7 @@ class Upgrade {
       await this.change("DELETE", `/${bucket}/twice-deleted`);
       await this.move(`${bucket}/moved`, `${bucket}/arrived`);
     }
-    // More than one step migrates.
+    // More versions than one migration step handles.
     for (let at = 0; at < 70; at++) await cluster.deposit(0, "versioned/many", Buffer.from(`${at}`));
     await this.move("versioned/many", "plain/many");
     await this.change("PUT", "/site/open", "open", { "x-amz-acl": "public-read" });
@@ -105,12 +105,12 @@ class Upgrade {
     await this.cluster.node(0).replication.propose({ type: "raise-level", level: 4 });
   }
 
-  /** As a node that has just become the leader has it. */
+  /** A fresh migration, as on a node that has just become the leader. */
   migration(at = 0): Migration {
     return new Migration({ cluster: this.cluster.node(at).replication, logger: silentLogger });
   }
 
-  /** Everything that clients and anonymous readers can ask. */
+  /** The responses to all reads by clients and anonymous readers, by URL. */
   async answers(): Promise<Readonly<Record<string, string>>> {
     const ofBucket = ["versions", "versioning", "lifecycle", "acl", "list-type=2", ...Object.keys(settings)];
     const signed = ["/", ...buckets.flatMap((bucket) => ofBucket.map((query) => `/${bucket}?${query}`))];
@@ -150,7 +150,7 @@ class Upgrade {
   }
 }
 
-test("Migration: every answer is the same before it, after each of its steps, and after it", async () => {
+test("Migration: every response is the same before it, after each step, and at the end", async () => {
   const upgrade = await Upgrade.start();
   const before = await upgrade.answers();
   assert.deepEqual([before["/site/open"], before["/site/closed"]], ["200 open", "403 "]);
@@ -167,7 +167,7 @@ test("Migration: every answer is the same before it, after each of its steps, an
   await upgrade.mustBeMigrated();
 });
 
-test("Migration: the next leader resumes it after any command, also one whose outcome was not known", async () => {
+test("Migration: the next leader resumes it after any command, even one with an unknown outcome", async () => {
   const upgrade = await Upgrade.start();
   const before = await upgrade.answers();
   await upgrade.raise();
@@ -179,7 +179,7 @@ test("Migration: the next leader resumes it after any command, also one whose ou
     };
   let leaders = 0;
   for (; cluster.node(0).replication.catalog.get(migrationKey) !== undefined; leaders++) {
-    assert.ok(leaders < 20, "each leader gets further");
+    assert.ok(leaders < 20, "each leader makes progress");
     const migration = upgrade.migration(leaders % 3);
     await assert.rejects(async () => {
       while (await migration.step());
@@ -190,7 +190,7 @@ test("Migration: the next leader resumes it after any command, also one whose ou
   await upgrade.mustBeMigrated();
 });
 
-test("Migration: changes that overtake any of its commands have the effect that they have after it", async () => {
+test("Migration: writes that race with any of its commands have the same effect as writes after it", async () => {
   const effects = async (beforeCommand: number) => {
     const upgrade = await Upgrade.start();
     const listed = (await upgrade.s3.request("GET", "/versioned?versions")).text;
@@ -200,7 +200,8 @@ test("Migration: changes that overtake any of its commands have the effect that 
       await upgrade.change("DELETE", `/versioned/deleted?versionId=${idOf("DeleteMarker", "deleted")}`);
       await upgrade.change("DELETE", `/versioned/twice-deleted?versionId=${idOf("Version", "twice-deleted")}`);
       await upgrade.change("DELETE", `/versioned/replaced?versionId=${idOf("Version", "replaced")}`);
-      // Not where level 3 shows a marker only for as long as the name has no file: a write ends that one, as it does at level 3.
+      // Avoid names whose marker level 3 shows only while they have no file: a write removes such a marker, as it does
+      // at level 3.
       await upgrade.put("versioned/twice-deleted", "suspended/replaced", "plain/deleted");
       for (const path of ["versioned/arrived", "versioned/twice-deleted", "suspended/replaced"])
         await upgrade.change("DELETE", `/${path}`);

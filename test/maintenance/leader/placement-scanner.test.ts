@@ -21,14 +21,16 @@ const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 const life = logIndex(1);
 
-/** What the leader n1 sees of four nodes in one zone, or in zones of their own; none makes anything unless told to. */
+/**
+ * The leader n1's view of four nodes, optionally in given zones. No node carries out its tasks unless the test says so.
+ */
 class Group {
   readonly clock = new ManualClock();
   readonly replication: InProcessReplication;
   readonly fatal: unknown[] = [];
   readonly walk: PlacementScanner;
   readonly survey: RiskCounter;
-  /** Bytes each node has told of; with 1000 free in the end. */
+  /** The used bytes that each node reports, of a capacity of 1000. */
   readonly usedBytes = new Map<NodeId, number>();
   readonly silent = new Set<NodeId>();
   readonly full = new Set<NodeId>();
@@ -56,7 +58,7 @@ class Group {
     return { group, files: await FakeFiles.open({ id: n1, replicated: group.replication }) };
   }
 
-  /** From now on each node makes what it is asked for, and deletes what it is to delete. */
+  /** From now on, each node carries out its pulls and deletions. */
   answerForAll(files: FakeFiles): void {
     for (const [at, replicated] of [this.replication, ...this.#others].entries()) {
       const id = all[at] as NodeId;
@@ -72,7 +74,7 @@ class Group {
     await this.replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
   }
 
-  /** Looks so often, a second apart, while each node tells what it has. */
+  /** Runs the scanner this many times, a second apart, while each node reports its disk usage. */
   async walkFor(looks: number): Promise<void> {
     for (let look = 0; look < looks; look++) {
       for (const node of all) this.usedBytes.set(node, this.replication.totals().nodes.get(node)?.bytes ?? 0);
@@ -82,7 +84,7 @@ class Group {
     }
   }
 
-  /** What the pages of all rounds that are due propose, by kind. */
+  /** Runs all scans that are due, and returns the types of the proposed commands. */
   async passAll(): Promise<readonly string[]> {
     const before = this.replication.proposed.length;
     while (await this.walk.step());
@@ -111,7 +113,7 @@ function movesOf(commands: readonly Command[]): readonly string[] {
   );
 }
 
-test("Walk: what is on a node that is away is given to others, once, a few files in each command", async () => {
+test("Placement scan: the replicas of an away node are reassigned once, in batches", async () => {
   const { group, files } = await Group.open();
   for (let file = 0; file < 300; file++) await files.deposit(`f${file}`, [n2, n3], 2);
   await group.note(n3);
@@ -122,11 +124,11 @@ test("Walk: what is on a node that is away is given to others, once, a few files
   assert.equal(group.replication.totals().missing, 300);
   for (let minute = 0; minute < 10; minute++) {
     group.clock.advance(60_000);
-    assert.deepEqual(await group.passAll(), [], "others are at it already");
+    assert.deepEqual(await group.passAll(), [], "the replicas are already reassigned");
   }
 });
 
-test("Walk: files of which one replica is left come before all others", async () => {
+test("Placement scan: files with one replica left come first", async () => {
   const { group, files } = await Group.open();
   const nearlyLost = Array.from({ length: 20 }, (_, file) => `two ${file}`);
   for (let file = 0; file < 200; file++) await files.deposit(`three ${file}`, [n1, n2, n3], 3);
@@ -140,30 +142,30 @@ test("Walk: files of which one replica is left come before all others", async ()
   assert.deepEqual(named.slice(0, 20).sort(), nearlyLost.sort());
 });
 
-test("Walk: whole groups have none", async () => {
+test("Placement scan: a healthy cluster needs no scan", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n2, n3], 2);
   assert.equal(await group.walk.step(), false);
 });
 
-test("Walk: lost before away before drained, and a page at a time", async () => {
+test("Placement scan: handles lost nodes before away nodes before draining nodes, one page at a time", async () => {
   const { group, files } = await Group.open();
   await files.deposit("drained", [n2], 1);
   for (let file = 0; file < 200; file++) await files.deposit(`away ${file}`, [n3], 1);
   await group.drain(n2);
   await group.note(n3);
   assert.equal(await group.walk.step(), true);
-  assert.equal(files.holders("drained"), "n2", "what is away comes first");
+  assert.equal(files.holders("drained"), "n2", "the away node comes first");
   const before = group.replication.proposed.length;
   await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
   await group.walk.step();
   const reassigned = group.replication.proposed
     .slice(before)
     .flatMap((command) => (command.type === "reassign-replicas" ? command.files : []));
-  assert.equal(reassigned.length, 64, "from the beginning: it is another matter now");
+  assert.equal(reassigned.length, 64, "the scan starts over, because the node is lost instead of away");
 });
 
-test("Walk: who was asked and does not answer gives way to one that does, and who has no room is asked last", async () => {
+test("Placement scan: an unreachable assignee is replaced by a reachable one, and nodes without space come last", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n1, n2], 2);
   group.full.add(n3);
@@ -182,7 +184,7 @@ async function loseReplica(replication: InProcessReplication, node: NodeId, blob
   await replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
 }
 
-test("Walk: a node that is to make files that no node has any more still takes others, before those without room", async () => {
+test("Placement scan: a node that is assigned lost files still gets other replicas, ahead of nodes without space", async () => {
   const { group, files } = await Group.open();
   const names = Array.from({ length: 20 }, (_, file) => `f${file}`);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
@@ -194,7 +196,7 @@ test("Walk: a node that is to make files that no node has any more still takes o
   assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n3?"]));
 });
 
-test("Hand-over: a node that has room, but more to make than fits, gets a replica only where that is allowed now", async () => {
+test("Reassignment: a node with free space, but more pending pulls than fit, gets a replica only if the caller allows that", async () => {
   const { group, files } = await Group.open();
   await loseReplica(group.replication, n2, await files.deposit("f", [n1, n2], 2));
   await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
@@ -207,7 +209,7 @@ test("Hand-over: a node that has room, but more to make than fits, gets a replic
   assert.equal(files.holders("f"), "n1 n3?");
 });
 
-test("Walk: a node that came back is looked over once, and no other goes on making what it has", async () => {
+test("Placement scan: a node that returns is scanned once, and the replacements of its replicas are cancelled", async () => {
   const { group, files } = await Group.open();
   for (const name of ["f", "g"]) await files.deposit(name, [n1, n2], 2);
   await group.note(n2);
@@ -219,21 +221,21 @@ test("Walk: a node that came back is looked over once, and no other goes on maki
   assert.deepEqual(await group.passAll(), []);
 });
 
-test("Walk: once there is another node that takes replicas, what had none is given to it without a rest", async () => {
+test("Placement scan: unplaced replicas are assigned without delay once another node accepts replicas", async () => {
   const { group, files } = await Group.open();
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
   for (const node of [n3, n4]) await group.drain(node);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
   await group.note(n2);
-  assert.deepEqual(await group.passAll(), [], "there is none");
+  assert.deepEqual(await group.passAll(), [], "no node accepts replicas");
   group.clock.advance(60_000);
-  await group.walk.step(); // a page of many
+  await group.walk.step(); // one page of many
   await group.drain(n4, true);
   await group.passAll();
   assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n4?"]));
 });
 
-test("Walk: a leader that did not see a node come back finds what is surplus, and what has no node", async () => {
+test("Placement scan: a leader that missed a node's return still finds surplus and unplaced replicas", async () => {
   const { group, files } = await Group.open();
   await files.deposit("few", [n1, n2, n3, n4], 4);
   await files.deposit("many", [n1, n2], 2);
@@ -249,7 +251,7 @@ test("Walk: a leader that did not see a node come back finds what is surplus, an
   assert.equal(group.replication.totals().surplus + group.replication.totals().unplaced, 0);
 });
 
-test("Walk: what lacks a node since one was away is given to it, though nobody looked while it was", async () => {
+test("Placement scan: a replica that is unplaced because a node was away is assigned on its return, even if no scan ran in between", async () => {
   const { group, files } = await Group.open();
   await group.passAll();
   await group.note(n4);
@@ -263,7 +265,7 @@ test("Walk: what lacks a node since one was away is given to it, though nobody l
   assert.deepEqual(await group.passAll(), []);
 });
 
-test("Walk: a node that is emptied keeps its replica while the only other one is on a node that does not answer", async () => {
+test("Placement scan: a draining node keeps its replica while the only other one is on an unreachable node", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n1, n2], 2);
   await group.drain(n1);
@@ -279,7 +281,7 @@ test("Walk: a node that is emptied keeps its replica while the only other one is
   assert.equal(files.holders("f"), "n2");
 });
 
-test("Walk: a page that no majority answered is read again", async () => {
+test("Placement scan: a page is retried if its proposal fails for lack of a quorum", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n1, n2], 2);
   await group.note(n2);
@@ -291,7 +293,7 @@ test("Walk: a page that no majority answered is read again", async () => {
   assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
 });
 
-test("Evenness: full nodes give to emptier ones until they are nearly alike, and each file stays whole", async () => {
+test("Rebalancing: replicas move from full nodes to emptier ones until usage is nearly even, and no file loses a replica", async () => {
   const { group, files } = await Group.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
   group.answerForAll(files);
@@ -301,10 +303,10 @@ test("Evenness: full nodes give to emptier ones until they are nearly alike, and
   const { wanted, present, missing, short } = group.replication.totals();
   assert.deepEqual([present, missing, short], [wanted, 0, 0]);
   const moved = movesOf(group.replication.proposed);
-  assert.ok(moved.length <= 90, `none is moved to and fro: ${moved.length}`);
+  assert.ok(moved.length <= 90, `no replica is moved back and forth: ${moved.length}`);
 });
 
-test("Evenness: where the fullest and the emptiest node have the same files, another one's room is used", async () => {
+test("Rebalancing: if the fullest and the emptiest node hold the same files, replicas move to a third node", async () => {
   const { group, files } = await Group.open();
   await group.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n1, n3], 2, 10);
@@ -320,7 +322,7 @@ test("Evenness: where the fullest and the emptiest node have the same files, ano
   assert.ok(moves.every((move) => move.endsWith("n1 n2")));
 });
 
-test("Evenness: room is made on a full node for the replica that waits for it", async () => {
+test("Rebalancing: frees space on a full node for a replica that is waiting for it", async () => {
   const { group, files } = await Group.open();
   await group.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n3], 1, 10);
@@ -332,7 +334,7 @@ test("Evenness: room is made on a full node for the replica that waits for it", 
   assert.ok(movesOf(group.replication.proposed).length > 0);
 });
 
-test("Evenness: nodes that differ by ten points are left alone", async () => {
+test("Rebalancing: nodes whose usage differs by ten percentage points are left alone", async () => {
   const { group, files } = await Group.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
   for (const node of [n1, n2]) group.usedBytes.set(node, 100);
@@ -341,7 +343,7 @@ test("Evenness: nodes that differ by ten points are left alone", async () => {
   assert.deepEqual(movesOf(group.replication.proposed), []);
 });
 
-test("Evenness: few at a time, never while a node is unheard of, never to one that takes nothing", async () => {
+test("Rebalancing: moves few replicas at a time, none while a node is unreachable, and none to a full node", async () => {
   const { group, files } = await Group.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1], 1, 1);
   group.usedBytes.set(n1, 800);
@@ -356,10 +358,10 @@ test("Evenness: few at a time, never while a node is unheard of, never to one th
     group.clock.advance(1000);
     await group.walk.step();
   }
-  assert.equal(movesOf(group.replication.proposed).length, 32, "until some of them have ended");
+  assert.equal(movesOf(group.replication.proposed).length, 32, "no more moves start until some have finished");
 });
 
-test("Evenness: what is on its way to a node that fell silent, or is full, is taken back", async () => {
+test("Rebalancing: moves to a node that becomes unreachable or full are cancelled", async () => {
   const { group, files } = await Group.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1], 1, 1);
   group.usedBytes.set(n1, 800);
@@ -378,7 +380,7 @@ test("Evenness: what is on its way to a node that fell silent, or is full, is ta
   }
 });
 
-test("Evenness: moves that a former leader began go on, beside a file that is lost, too", async () => {
+test("Rebalancing: moves that a previous leader started continue, even while a file is lost", async () => {
   const { group, files } = await Group.open();
   await loseReplica(group.replication, n2, await files.deposit("lost", [n2], 1));
   await files.deposit("f", [n1], 1, 1);
@@ -395,13 +397,13 @@ test("Evenness: moves that a former leader began go on, beside a file that is lo
   for (const node of [n2, n3, n4]) group.full.add(node);
   group.clock.advance(60_000);
   await group.passAll();
-  assert.equal(files.holders("f"), "n1", "until its node takes nothing any more");
+  assert.equal(files.holders("f"), "n1", "the move is cancelled once its target is full");
 });
 
 const zonesOf = (files: FakeFiles, name: string, zones: readonly string[]) =>
   new Set(files.record(name).holders.map(({ node }) => zones[all.indexOf(node)])).size;
 
-test("Zones: files that lie in one zone, though there are two, are mended in quiet times, each by one move", async () => {
+test("Zones: files confined to one of two zones are spread while the cluster is idle, with one move each", async () => {
   const zones = ["a", "a", "b", "b"];
   const { group, files } = await Group.open(...zones);
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
@@ -415,7 +417,7 @@ test("Zones: files that lie in one zone, though there are two, are mended in qui
   assert.equal(movesOf(group.replication.proposed).length, 100);
 });
 
-test("Zones: after a zone was away for longer than a repair takes, files lie in both again", async () => {
+test("Zones: after a zone outage that outlasts the repair, files are spread over both zones again", async () => {
   const zones = ["a", "a", "b", "b"];
   const { group, files } = await Group.open(...zones);
   const names = Array.from({ length: 40 }, (_, file) => `f${file}`);
@@ -436,7 +438,7 @@ test("Zones: after a zone was away for longer than a repair takes, files lie in 
   assert.equal(group.replication.totals().missing, 0);
 });
 
-test("Zones: what would be one move too many waits until another has ended, and is not passed over", async () => {
+test("Zones: a move over the concurrency limit waits for another to finish, and is not skipped", async () => {
   const { group, files } = await Group.open("a", "a", "b", "b");
   for (let file = 0; file < 200; file++) await files.deposit(`f${file}`, [n1, n2], 2, 0);
   for (let look = 0; look < 10; look++) await group.walk.step();
@@ -453,7 +455,7 @@ test("Zones: what would be one move too many waits until another has ended, and 
   assert.equal(moves().length, 81);
 });
 
-test("Zones: a file whose other zone has no room stays where it is, and so do its disks' differences", async () => {
+test("Zones: if the other zone has no space, replicas move neither for zone spread nor for rebalancing", async () => {
   const { group, files } = await Group.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2);
   await files.deposit("g", [n1, n3], 2, 100);
@@ -463,7 +465,7 @@ test("Zones: a file whose other zone has no room stays where it is, and so do it
   assert.deepEqual(movesOf(group.replication.proposed), []);
 });
 
-test("Zones: files are not read again until the catalog changes or a disk has room again", async (t) => {
+test("Zones: files are not scanned again until the catalog changes or a disk has space again", async (t) => {
   const { group, files } = await Group.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2, 0);
   for (const node of [n3, n4]) group.full.add(node);
@@ -471,7 +473,7 @@ test("Zones: files are not read again until the catalog changes or a disk has ro
   reads.mockImplementationOnce(() => Promise.reject(new DepositoError("storage-unreadable", "not now")));
   await assert.rejects(group.walkFor(1));
   await group.walkFor(60);
-  assert.equal(reads.callCount(), 2, "the page that failed, and its repetition");
+  assert.equal(reads.callCount(), 2, "the failed page and its retry");
   await files.deposit("g", [n1, n3], 2, 0);
   await group.walkFor(60);
   assert.equal(reads.callCount(), 3);
@@ -480,7 +482,7 @@ test("Zones: files are not read again until the catalog changes or a disk has ro
   assert.equal(movesOf(group.replication.proposed).length, 1);
 });
 
-test("Risk: the totals are enough while all nodes are there, and files of absent nodes are counted once", async () => {
+test("Risk: the totals suffice while all nodes are up, and the files of away nodes are counted once", async () => {
   const { group, files } = await Group.open();
   await files.deposit("two", [n1, n2], 2);
   await files.deposit("both away", [n2, n3], 2);
@@ -491,7 +493,7 @@ test("Risk: the totals are enough while all nodes are there, and files of absent
   for (const node of [n2, n3]) await group.note(node);
   assert.equal(group.survey.read().isExact, false);
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
-  // "two" is on n1 alone; "both away", "only" and "one of two" are nowhere, and the last was at risk before.
+  // "two" is only on n1. "both away", "only" and "one of two" are unreachable, and the last was already at risk.
   assert.deepEqual(group.survey.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
   await group.note(n2, false);
   await group.note(n3, false);
@@ -500,7 +502,7 @@ test("Risk: the totals are enough while all nodes are there, and files of absent
   assert.deepEqual(group.fatal, []);
 });
 
-test("Risk: where the catalog cannot be read now, the next request has the files counted; anything else is a bug", async () => {
+test("Risk: if the catalog is unavailable, the next read retries the count; any other error is fatal", async () => {
   const { group, files } = await Group.open();
   await files.deposit("only", [n2], 1);
   await group.note(n2);
@@ -532,7 +534,7 @@ test("Risk: where the catalog cannot be read now, the next request has the files
   await survey.close();
 });
 
-test("Walk: a file keeps its last row while no node can be named instead: by that, who still has its bytes keeps them", async () => {
+test("Placement scan: a file keeps its last holder until another node can be assigned, so that surviving copies are not deleted", async () => {
   const { group, files } = await Group.open();
   await files.deposit("f", [n4], 1);
   for (const node of [n2, n3]) await group.note(node);

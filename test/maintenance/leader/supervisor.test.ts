@@ -35,7 +35,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as NodeId[] as [NodeId, NodeId, NodeId];
 
-/** The first catalog of a group that was founded on a backup; the in-process log goes on from entry 1. */
+/** The first catalog of a cluster that was restored from a backup. The in-process log continues from entry 1. */
 function restoredFounding(founding: Founding): ReturnType<typeof foundingWrites> {
   const { writes, meta } = foundingWrites(founding);
   const backup = new MapCatalog();
@@ -46,7 +46,7 @@ function restoredFounding(founding: Founding): ReturnType<typeof foundingWrites>
   return { writes: [...writes, ...changed, metaWrite(restored)], meta: restored };
 }
 
-/** n1 and its supervisor, in a group whose consensus does at once what it is asked for. */
+/** n1 and its supervisor, in a cluster that applies every proposal and membership change at once. */
 class Supervised {
   readonly clock = new ManualClock();
   readonly fatal: unknown[] = [];
@@ -77,7 +77,7 @@ class Supervised {
       logger: Object.assign(Object.create(silentLogger), { info: (facts: unknown) => this.said.push(facts) }),
       onFatal: (error) => this.fatal.push(error),
     });
-    // No node is heard of here, so none would count as active.
+    // The in-process log tracks no follower progress, so no node would count as active.
     const raft = this.replication.raft.bind(this.replication);
     const isActive = { matchIndex: logIndex(1), state: "replicate", isActive: true } as const;
     this.replication.raft = () => ({ ...raft(), progress: new Map([n2, n3].map((node) => [node, isActive])) });
@@ -119,7 +119,7 @@ class Supervised {
     assert.equal(outcome.type, "edited");
   }
 
-  /** As many looks as come in so many seconds. */
+  /** Advances the clock, with four supervisor ticks per second. */
   async pass(seconds: number): Promise<void> {
     for (let quarters = 0; quarters < 4 * seconds; quarters++) {
       this.clock.advance(250);
@@ -147,7 +147,7 @@ class Supervised {
 }
 
 describe("membership supervisor", () => {
-  test("a leaving node is not forgotten while it has what no other node has, and is when others have it", async () => {
+  test("a leaving node is forgotten only once other nodes have its replicas", async () => {
     const group = new Supervised();
     const blobId = await group.deposit(n3);
     group.supervisor.start();
@@ -155,16 +155,16 @@ describe("membership supervisor", () => {
     await group.pass(60);
     assert.deepEqual(group.wanted, [{ voters: [n1, n2], learners: [n3] }]);
     assert.ok(group.replication.members().some(({ id }) => id === n3));
-    assert.equal(group.proposed.filter((type) => type === "reassign-replicas").length, 1, "asked for once");
+    assert.equal(group.proposed.filter((type) => type === "reassign-replicas").length, 1, "reassigned once");
     assert.ok(!group.proposed.includes("forget-member"));
     const waits = group.said.filter((facts) => JSON.stringify(facts) === '{"leaving":"n3","replicas":1}');
-    assert.ok(waits.length >= 5 && waits.length <= 7, "said every ten seconds");
+    assert.ok(waits.length >= 5 && waits.length <= 7, "logged every ten seconds");
 
     for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
     await group.pass(5);
     assert.ok(
       !group.proposed.includes("forget-member"),
-      "it deletes its replica itself, once others have proved theirs",
+      "the node deletes its replica itself, once the other holders have verified theirs",
     );
     await group.report(n3, { type: "dropped", blobId });
     await group.pass(5);
@@ -175,7 +175,7 @@ describe("membership supervisor", () => {
     assert.deepEqual(group.fatal, []);
   });
 
-  test("while a removal waits for room another node is added, and ends it", async () => {
+  test("a removal that waits for space completes when another node is added", async () => {
     const group = new Supervised();
     const blobId = await group.deposit(n3);
     group.heard = (node) => {
@@ -201,7 +201,7 @@ describe("membership supervisor", () => {
     assert.deepEqual(group.fatal, []);
   });
 
-  test("what a silent leaving node was to delete is forgotten with the node only once its loss is accepted", async () => {
+  test("the pending deletions of an unreachable leaving node are forgotten, with the node, only once its loss is accepted", async () => {
     const group = new Supervised();
     const blobId = await group.deposit(n3);
     group.supervisor.start();
@@ -210,14 +210,14 @@ describe("membership supervisor", () => {
     for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
     await group.replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
     await group.pass(60);
-    assert.ok(!group.proposed.includes("forget-replicas"), "no node has proved that the others have it");
+    assert.ok(!group.proposed.includes("forget-replicas"), "the other replicas have not been verified");
     await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
     await group.pass(5);
     assert.deepEqual(group.proposed.slice(-2), ["forget-replicas", "forget-member"]);
     await group.supervisor.stop();
   });
 
-  test("a leaving node that no row names any more is not forgotten before its disk is known to be empty", async () => {
+  test("a leaving node without replica rows is not forgotten until its disk is known to be empty", async () => {
     const group = new Supervised();
     const tells = (disk: Partial<NodeStatus>, alive = true) => {
       group.heard = (node) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive });
@@ -231,18 +231,18 @@ describe("membership supervisor", () => {
     };
     assert.ok(await isWaitedFor(), "it has a file");
     tells({ files: 0, isCounted: false });
-    assert.ok(await isWaitedFor(), "it was started a moment ago");
+    assert.ok(await isWaitedFor(), "it has not counted its disk yet");
     tells({ files: 0, isCounted: true }, false);
-    assert.ok(await isWaitedFor(), "it is being started");
+    assert.ok(await isWaitedFor(), "it is restarting");
     group.heard = () => undefined;
-    assert.ok(await isWaitedFor(), "a new leader has not heard of it");
+    assert.ok(await isWaitedFor(), "a new leader has no status for it");
     tells({ files: 0, isCounted: true });
     await group.pass(5);
     assert.equal(group.proposed.at(-1), "forget-member");
     await group.supervisor.stop();
   });
 
-  test("a leaving node that is away, and that no row names, is forgotten: it says no more", async () => {
+  test("a leaving node that is away and has no replica rows is forgotten without a report on its disk", async () => {
     const group = new Supervised();
     group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: false });
     await group.leave(n2);
@@ -253,7 +253,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("while a restored group has lost files, a silent leaving node is not forgotten: it may have them", async () => {
+  test("while a restored cluster has lost files, an unreachable leaving node is not forgotten, because it may have them", async () => {
     const group = new Supervised(restoredFounding);
     group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: node !== n3 });
     const blobId = await group.deposit(n1);
@@ -270,22 +270,22 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("the leader raises a group of released data to the level of its build, once, when all have been well for a while", async () => {
+  test("the leader raises a first-release cluster to the level of its build, once, after all nodes have been up for a while", async () => {
     const group = new Supervised(firstReleaseFounding, 1_000);
     group.supervisor.start();
     await group.pass(2);
-    assert.deepEqual(group.proposed, [], "no node has told what it can follow");
+    assert.deepEqual(group.proposed, [], "no node has reported its level");
     const build = { version: "1.0.0", level: currentLevel };
     group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
     await group.pass(2);
-    assert.deepEqual(group.proposed, [], "no node has been well for long");
+    assert.deepEqual(group.proposed, [], "the nodes have not been up long enough");
     await group.pass(10);
     assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
     assert.equal(readLevel(group.replication.catalog), currentLevel);
     await group.supervisor.stop();
   });
 
-  test("the wait for a higher level goes on across changes of leader", async () => {
+  test("the wait for a higher level continues across leader changes", async () => {
     const group = new Supervised(firstReleaseFounding, 1_000);
     const build = { version: "1.0.0", level: currentLevel };
     group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
@@ -299,7 +299,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("disks are evened out beside a file that is lost: that cannot be mended", async () => {
+  test("a lost file, which cannot be repaired, does not block rebalancing", async () => {
     const group = new Supervised();
     group.heard = (node) => {
       const bytes = node === n1 ? 800 : 0;
@@ -322,13 +322,13 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  /** n1 has nearly all there is. */
+  /** n1 holds nearly all of the data. */
   const unequal: Gossip["of"] = (node) => {
     const bytes = node === n1 ? 800 : 0;
     return { status: nodeStatus(node, { bytes, freeBytes: 1000 - bytes }), lastSeenWallMs: 0, alive: true };
   };
 
-  test("disks are evened out beside a node that was drained, and then stopped", async () => {
+  test("a node that was drained and then stopped does not block rebalancing", async () => {
     const group = new Supervised();
     await group.deposit(n1);
     const life = logIndex(1);
@@ -341,7 +341,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("disks are evened out beside a file that wants more replicas than there are nodes", async () => {
+  test("a file whose replica count exceeds the number of nodes does not block rebalancing", async () => {
     const group = new Supervised();
     group.heard = unequal;
     await group.deposit(n1, "f");
@@ -362,7 +362,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("where this node does not lead it does nothing", async () => {
+  test("does nothing on a follower", async () => {
     const group = new Supervised();
     group.replication.setLeader(n2);
     group.supervisor.start();
@@ -373,7 +373,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("what no majority answered is tried again", async () => {
+  test("retries a proposal that fails for lack of a quorum", async () => {
     const group = new Supervised();
     let failures = 3;
     group.replication.intercept = (command, order) => {
@@ -388,7 +388,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("a bug ends the node", async () => {
+  test("an unexpected error is fatal", async () => {
     const group = new Supervised();
     group.replication.intercept = (command, order) => {
       if (command.type === "forget-member") throw new TypeError("a bug");
@@ -401,7 +401,7 @@ describe("membership supervisor", () => {
     await group.supervisor.stop();
   });
 
-  test("it orders replicas for half of the time at most, and its end waits for no rest", async () => {
+  test("spends at most half of the time reassigning replicas, and stops without waiting for a pause to end", async () => {
     const group = new Supervised();
     for (let file = 0; file < 400; file++) await group.deposit(n3, `f${file}`);
     const commandMs = 30;
@@ -424,11 +424,11 @@ describe("membership supervisor", () => {
     };
     await untilOrdered(5);
     const tookMs = group.clock.monotonicMs() - startMs;
-    assert.ok(tookMs >= 9 * commandMs, `five commands and four rests: ${tookMs} ms`);
+    assert.ok(tookMs >= 9 * commandMs, `five commands and four pauses: ${tookMs} ms`);
     await group.supervisor.stop();
   });
 
-  test("once stopped it asks for nothing", async () => {
+  test("proposes nothing after it is stopped", async () => {
     const group = new Supervised();
     group.supervisor.start();
     await group.supervisor.stop();

@@ -9,11 +9,11 @@ import { nodeStatus } from "../../support/node-status.ts";
 
 const dayMs = 86_400_000;
 
-/** Three nodes, the first of which leads and ends the former versions of a client. */
+/** Three nodes; the first is the leader and expires a client's noncurrent versions. */
 class Ending {
   readonly ends: VersionExpiry;
   readonly cluster: InProcessCluster;
-  /** Of each disk, with 1000 bytes of replicas. */
+  /** Free bytes per node. Each disk also holds 1000 bytes of replicas. */
   readonly freeBytes = new Map<NodeId, number>();
 
   private constructor(cluster: InProcessCluster) {
@@ -32,7 +32,7 @@ class Ending {
     return new Ending(cluster);
   }
 
-  /** Gives each name new bytes, a day after the one before. */
+  /** Deposits new bytes under each name, one day apart. */
   async replace(...names: readonly string[]): Promise<void> {
     for (const name of names) {
       this.cluster.clock.advance(dayMs);
@@ -40,7 +40,7 @@ class Ending {
     }
   }
 
-  /** The names whose versions end in a round, in their order. */
+  /** Runs one pass, and returns the names whose versions it removes, in order. */
   async round(): Promise<readonly string[]> {
     const { proposed } = this.cluster.node(0).replication;
     const before = proposed.length;
@@ -51,7 +51,7 @@ class Ending {
   }
 }
 
-test("Former versions: each ends when the rule of its folder says so, also a rule that came later", async () => {
+test("Noncurrent versions: each expires under its folder's rule, even a rule that was set later", async () => {
   const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
   await ending.replace("a/1", "b/1", "a/1", "b/1");
   assert.deepEqual(await ending.round(), []);
@@ -64,7 +64,7 @@ test("Former versions: each ends when the rule of its folder says so, also a rul
   assert.deepEqual(await ending.round(), ["a/2"]);
 });
 
-test("Former versions: what was replaced before S3 had versions switched on ends as the folders around say, and they stay", async () => {
+test("Noncurrent versions: those from before S3 versioning expire under the enclosing folder's rule, and S3 versions stay", async () => {
   const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
   const { cluster } = ending;
   await ending.replace("photos/a", "photos/a");
@@ -75,7 +75,7 @@ test("Former versions: what was replaced before S3 had versions switched on ends
   assert.equal((await cluster.node(0).service.account(cluster.grant)).noncurrent?.files, 2);
 });
 
-test("Former versions: what no rule keeps ends at once, also where the clock of its end was ahead", async () => {
+test("Noncurrent versions: those that no rule keeps expire at once, even if their timestamp is in the future", async () => {
   const { cluster } = await Ending.start({ keepFormerMs: 99 * dayMs });
   const { replication: group, service } = cluster.node(0);
   await cluster.deposit(0, "a", Buffer.from("earlier"));
@@ -90,7 +90,7 @@ test("Former versions: what no rule keeps ends at once, also where the clock of 
   assert.equal((await service.account(cluster.grant)).noncurrent, undefined);
 });
 
-test("Former versions: those that a rule keeps again meanwhile stay", async () => {
+test("Noncurrent versions: a rule that is set during a pass keeps the remaining ones", async () => {
   const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
   const { cluster } = ending;
   await ending.replace(...Array.from({ length: 201 }, () => "a"));
@@ -100,10 +100,10 @@ test("Former versions: those that a rule keeps again meanwhile stay", async () =
     return order();
   };
   await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
-  assert.equal((await ending.round()).length, 64, "those that were being ended");
+  assert.equal((await ending.round()).length, 64, "only the batch that was in flight");
 });
 
-test("Former versions: above the quota of a client the oldest go, and no file is refused for them", async () => {
+test("Noncurrent versions: over a client's quota the oldest are evicted, and they cause no deposit to be refused", async () => {
   const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
   const { cluster } = ending;
   const bytes = `a ${cluster.clock.wallMs()}`.length;
@@ -113,11 +113,11 @@ test("Former versions: above the quota of a client the oldest go, and no file is
   assert.deepEqual(await ending.round(), []);
 });
 
-test("Former versions: where a disk is nearly full, the oldest that lie there go until it has room", async () => {
+test("Noncurrent versions: on a nearly full disk the oldest are evicted until there is enough space", async () => {
   const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
   const { cluster } = ending;
   await ending.replace(...Array.from({ length: 33 }, () => "a"));
-  assert.deepEqual(await ending.round(), [], "the first round sees how far they go back");
+  assert.deepEqual(await ending.round(), [], "the first pass only finds the age of the oldest version");
   for (const node of cluster.ids) ending.freeBytes.set(node, 20);
   const { versions } = cluster.node(0).service;
   const count = async () => {
@@ -131,7 +131,7 @@ test("Former versions: where a disk is nearly full, the oldest that lie there go
   assert.deepEqual(await ending.round(), [], "their replicas are still being deleted");
 });
 
-test("Former versions: hundreds of them cost lists and deposits no more rows than few, and a round a page", async () => {
+test("Noncurrent versions: hundreds of them add no row reads to listings or deposits, and a pass reads one page", async () => {
   const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
   const { cluster } = ending;
   const { service, replication } = cluster.node(0);
@@ -150,7 +150,7 @@ test("Former versions: hundreds of them cost lists and deposits no more rows tha
 });
 
 for (const what of ["a disk", "the quota"])
-  test(`Former versions: locked ones keep no others where there is no room in ${what}`, async () => {
+  test(`Noncurrent versions: locked ones do not block the eviction of others when ${what} is full`, async () => {
     const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
     const { cluster } = ending;
     const { service } = cluster.node(0);
@@ -165,7 +165,7 @@ for (const what of ["a disk", "the quota"])
     assert.deepEqual(await ending.round(), ["a"]);
   });
 
-test("Former versions: what a client has locked above its quota is not gone through again and again", async () => {
+test("Noncurrent versions: locked ones over a client's quota are not scanned again in every pass", async () => {
   const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
   const { cluster } = ending;
   for (let at = 0; at < 200; at++)

@@ -26,7 +26,7 @@ function zonesOf({ holders }: FileRecord): string {
   return ["a", "b"].filter(has).join();
 }
 
-test("Zones: a raised count is made in another zone, whichever door is asked", async () => {
+test("Zones: raising the replica count adds a replica in another zone, whichever node coordinated the deposit", async () => {
   for (let file = 0; file < 40; file++) {
     await cluster.deposit(file % 4, `raised/${file}`, someBytes(100), { replicas: 1 });
     assert.equal(zonesOf(await cluster.setReplicas(`raised/${file}`, 2)), "a,b", `file ${file}`);
@@ -34,7 +34,7 @@ test("Zones: a raised count is made in another zone, whichever door is asked", a
 });
 
 for (const sizeBytes of [500, 300_000])
-  test(`Zones: where a node of another zone takes no copy of ${sizeBytes} bytes, the next one of that zone does`, async () => {
+  test(`Zones: if a node in another zone fails to take a copy of ${sizeBytes} bytes, the next node in that zone gets it`, async () => {
     for (const fails of ["n3", "n4"] as NodeId[]) {
       cluster.onCall = ({ to }) => {
         if (to === fails) throw unreachable(to);
@@ -48,7 +48,7 @@ for (const sizeBytes of [500, 300_000])
     }
   });
 
-test("Zones: a replica that is being made counts for its zone: the next one is made in another", () => {
+test("Zones: a replica that is being pulled counts for its zone, so the next one goes to another zone", () => {
   const members = ["a", "b", "b", "c", "c"].map((zone, at) => {
     return { id: `n${at + 1}`, zone, state: "member", away: false, role: "voter", life: logIndex(1) };
   }) as unknown as readonly MemberRecord[];
