@@ -58,7 +58,7 @@ test("Scripts: .ci/run kills a step that hangs, and starts no more steps after i
   // Skip the install and test steps. On a slow machine the install may already time out, and no other steps follow.
   const others = (stdout.match(/^[✔✖] .*$/gm) ?? []).slice(2);
   assert.ok(
-    others.every((line) => line.includes(" was not begun: ")),
+    others.every((line) => line.includes(" was not started: ")),
     stdout,
   );
 });

@@ -463,7 +463,7 @@ test("Keys: an error mentions that the key is add-only only if an existing file 
     (await api.request("POST", "/v1/uploads", { as, headers })).bytes.toString(),
     (await s3.request("PUT", slashed(names.there), { as, body: "a" })).text,
   ];
-  for (const text of told) assert.match(text, /this key only adds new ones/);
+  for (const text of told) assert.match(text, /this key only adds new files/);
   const count = async (replicas: string) => {
     const fields = { "idempotency-key": "counted", "deposito-replicas": replicas };
     return (await api.request("PUT", "/v1/files/photos/counted", { as, headers: fields, body: "a" })).bytes.toString();
