@@ -38,23 +38,23 @@ function start(t: TestContext, npm: string) {
   const run = spawn(process.execPath, [join(root, "scripts", "run.mjs"), "wait"], {
     env: { ...process.env, PATH: [join(root, "bin"), process.env["PATH"]].join(delimiter) },
   });
-  return { root, run, ended: once(run, "exit") };
+  return { root, run, exited: once(run, "exit") };
 }
 
 test("Scripts: a script receives SIGTERM even if the same run installed the packages first", async (t) => {
-  const { run, ended } = start(t, npm);
-  await Promise.race([once(run.stdout, "data"), ended]);
+  const { run, exited } = start(t, npm);
+  await Promise.race([once(run.stdout, "data"), exited]);
   run.kill("SIGTERM");
-  assert.deepEqual(await ended, [7, null]);
+  assert.deepEqual(await exited, [7, null]);
 });
 
 test("Scripts: Ctrl-C during the installation also kills npm, before the next start installs again", async (t) => {
-  const { root, run, ended } = start(t, slowNpm);
+  const { root, run, exited } = start(t, slowNpm);
   const file = join(root, "npm.pid");
   while (!existsSync(file)) await Promise.race([once(run.stderr, "data"), delay(20)]);
   const pid = Number(readFileSync(file, "utf8"));
   run.kill("SIGINT");
-  const [code] = await ended;
+  const [code] = await exited;
   const isGone = !isRunning(pid);
   if (!isGone) process.kill(pid, "SIGKILL");
   assert.deepEqual({ code, isGone }, { code: 130, isGone: true });

@@ -38,7 +38,7 @@ function linesOf(file: string): readonly Line[] {
 }
 
 /** The fields of a line, without the time, the ids and the address. */
-function told({ client, operator, method, route, name, status, outcome }: Line): readonly unknown[] {
+function summaryOf({ client, operator, method, route, name, status, outcome }: Line): readonly unknown[] {
   return [operator === true ? "operator" : client, method, route, name, status, outcome];
 }
 
@@ -108,7 +108,7 @@ test("Audit log: records each change and each refusal with its requester, but no
   await edit.send({ label: "a private word" }).expect(200);
   await http.get("/v1/cluster/backup").set("Authorization", `Bearer ${adminToken}`).expect(200);
   const written = await lines();
-  assert.deepEqual(written.map(told), [
+  assert.deepEqual(written.map(summaryOf), [
     [client.clientId, "PUT", "/v1/files/{name}", "letters/a b", 201, "done"],
     [other.clientId, "DELETE", "/v1/files/{name}", "letters/a b", 404, "refused"],
     [undefined, "GET", "/v1/files/{name}", "letters/a b", 401, "refused"],
@@ -129,11 +129,11 @@ test("Audit log: records the file name of a resumable upload", async (t) => {
   const { http, client } = await startApi({ audit: log });
   const fields = { Authorization: client.basic, "Tus-Resumable": "1.0.0" };
   const metadata = `name ${Buffer.from("films/long").toString("base64")}`;
-  const begun = await http.post("/v1/uploads").set(fields).set({ "Upload-Length": "4", "Upload-Metadata": metadata });
-  assert.equal(begun.status, 201);
+  const created = await http.post("/v1/uploads").set(fields).set({ "Upload-Length": "4", "Upload-Metadata": metadata });
+  assert.equal(created.status, 201);
   const part = { "Upload-Offset": "0", "Content-Type": "application/offset+octet-stream" };
-  await http.patch(String(begun.headers["location"])).set(fields).set(part).send("film").expect(204);
-  assert.deepEqual((await lines()).map(told), [
+  await http.patch(String(created.headers["location"])).set(fields).set(part).send("film").expect(204);
+  assert.deepEqual((await lines()).map(summaryOf), [
     [client.clientId, "POST", "/v1/uploads", "films/long", 201, "done"],
     [client.clientId, "PATCH", "/v1/uploads/{id}", "films/long", 204, "done"],
   ]);
@@ -145,7 +145,7 @@ test("Audit log: records both names of a renamed file", async (t) => {
   await http.put("/v1/files/draft").set("Authorization", client.basic).send("a letter").expect(201);
   const rename = http.patch("/v1/records/draft").set("Authorization", client.basic);
   await rename.send({ name: "final" }).expect(200);
-  assert.deepEqual((await lines()).slice(1).map(told), [
+  assert.deepEqual((await lines()).slice(1).map(summaryOf), [
     [client.clientId, "PATCH", "/v1/records/{name}", "draft", 200, "done"],
     [client.clientId, "PATCH", "/v1/records/{name}", "final", 200, "done"],
   ]);
@@ -162,7 +162,7 @@ test("Audit log: records S3 objects like other files, including each object of a
   await s3.request("POST", "/photos?delete", { body: `<Delete>${objects}</Delete>` });
   await s3.request("GET", "/photos/cat", { as: { clientId: cluster.client, secret: "another" } });
   const { client } = cluster;
-  const all = (await lines()).map(told);
+  const all = (await lines()).map(summaryOf);
   assert.deepEqual(all.slice(0, 2), [
     [client, "PUT", "s3 PUT /{bucket}", "photos/", 200, "done"],
     [client, "PUT", "s3 PUT /{bucket}/{key}", "photos/cat", 200, "done"],
@@ -175,10 +175,10 @@ test("Audit log: records S3 objects like other files, including each object of a
   ]);
 });
 
-const ofRequest = /^(time|node|requestId|address|client|operator|method|route|path|status)$/;
+const requestFields = /^(time|node|requestId|address|client|operator|method|route|path|status)$/;
 
 /** An API with an audit log; `changes` returns the lines about changes that were written since its last call. */
-async function audited(t: TestContext) {
+async function startAuditedApi(t: TestContext) {
   const { log, lines } = openLog(t);
   const clock = new ManualClock();
   const api = await startApi({ audit: log, clock });
@@ -189,7 +189,7 @@ async function audited(t: TestContext) {
     const all = await lines();
     const fresh = all.slice(seen).filter(({ change, outcome }) => change !== undefined || outcome === "refused");
     seen = all.length;
-    return fresh.map((line) => Object.fromEntries(Object.entries(line).filter(([key]) => !ofRequest.test(key))));
+    return fresh.map((line) => Object.fromEntries(Object.entries(line).filter(([key]) => !requestFields.test(key))));
   };
   await send("patch", "/v1/rules", { folder: "", keepVersionsDays: 1 }).expect(200);
   await changes();
@@ -197,7 +197,7 @@ async function audited(t: TestContext) {
 }
 
 test("Audit log: records each file of a revert, and both names of a move in a batch", async (t) => {
-  const { http, client, send, changes, clock } = await audited(t);
+  const { http, client, send, changes, clock } = await startAuditedApi(t);
   await send("put", "/v1/files/r/old", "sound");
   const to = new Date(clock.wallMs()).toISOString();
   clock.advance(1000);
@@ -218,7 +218,7 @@ test("Audit log: records each file of a revert, and both names of a move in a ba
 });
 
 test("Audit log: records key ids, the folders of rules, and each deleted version", async (t) => {
-  const { send, changes } = await audited(t);
+  const { send, changes } = await startAuditedApi(t);
   const { keyId } = (await send("post", "/v1/keys", { can: "read" })).body;
   await send("delete", `/v1/keys/${keyId}`);
   await send("patch", "/v1/rules", { folder: "logs/", deleteAfterDays: 1 });
@@ -260,15 +260,15 @@ test("Audit log: records the version id that S3 deletes, and the version that be
 });
 
 test("Audit log: a change is logged when it is applied, and a change with an unknown outcome is marked as broken off", async (t) => {
-  const { send, changes, cluster } = await audited(t);
+  const { send, changes, cluster } = await startAuditedApi(t);
   for (const name of ["a", "b"]) await send("put", `/v1/files/${name}`, name);
   await changes();
-  const meanwhile = Promise.withResolvers<Awaited<ReturnType<typeof changes>>>();
+  const loggedMidBatch = Promise.withResolvers<Awaited<ReturnType<typeof changes>>>();
   let batches = 0;
-  cluster.node(0).replication.intercept = async (command, order) => {
-    if (command.type !== "batch" || ++batches === 1) return order();
-    meanwhile.resolve(await changes());
-    order();
+  cluster.node(0).replication.intercept = async (command, propose) => {
+    if (command.type !== "batch" || ++batches === 1) return propose();
+    loggedMidBatch.resolve(await changes());
+    propose();
     throw new DepositoError("upload-aborted", "the client went away");
   };
   // Two changes to one name need two entries in the Raft log.
@@ -278,12 +278,12 @@ test("Audit log: a change is logged when it is applied, and a change with an unk
     { name: "b", remove: true },
   ];
   await assert.rejects(send("post", "/v1/changes", { changes: batch }));
-  assert.deepEqual((await meanwhile.promise)[0], { outcome: "done", change: "delete", name: "a" });
+  assert.deepEqual((await loggedMidBatch.promise)[0], { outcome: "done", change: "delete", name: "a" });
   assert.deepEqual((await changes())[0], { outcome: "broken-off", change: "delete", name: "b" });
 });
 
 test("Audit log: refused archive entries with huge names do not displace other lines", async (t) => {
-  const { http, client, changes } = await audited(t);
+  const { http, client, changes } = await startAuditedApi(t);
   const names = [...Array(18).fill("n".repeat(1_000_000)), "last"];
   const heads = names.map((name) => tarHead({ name, sizeBytes: 0, modifiedMs: 0, mode: 0o644, records: new Map() }));
   const post = http.post("/v1/archive").set({ Authorization: client.basic, "Content-Type": "application/x-tar" });
@@ -298,7 +298,7 @@ test("Audit log: refused archive entries with huge names do not displace other l
 });
 
 test("Audit log: records the files of a client that an operator removes", async (t) => {
-  const { http, send, changes, client } = await audited(t);
+  const { http, send, changes, client } = await startAuditedApi(t);
   await send("put", "/v1/files/a", "a");
   await changes();
   await http.delete(`/v1/clients/${client.clientId}`).set("Authorization", `Bearer ${adminToken}`).expect(200);

@@ -148,7 +148,7 @@ describe("misbehaving connections", async () => {
     connection.socket.destroy();
   });
 
-  const nonsense: readonly (readonly [string, string])[] = [
+  const malformed: readonly (readonly [string, string])[] = [
     ["bytes that are not HTTP", "\x16\x03\x01\x02\x00\x01\x00"],
     ["an unknown method", head("DEPOSIT /v1/files/a HTTP/1.1", "Host: x")],
     ["an unknown version", head("GET / HTTP/9.9", "Host: x")],
@@ -156,7 +156,7 @@ describe("misbehaving connections", async () => {
     ["a bare line feed between fields", "GET / HTTP/1.1\r\nHost: x\r\nA: b\nC: d\r\n\r\n"],
     ["a target that is not a path", head("GET nonsense HTTP/1.1", "Host: x")],
   ];
-  for (const [title, text] of nonsense) {
+  for (const [title, text] of malformed) {
     test(`${title}: 400 invalid-request, and the connection is closed`, async () => {
       const connection = await RawConnection.open(port);
       connection.write(Buffer.from(text, "latin1"));
@@ -256,7 +256,7 @@ test("a JSON body that trickles in must be complete within the idle timeout", as
     connection.write(text);
     while (socket.bytesRead < sent.length) await delay(1);
     // The node accepts connections first, so a request starts a few ticks after it arrives.
-    for (let turns = 0; turns < 10; turns++) await new Promise(setImmediate);
+    for (let ticks = 0; ticks < 10; ticks++) await new Promise(setImmediate);
   };
   await send(head("POST /v1/clients HTTP/1.1", "Host: x", isJson, "Content-Length: 60000"));
   for (const byte of ["{", " "]) {
@@ -277,18 +277,18 @@ describe("more requests in flight than the node allows", async () => {
       head("PUT /v1/files/a HTTP/1.1", "Host: x", `Authorization: ${api.client.basic}`, "Content-Length: 5"),
     );
     while (api.service.depositsInFlight === 0) await delay(1);
-    const ask = (path: string, authorization = api.client.basic) =>
+    const get = (path: string, authorization = api.client.basic) =>
       rawRequest(api.port, head(`GET ${path} HTTP/1.1`, "Host: x", `Authorization: ${authorization}`));
-    const refused = await ask("/v1/records");
+    const refused = await get("/v1/records");
     assertProblem(refused, "too-many-requests");
     assert.equal(refused.headers["retry-after"], "1");
     // These are exempt. Otherwise a supervisor would restart a healthy node, and an operator could not intervene.
-    for (const path of ["/livez", "/readyz", "/metrics"]) assert.equal((await ask(path)).status, 200, path);
-    assert.equal((await ask("/v1/cluster", `Bearer ${adminToken}`)).status, 200);
-    assertProblem(await ask("/v1/cluster", `Bearer ${adminToken}x`), "unauthenticated");
+    for (const path of ["/livez", "/readyz", "/metrics"]) assert.equal((await get(path)).status, 200, path);
+    assert.equal((await get("/v1/cluster", `Bearer ${adminToken}`)).status, 200);
+    assertProblem(await get("/v1/cluster", `Bearer ${adminToken}x`), "unauthenticated");
     connection.write("bytes");
     assert.equal((await connection.reply()).status, 201);
-    assert.equal((await ask("/v1/records")).status, 200);
+    assert.equal((await get("/v1/records")).status, 200);
     connection.socket.destroy();
   });
 
@@ -303,13 +303,13 @@ describe("more requests in flight than the node allows", async () => {
       `Authorization: ${basic}`,
       `X-Forwarded-For: ${address}`,
     ];
-    const list = (...asked: Parameters<typeof from>) =>
-      rawRequest(port, head("GET /v1/records HTTP/1.1", ...from(...asked)));
+    const list = (...args: Parameters<typeof from>) =>
+      rawRequest(port, head("GET /v1/records HTTP/1.1", ...from(...args)));
     const held: RawConnection[] = [];
-    const hold = async (...asked: Parameters<typeof from>): Promise<void> => {
+    const hold = async (...args: Parameters<typeof from>): Promise<void> => {
       const connection = await RawConnection.open(port);
       held.push(connection);
-      connection.write(head(`PUT /v1/files/${held.length} HTTP/1.1`, ...from(...asked), "Content-Length: 5"));
+      connection.write(head(`PUT /v1/files/${held.length} HTTP/1.1`, ...from(...args), "Content-Length: 5"));
       while (service.depositsInFlight < held.length) await delay(1);
     };
     await hold("10.0.0.1");
@@ -373,8 +373,8 @@ async function sendUntilClosed({ socket }: RawConnection, chunk: Uint8Array): Pr
     if (socket.write(chunk)) await new Promise(setImmediate);
     else
       await Promise.race([
-        new Promise((go) => socket.once("drain", go)),
-        new Promise((go) => socket.once("close", go)),
+        new Promise((resolve) => socket.once("drain", resolve)),
+        new Promise((resolve) => socket.once("close", resolve)),
       ]);
   }
   return sent;

@@ -13,17 +13,17 @@ after(() => {
 test("Connections: one address can open at most half of the connections", async () => {
   const api = await startApi({ limits: { connections: 8 } });
   /** Returns the status of a health check on a new connection, and leaves the connection open. */
-  const ask = async (): Promise<string> => {
+  const checkHealth = async (): Promise<string> => {
     const socket = connect({ port: api.port, host: "127.0.0.1" });
     sockets.push(socket);
     socket.on("error", () => undefined);
     socket.write("GET /livez HTTP/1.1\r\nHost: n1\r\n\r\n");
-    const [answer] = (await Promise.race([once(socket, "data"), once(socket, "close")])) as [unknown];
-    return Buffer.isBuffer(answer) ? answer.toString("latin1", 9, 12) : "closed";
+    const [data] = (await Promise.race([once(socket, "data"), once(socket, "close")])) as [unknown];
+    return Buffer.isBuffer(data) ? data.toString("latin1", 9, 12) : "closed";
   };
-  const answers: string[] = [];
-  for (let count = 0; count < 6; count++) answers.push(await ask());
-  assert.deepEqual(answers, ["200", "200", "200", "200", "closed", "closed"]);
+  const statuses: string[] = [];
+  for (let count = 0; count < 6; count++) statuses.push(await checkHealth());
+  assert.deepEqual(statuses, ["200", "200", "200", "200", "closed", "closed"]);
 });
 
 test("Connections: a client that sends all of a large refused file before it reads still receives the error", async () => {

@@ -41,10 +41,10 @@ import { backupOf, catalogWith, rowsOf } from "./support.ts";
 
 const fails = (code: ErrorCode, text: RegExp) => (error: unknown) => hasCode(error, code) && text.test(error.message);
 
-/** Starts a mock node whose API is served by `answer`, and returns backup options that point at it. */
-async function choosing(t: TestContext, answer: RequestListener): Promise<BackupOptions> {
+/** Starts a mock node whose API is served by `handler`, and returns backup options that point at it. */
+async function mockNode(t: TestContext, handler: RequestListener): Promise<BackupOptions> {
   const folder = temporaryFolder(t);
-  const server = createServer(answer);
+  const server = createServer(handler);
   const api = { host: "127.0.0.1", port: await listenOnFreePort(server) };
   const peer = { host: "127.0.0.1", port: 1 };
   const self = { id: "n1" as NodeId, role: "voter", zone: "a", dataDir: join(folder, "n1"), api, peer } as const;
@@ -77,14 +77,14 @@ function slotOfFirstRelease(slot: Buffer): Buffer {
 describe("saving a backup", () => {
   test("authenticates with the admin token, and saves the complete backup in a file that only its owner can read", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
-    const asked: unknown[] = [];
-    const options = await choosing(t, (request, response) => {
-      asked.push([request.url, request.headers.authorization]);
+    const requests: unknown[] = [];
+    const options = await mockNode(t, (request, response) => {
+      requests.push([request.url, request.headers.authorization]);
       response.end(bytes);
     });
     writeFileSync(options.out, "an older one");
     const { header, sizeBytes } = await saveBackup(options);
-    assert.deepEqual(asked, [["/v1/cluster/backup", "Bearer the token"]]);
+    assert.deepEqual(requests, [["/v1/cluster/backup", "Bearer the token"]]);
     assert.deepEqual([header.applied.index, sizeBytes], [11, bytes.length]);
     assert.ok(readFileSync(options.out).equals(bytes));
     assert.equal(statSync(options.out).mode & 0o077, 0);
@@ -120,9 +120,9 @@ describe("saving a backup", () => {
       /not begin/,
     ],
   ];
-  for (const [what, answer, code, text] of broken)
+  for (const [what, handler, code, text] of broken)
     test(`keeps the existing file on failure: ${what}`, async (t) => {
-      const options = await choosing(t, answer);
+      const options = await mockNode(t, handler);
       writeFileSync(options.out, "an older one");
       await assert.rejects(saveBackup(options), fails(code, text));
       assert.equal(readFileSync(options.out, "utf8"), "an older one");
@@ -131,15 +131,15 @@ describe("saving a backup", () => {
 
   test("is unaffected by a concurrent backup to the same file, which the node refuses", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
-    const begun = Promise.withResolvers<ServerResponse>();
-    let asked = 0;
-    const options = await choosing(t, (request, response) => {
-      asked += 1;
-      if (asked > 1) return refuse(429, { detail: "a backup is being made already" })(request, response);
-      response.write(bytes.subarray(0, 100), () => begun.resolve(response));
+    const responseStarted = Promise.withResolvers<ServerResponse>();
+    let requests = 0;
+    const options = await mockNode(t, (request, response) => {
+      requests += 1;
+      if (requests > 1) return refuse(429, { detail: "a backup is being made already" })(request, response);
+      response.write(bytes.subarray(0, 100), () => responseStarted.resolve(response));
     });
     const first = saveBackup(options);
-    const response = await begun.promise;
+    const response = await responseStarted.promise;
     await assert.rejects(saveBackup(options), fails("peer-refused", /429/));
     response.end(bytes.subarray(100));
     assert.equal((await first).sizeBytes, bytes.length);
@@ -147,21 +147,21 @@ describe("saving a backup", () => {
   });
 
   test("leaves no partial file after SIGTERM", async (t) => {
-    const begun = Promise.withResolvers<void>();
-    const options = await choosing(t, (_request, response) => response.write("depo", () => begun.resolve()));
-    const choice = ["--config", configOf(options), "--node", "n1", "--out", options.out];
-    const command = spawn(process.execPath, [bundled("main"), "backup", ...choice]);
-    const ended = once(command, "exit");
-    await begun.promise;
+    const responseStarted = Promise.withResolvers<void>();
+    const options = await mockNode(t, (_request, response) => response.write("depo", () => responseStarted.resolve()));
+    const args = ["--config", configOf(options), "--node", "n1", "--out", options.out];
+    const command = spawn(process.execPath, [bundled("main"), "backup", ...args]);
+    const exited = once(command, "exit");
+    await responseStarted.promise;
     assert.equal(filesOf(options).length, 1);
     command.kill("SIGTERM");
-    assert.deepEqual(await ended, [130, null]);
+    assert.deepEqual(await exited, [130, null]);
     assert.deepEqual(filesOf(options), []);
   });
 
   test("succeeds on a network share whose folders cannot be synced", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
-    const options = await choosing(t, (_request, response) => void response.end(bytes));
+    const options = await mockNode(t, (_request, response) => void response.end(bytes));
     await using folder = await open(join(options.out, ".."));
     const handles = Object.getPrototypeOf(folder) as FileHandle;
     const { sync } = handles;
@@ -173,7 +173,7 @@ describe("saving a backup", () => {
   });
 
   test("suggests --offline if the node is not running", async (t) => {
-    const options = await choosing(t, () => undefined);
+    const options = await mockNode(t, () => undefined);
     const [port = 0] = await freePorts(1);
     const self = { ...options.self, api: { host: "::1", port } };
     await assert.rejects(saveBackup({ ...options, self }), fails("peer-unreachable", /is not running.*--offline/));
@@ -182,7 +182,7 @@ describe("saving a backup", () => {
 
   test("refuses to replace a pipe or a device", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
-    const options = await choosing(t, (_request, response) => void response.end(bytes));
+    const options = await mockNode(t, (_request, response) => void response.end(bytes));
     execFileSync("mkfifo", [options.out]);
     await assert.rejects(saveBackup(options), fails("config-invalid", /a\.backup is not a regular file/));
     assert.ok(statSync(options.out).isFIFO());
@@ -190,7 +190,7 @@ describe("saving a backup", () => {
 
   test("creates or replaces the target of a symlink, which may be on another disk", async (t) => {
     const bytes = await backupOf(catalogWith(10).catalog);
-    const options = await choosing(t, (_request, response) => void response.end(bytes));
+    const options = await mockNode(t, (_request, response) => void response.end(bytes));
     const disk = join(temporaryFolder(t), "disk");
     const elsewhere = join(disk, "latest");
     symlinkSync(elsewhere, options.out);
@@ -203,7 +203,7 @@ describe("saving a backup", () => {
   });
 
   test("fails if the output path cannot be written", async (t) => {
-    const options = await choosing(t, (_request, response) => void response.end());
+    const options = await mockNode(t, (_request, response) => void response.end());
     writeFileSync(options.out, "no folder");
     await assert.rejects(saveBackup({ ...options, out: join(options.out, "nowhere", "b") }), { code: "ENOTDIR" });
   });
@@ -211,7 +211,7 @@ describe("saving a backup", () => {
 
 describe("saving a backup from a directory", () => {
   test("fails with a clear error if the directory belongs to no cluster or has lost its catalog", async (t) => {
-    const options = { ...(await choosing(t, () => undefined)), offline: true };
+    const options = { ...(await mockNode(t, () => undefined)), offline: true };
     await assert.rejects(saveBackup(options), fails("data-directory-foreign", /no metadata/));
     await (await openNodeDirectory(options.self.dataDir, foundingOf("n1"), options.self.id)).close();
     assert.equal((await saveBackup(options)).header.applied.index, 1);
@@ -221,7 +221,7 @@ describe("saving a backup from a directory", () => {
   });
 
   test("does not migrate a directory of the first release, so that release can still open it", async (t) => {
-    const options = { ...(await choosing(t, () => undefined)), offline: true };
+    const options = { ...(await mockNode(t, () => undefined)), offline: true };
     const { dataDir, id } = options.self;
     const folders = () => readdirSync(dataDir).filter((name) => name.startsWith("catalog-"));
     const openCatalog = async (use: (stores: OpenedStores, catalog: CatalogStore) => Promise<void>) => {
@@ -238,16 +238,16 @@ describe("saving a backup from a directory", () => {
     });
     const hardState = join(dataDir, "hard-state");
     writeFileSync(hardState, Buffer.concat(slotsOf(hardState).map(slotOfFirstRelease)));
-    const former = folders();
+    const foldersBefore = folders();
     assert.equal((await saveBackup(options)).header.applied.index, 1);
-    assert.deepEqual(folders(), former);
+    assert.deepEqual(folders(), foldersBefore);
     // That release treats an unknown field as damage.
     for (const slot of slotsOf(hardState)) assert.ok(decodeSlot(slot) !== undefined && !slot.includes("refused"));
     await openCatalog(async (_, catalog) => assert.ok(isFirstFormat(catalog)));
   });
 
   test("reports both term and index, because a longer log may be the older one", async (t) => {
-    const options = await choosing(t, () => undefined);
+    const options = await mockNode(t, () => undefined);
     const { self, out } = options;
     await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
     const config = configOf(options);
@@ -261,7 +261,7 @@ describe("saving a backup from a directory", () => {
 test("Backup and restore: running as root leaves no files in the data directory that the node's user does not own", {
   skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can change file ownership",
 }, async (t) => {
-  const options = { ...(await choosing(t, () => undefined)), offline: true };
+  const options = { ...(await mockNode(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
   const [account, group] = [65_534, 65_533];
   await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
@@ -270,32 +270,32 @@ test("Backup and restore: running as root leaves no files in the data directory 
     ...readdirSync(self.dataDir, { recursive: true }).map((name) => join(self.dataDir, String(name))),
   ];
   for (const path of all()) chownSync(path, account, group);
-  const ofOthers = () => all().filter((path) => statSync(path).uid !== account || statSync(path).gid !== group);
+  const ownedByOthers = () => all().filter((path) => statSync(path).uid !== account || statSync(path).gid !== group);
   await saveBackup(options);
-  assert.deepEqual(ofOthers(), []);
+  assert.deepEqual(ownedByOthers(), []);
   const mistaken = { ...options, self: { ...self, id: "n2" as NodeId } };
   await assert.rejects(saveBackup(mistaken), fails("data-directory-foreign", /belongs to node n1/));
-  assert.deepEqual(ofOthers(), []);
-  const choice = ["--config", configOf(options), "--node", "n1", "--out", out];
-  const command = spawn(process.execPath, [bundled("main"), "backup", ...choice, "--offline"]);
-  const ended = once(command, "exit");
+  assert.deepEqual(ownedByOthers(), []);
+  const args = ["--config", configOf(options), "--node", "n1", "--out", out];
+  const command = spawn(process.execPath, [bundled("main"), "backup", ...args, "--offline"]);
+  const exited = once(command, "exit");
   while (filesOf(options).length === 1 && command.exitCode === null) await delay(1); // until it writes
   command.kill("SIGTERM");
-  await ended;
-  assert.deepEqual(ofOthers(), [], "after SIGTERM during the backup");
+  await exited;
+  assert.deepEqual(ownedByOthers(), [], "after SIGTERM during the backup");
   await assert.rejects(
     restoreNode({ self, from: out, replace: false, logger }),
     fails("data-directory-foreign", /Pass --replace/),
   );
-  assert.deepEqual(ofOthers(), []);
+  assert.deepEqual(ownedByOthers(), []);
   await restoreNode({ self, from: out, replace: true, logger });
-  assert.deepEqual(ofOthers(), []);
+  assert.deepEqual(ownedByOthers(), []);
 });
 
 test("Restore: files that root creates on a new machine belong to the owner of the parent directory", {
   skip: process.getuid?.() === 0 ? false : "NOT RUN: only root can change file ownership",
 }, async (t) => {
-  const options = { ...(await choosing(t, () => undefined)), offline: true };
+  const options = { ...(await mockNode(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
   await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
   await saveBackup(options);
@@ -310,7 +310,7 @@ test("Restore: files that root creates on a new machine belong to the owner of t
 });
 
 /** Returns a signal that aborts on the n-th call of `throwIfAborted`. */
-function toldAt(n: number): AbortSignal {
+function abortOnCheck(n: number): AbortSignal {
   const stop = new AbortController();
   let left = n;
   const throwIfAborted = () => {
@@ -322,34 +322,34 @@ function toldAt(n: number): AbortSignal {
 }
 
 test("Backup and restore: an abort at any point leaves the data directory unchanged", async (t) => {
-  const options = { ...(await choosing(t, () => undefined)), offline: true };
+  const options = { ...(await mockNode(t, () => undefined)), offline: true };
   const { self, out, logger } = options;
   await (await openNodeDirectory(self.dataDir, foundingOf("n1"), self.id)).close();
-  const there = () => readdirSync(self.dataDir).sort();
-  const before = there();
+  const listDataDir = () => readdirSync(self.dataDir).sort();
+  const before = listDataDir();
   const commands: readonly ((stop: AbortSignal) => Promise<unknown>)[] = [
     (stop) => saveBackup({ ...options, stop }),
     (stop) => restoreNode({ self, from: out, replace: true, logger, stop }),
   ];
   for (const command of commands) {
-    let moments = 1;
-    for (; ; moments += 1) {
+    let abortPoint = 1;
+    for (; ; abortPoint += 1) {
       const files = filesOf(options);
-      const stop = toldAt(moments);
+      const stop = abortOnCheck(abortPoint);
       const isDone = await command(stop).then(
         () => true,
         (error: unknown) => assert.equal(error, stop.reason),
       );
       if (isDone) break;
-      assert.deepEqual([there(), filesOf(options)], [before, files]);
+      assert.deepEqual([listDataDir(), filesOf(options)], [before, files]);
     }
-    assert.ok(moments > 3);
+    assert.ok(abortPoint > 3);
   }
 });
 
 describe("restoring", () => {
   test("a missing or damaged file changes nothing", async (t) => {
-    const { self, out, logger } = await choosing(t, () => undefined);
+    const { self, out, logger } = await mockNode(t, () => undefined);
     const restore = () => restoreNode({ self, from: out, replace: true, logger });
     await assert.rejects(restore(), fails("config-invalid", /cannot read .*a\.backup/));
     const bytes = await wholeBackup();
@@ -360,7 +360,7 @@ describe("restoring", () => {
   });
 
   test("a backup from a newer release changes nothing", async (t) => {
-    const { self, out, logger } = await choosing(t, () => undefined);
+    const { self, out, logger } = await mockNode(t, () => undefined);
     const { catalog, meta } = catalogWith(10);
     const level = { key: levelKey, value: encodeLevel(currentLevel + 1) };
     const digest = new DigestAccumulator(meta.digest);
@@ -374,7 +374,7 @@ describe("restoring", () => {
   });
 
   test("a file that is replaced by another backup during the restore changes nothing", async (t) => {
-    const { self, out, logger } = await choosing(t, () => undefined);
+    const { self, out, logger } = await mockNode(t, () => undefined);
     const { dataDir } = self;
     writeFileSync(out, await wholeBackup());
     const newer = await backupOf(catalogWith(11).catalog);

@@ -15,9 +15,9 @@ import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 async function restored(): Promise<{ readonly id: BackupId; readonly copy: () => Promise<MapCatalog> }> {
   const { header, catalog } = await contentOf(await backupOf(catalogWith(5).catalog));
   const copy = async () => {
-    const own = new MapCatalog();
-    own.write(await rowsOf(catalog));
-    return own;
+    const nodeCatalog = new MapCatalog();
+    nodeCatalog.write(await rowsOf(catalog));
+    return nodeCatalog;
   };
   return { id: backupId(header), copy };
 }

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { ResponseParser } from "../../bench/load/response-parser.ts";
 
 /** Feeds a response in packets of `packetBytes`. Returns a status for each packet that completes it, NaN if early. */
-function feed(parser: ResponseParser, answer: string, packetBytes: number): readonly number[] {
-  const bytes = Buffer.from(answer);
+function feed(parser: ResponseParser, response: string, packetBytes: number): readonly number[] {
+  const bytes = Buffer.from(response);
   const packets = Math.ceil(bytes.length / packetBytes);
   return Array.from({ length: packets }, (_, at) => bytes.subarray(at * packetBytes, (at + 1) * packetBytes)).flatMap(
     (packet, at) => (parser.feed(packet) ? [at === packets - 1 ? parser.status : Number.NaN] : []),
@@ -12,7 +12,7 @@ function feed(parser: ResponseParser, answer: string, packetBytes: number): read
 }
 
 test("Load generator: a response is complete at its last byte, however it is split into packets", () => {
-  const answers = [
+  const responses = [
     ["HTTP/1.1 201 Created\r\nContent-Length: 5\r\n\r\nhello", 201],
     ["HTTP/1.1 204 No Content\r\nX: y\r\n\r\n", 204],
     ["HTTP/1.1 200 OK\r\ncontent-length:0\r\n\r\n", 200],
@@ -20,7 +20,7 @@ test("Load generator: a response is complete at its last byte, however it is spl
   ] as const;
   for (const packetBytes of [1, 3, 7, 1000]) {
     const parser = new ResponseParser();
-    for (const [answer, status] of answers) assert.deepEqual(feed(parser, answer, packetBytes), [status]);
+    for (const [response, status] of responses) assert.deepEqual(feed(parser, response, packetBytes), [status]);
   }
 });
 

@@ -19,10 +19,10 @@ function commonOptions(program: Command): string {
 /** The page's generated section: tables of the commands, the common options and the exit codes. */
 function reference(program: Command): string {
   const codes = Object.values(exitCodes).map(({ code, meaning }) => `| ${code} | ${meaning} |`);
-  const endings = `### Exit codes\n\n| Code | Meaning |\n| --- | --- |\n${codes.join("\n")}`;
+  const exitCodeTable = `### Exit codes\n\n| Code | Meaning |\n| --- | --- |\n${codes.join("\n")}`;
   const rows = rowsOf(program, "").join("\n");
   const commands = `### Commands\n\n| Command | Purpose |\n| --- | --- |\n${rows}`;
-  return [commands, commonOptions(program), endings].join("\n\n");
+  return [commands, commonOptions(program), exitCodeTable].join("\n\n");
 }
 
 function rowsOf(parent: Command, path: string): string[] {
@@ -33,10 +33,10 @@ function rowsOf(parent: Command, path: string): string[] {
     .flatMap((command) => {
       const name = `${path}${command.name()}`;
       if (command.commands.length > 0) return rowsOf(command, `${name} `);
-      const taken = command.registeredArguments.map((argument) =>
+      const operands = command.registeredArguments.map((argument) =>
         argument.required ? `<${argument.name()}>` : `[${argument.name()}]`,
       );
-      return [`| \`${[name, ...taken].join(" ")}\` | ${command.summary() || command.description()} |`];
+      return [`| \`${[name, ...operands].join(" ")}\` | ${command.summary() || command.description()} |`];
     });
 }
 

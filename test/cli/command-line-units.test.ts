@@ -191,12 +191,12 @@ describe("Command line: unit tests", () => {
     await assert.rejects(find("photos", { name: "cat" }), { exitReason: "usage", hint: /--prefix/ });
     await assert.rejects(find("photos/*.gif"), { exitReason: "notFound" });
     await assert.rejects(find("nothing"), { code: "ENOENT" });
-    const leftOut: unknown[] = [];
-    const onSkipped = (error: unknown) => leftOut.push(error);
+    const skipped: unknown[] = [];
+    const onSkipped = (error: unknown) => skipped.push(error);
     const paths = ["nothing", "photos/a.jpg", "*.gif", "photos/b.jpg"].map((path) => join(folder, path));
     const others = await findLocalFiles(paths, {}, { onSkipped });
     assert.deepEqual(
-      [others.map(({ name }) => name), leftOut.length],
+      [others.map(({ name }) => name), skipped.length],
       [["a.jpg", "b.jpg"], 2],
       "the other files are still found",
     );

@@ -14,18 +14,17 @@ import type { Fault } from "./support/faulty-connection.ts";
 
 /** Servers that are not nodes, and their response to every request. */
 const others: Readonly<Record<string, RequestListener>> = {
-  "a login page": (_, answer) => answer.writeHead(200, { "content-type": "text/html" }).end("<h1>Log in</h1>"),
-  "a website without the page": (_, answer) =>
-    answer.writeHead(404, { "content-type": "text/html" }).end("<h1>Oh</h1>"),
-  "a redirection": (_, answer) => answer.writeHead(302, { location: "http://login.example/" }).end(),
-  "a server that accepts every request": (_, answer) => answer.writeHead(204, { "x-request-id": "1" }).end(),
-  "another program's JSON": (_, answer) => answer.writeHead(200, { "content-type": "application/json" }).end("{}"),
-  "another program's refusal": (_, answer) =>
-    answer.writeHead(404, { "content-type": "application/problem+json" }).end('{ "type": "about:blank" }'),
+  "a login page": (_, reply) => reply.writeHead(200, { "content-type": "text/html" }).end("<h1>Log in</h1>"),
+  "a website without the page": (_, reply) => reply.writeHead(404, { "content-type": "text/html" }).end("<h1>Oh</h1>"),
+  "a redirection": (_, reply) => reply.writeHead(302, { location: "http://login.example/" }).end(),
+  "a server that accepts every request": (_, reply) => reply.writeHead(204, { "x-request-id": "1" }).end(),
+  "another program's JSON": (_, reply) => reply.writeHead(200, { "content-type": "application/json" }).end("{}"),
+  "another program's refusal": (_, reply) =>
+    reply.writeHead(404, { "content-type": "application/problem+json" }).end('{ "type": "about:blank" }'),
 };
 
 const half = 500_000;
-const lines: Readonly<Record<string, Fault>> = {
+const faults: Readonly<Record<string, Fault>> = {
   "stalls on the request": { kind: "stall", direction: "up", afterBytes: 0 },
   "stalls on the response": { kind: "stall", direction: "down", afterBytes: 0 },
   "stalls in the middle of an upload": { kind: "stall", direction: "up", afterBytes: half },
@@ -78,43 +77,43 @@ describe("Commands with a faulty connection, or with a server that is not a node
     return records.length === (command === "rm" ? 0 : 1);
   };
 
-  /** Runs a command against a server that handles every request with `answer`. */
-  const ask = async (answer: RequestListener, job: Pick<Job, "args" | "fault">): Promise<JobResult> => {
-    const server = createServer((request, response) => request.resume().on("end", () => answer(request, response)));
+  /** Runs a command against a server that handles every request with `reply`. */
+  const runAgainst = async (reply: RequestListener, job: Pick<Job, "args" | "fault">): Promise<JobResult> => {
+    const server = createServer((request, response) => request.resume().on("end", () => reply(request, response)));
     return await run({ ...job, port: await listenOnFreePort(server), ...api.client });
   };
 
-  let begunUploads = 0;
-  api.server.on("request", ({ url }) => (begunUploads += url === "/v1/uploads" ? 1 : 0));
+  let createdUploads = 0;
+  api.server.on("request", ({ url }) => (createdUploads += url === "/v1/uploads" ? 1 : 0));
 
   test("a resumable upload continues from its offset after a stall", async () => {
     await prepare("put");
-    const fault = lines["stalls in the middle of an upload"];
+    const fault = faults["stalls in the middle of an upload"];
     assert.ok(fault !== undefined);
-    begunUploads = 0;
+    createdUploads = 0;
     const { code } = await run({ args: ["parts", "film"], port: api.port, ...api.client, fault });
-    assert.deepEqual([code, begunUploads], [0, 1]);
+    assert.deepEqual([code, createdUploads], [0, 1]);
   });
 
   for (const [command, args] of Object.entries(commands)) {
-    for (const [line, fault] of Object.entries(lines))
-      test(`${command} succeeds if the connection ${line}`, async () => {
+    for (const [faultName, fault] of Object.entries(faults))
+      test(`${command} succeeds if the connection ${faultName}`, async () => {
         await prepare(command);
         const { code, stderr } = await run({ args, port: api.port, ...api.client, fault });
         assert.deepEqual([code, await isDone(command)], [0, true], stderr);
       });
 
-    for (const [other, answer] of Object.entries(others))
+    for (const [other, reply] of Object.entries(others))
       test(`${command} fails if the address belongs to ${other}`, async () => {
-        const { code, stdout, stderr } = await ask(answer, { args });
+        const { code, stdout, stderr } = await runAgainst(reply, { args });
         assert.deepEqual([code, stdout], [1, ""], stderr);
         assert.match(stderr, /returned \d+ (without|with|instead of) |redirects to/);
       });
 
     test(`${command} exits with 6 if a proxy has no node behind it`, async () => {
       const fault = { kind: "delay", direction: "down", afterBytes: 0, isPersistent: true } as const;
-      const answer: RequestListener = (_, response) => response.writeHead(502, { "content-type": "text/html" }).end();
-      const { code, stdout, stderr } = await ask(answer, { args, fault });
+      const reply: RequestListener = (_, response) => response.writeHead(502, { "content-type": "text/html" }).end();
+      const { code, stdout, stderr } = await runAgainst(reply, { args, fault });
       assert.deepEqual([code, stdout], [6, ""], stderr);
     });
 

@@ -6,7 +6,7 @@ import { after, before, describe, test } from "node:test";
 import { Cluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { waitForJoinHint } from "../support/membership.ts";
-import { type Ran, type RunIn, runDeposito } from "../support/run-deposito.ts";
+import { type CommandOptions, type CommandResult, runDeposito } from "../support/run-deposito.ts";
 import { Terminal } from "../support/terminal.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -25,10 +25,11 @@ describe("Command line", () => {
   let environment: Record<string, string>;
 
   /** Runs a command with `folder` as its working directory. */
-  const run = (args: readonly string[], where: RunIn = {}) => runDeposito(args, environment, { folder, ...where });
+  const run = (args: readonly string[], where: CommandOptions = {}) =>
+    runDeposito(args, environment, { folder, ...where });
 
   /** Runs a command and asserts that it succeeds. */
-  const done = async (args: readonly string[], where: RunIn = {}): Promise<Ran> => {
+  const runOk = async (args: readonly string[], where: CommandOptions = {}): Promise<CommandResult> => {
     const ran = await run(args, where);
     assert.equal(ran.code, 0, `${args.join(" ")}\n${ran.stderr}`);
     return ran;
@@ -45,7 +46,7 @@ describe("Command line", () => {
     cluster = await Cluster.create();
     await cluster.start();
     await cluster.waitConnected();
-    const { stdout } = await done(["login", cluster.node("n1").api, "--label", "tests", "--json"]);
+    const { stdout } = await runOk(["login", cluster.node("n1").api, "--label", "tests", "--json"]);
     const [profile] = objects(stdout);
     assert.deepEqual(
       new Set(profile?.["endpoints"] as string[]),
@@ -63,10 +64,10 @@ describe("Command line", () => {
     assert.equal(statSync(file).mode & 0o777, 0o600);
     const { profiles } = JSON.parse(readFileSync(file, "utf8")) as { profiles: { default: { secret: string } } };
     const { secret } = profiles.default;
-    assert.ok(!(await done(["profile", "show"])).stdout.includes(secret));
-    assert.ok((await done(["profile", "show", "--secrets"])).stdout.includes(secret));
-    await done(["profile", "rotate"]);
-    await done(["ls"]);
+    assert.ok(!(await runOk(["profile", "show"])).stdout.includes(secret));
+    assert.ok((await runOk(["profile", "show", "--secrets"])).stdout.includes(secret));
+    await runOk(["profile", "rotate"]);
+    await runOk(["ls"]);
     const old = await runDeposito(["ls"], { ...environment, DEPOSITO_CLIENT_SECRET: secret }, { folder });
     assert.equal(old.code, 4, "the old secret is rejected");
   });
@@ -76,23 +77,23 @@ describe("Command line", () => {
     const large = Buffer.alloc(3_000_000, "large ");
     writeFileSync(join(folder, "photos", "cat.jpg"), large);
     writeFileSync(join(folder, "photos", "2026", "açaí #1.jpg"), "small");
-    const put = objects((await done(["put", "photos", "--replicas", "3", "--json"])).stdout);
+    const put = objects((await runOk(["put", "photos", "--replicas", "3", "--json"])).stdout);
     assert.deepEqual(
       new Set(put.map(({ name, outcome, replicas, contentType }) => [name, outcome, replicas, contentType].join(" "))),
       new Set(["photos/2026/açaí #1.jpg created 3 image/jpeg", "photos/cat.jpg created 3 image/jpeg"]),
     );
     assert.match(
-      (await done(["put", "photos/*.jpg", "--prefix", "photos/"])).stdout,
+      (await runOk(["put", "photos/*.jpg", "--prefix", "photos/"])).stdout,
       /^unchanged {2}photos\/cat\.jpg {2}2\.9 MiB/,
     );
-    assert.match((await done(["check", "photos"])).stderr, /2 identical, 0 different, 0 not deposited/);
+    assert.match((await runOk(["check", "photos"])).stderr, /2 identical, 0 different, 0 not deposited/);
 
-    assert.deepEqual((await done(["ls", "--names"])).stdout, "photos/\n");
+    assert.deepEqual((await runOk(["ls", "--names"])).stdout, "photos/\n");
     assert.deepEqual(
-      (await done(["ls", "--names", "--recursive"])).stdout,
+      (await runOk(["ls", "--names", "--recursive"])).stdout,
       "photos/2026/açaí #1.jpg\nphotos/cat.jpg\n",
     );
-    await done(["get", "photos/", "--output", "back"]);
+    await runOk(["get", "photos/", "--output", "back"]);
     assert.deepEqual(readFileSync(join(folder, "back", "photos", "cat.jpg")), large);
     assert.equal(readFileSync(join(folder, "back", "photos", "2026", "açaí #1.jpg"), "utf8"), "small");
     assert.deepEqual(
@@ -100,7 +101,7 @@ describe("Command line", () => {
       ["2026", "cat.jpg"],
       "no other files are left behind",
     );
-    const again = objects((await done(["get", "photos/", "--output", "back", "--json"])).stdout);
+    const again = objects((await runOk(["get", "photos/", "--output", "back", "--json"])).stdout);
     assert.deepEqual(new Set(again.map(({ outcome }) => outcome)), new Set(["unchanged"]));
 
     writeFileSync(join(folder, "photos", "cat.jpg"), "another cat");
@@ -113,22 +114,22 @@ describe("Command line", () => {
   });
 
   test("put deposits standard input under the given name, and cat writes it to standard output", async () => {
-    await done(["put", "-", "--name", "notes/today.txt"], { input: "first line\nsecond line\n" });
-    assert.equal((await done(["cat", "notes/today.txt"])).stdout, "first line\nsecond line\n");
-    assert.equal((await done(["cat", "notes/today.txt", "--range", "6-9"])).stdout, "line");
+    await runOk(["put", "-", "--name", "notes/today.txt"], { input: "first line\nsecond line\n" });
+    assert.equal((await runOk(["cat", "notes/today.txt"])).stdout, "first line\nsecond line\n");
+    assert.equal((await runOk(["cat", "notes/today.txt", "--range", "6-9"])).stdout, "line");
   });
 
   test("replicas: --dry-run prints what would be copied, and --wait returns when all replicas are present", async () => {
-    await done(["put", "-", "--name", "count.txt", "--replicas", "1"], { input: "counted" });
-    assert.match((await done(["replicas", "count.txt", "3", "--dry-run"])).stdout, /^would copy 14 B to n\d, n\d\n$/);
-    const waited = await done(["replicas", "count.txt", "3", "--wait", "--json"]);
+    await runOk(["put", "-", "--name", "count.txt", "--replicas", "1"], { input: "counted" });
+    assert.match((await runOk(["replicas", "count.txt", "3", "--dry-run"])).stdout, /^would copy 14 B to n\d, n\d\n$/);
+    const waited = await runOk(["replicas", "count.txt", "3", "--wait", "--json"]);
     assert.equal(waited.stdout.split('"state":"present"').length - 1, 3, waited.stdout);
-    assert.match((await done(["stat", "count.txt"])).stdout, /n1 +present[^]*n2 +present|n2 +present[^]*n1 +present/);
+    assert.match((await runOk(["stat", "count.txt"])).stdout, /n1 +present[^]*n2 +present|n2 +present[^]*n1 +present/);
   });
 
   test("each kind of failure has its own exit code, and prints what failed and what to do", async () => {
     const [closed = 0] = await freePorts(1);
-    await done(["put", "-", "--name", "there.txt"], { input: "there" });
+    await runOk(["put", "-", "--name", "there.txt"], { input: "there" });
     const cases: readonly (readonly [number, readonly string[], RegExp])[] = [
       [
         1,
@@ -153,9 +154,9 @@ describe("Command line", () => {
     ];
     const ran = await Promise.all(cases.map(([, args]) => run(args, { input: "other bytes" })));
     for (const [index, { code, stdout, stderr }] of ran.entries()) {
-      const [expected, args, said] = cases[index] ?? assert.fail();
+      const [expected, args, pattern] = cases[index] ?? assert.fail();
       assert.equal(code, expected, `${args.join(" ")}: ${stderr}`);
-      assert.match(stderr, said);
+      assert.match(stderr, pattern);
       assert.equal(stdout, "", "a failure writes nothing to standard output");
     }
     const { code, stderr } = await run(["cat", "missing.txt", "--json"]);
@@ -183,16 +184,16 @@ describe("Command line", () => {
       [["cat", "photos/"], /^error: photos\/ is a folder\nhint: deposito get photos\//],
       [["replicas", "photos", "3"], /^error: photos is a folder\nhint: deposito replicas photos\/ COUNT changes/],
     ];
-    for (const [args, said] of cases) {
+    for (const [args, pattern] of cases) {
       const { code, stdout, stderr } = await runDeposito(args, owner, { folder });
       assert.deepEqual({ code, stdout }, { code: 3, stdout: "" }, args.join(" "));
-      assert.match(stderr, said);
+      assert.match(stderr, pattern);
     }
   });
 
   test("rm --recursive removes files only after confirmation", async (t) => {
-    await done(["put", "-", "--name", "old/1"], { input: "1" });
-    await done(["put", "-", "--name", "old/2"], { input: "2" });
+    await runOk(["put", "-", "--name", "old/1"], { input: "1" });
+    await runOk(["put", "-", "--name", "old/2"], { input: "2" });
     const refused = await run(["rm", "--recursive", "old/"]);
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /^error: 2 files are under old\/.*\nhint: add --force/);
@@ -241,13 +242,13 @@ describe("Command line", () => {
   });
 
   test("a command fails over to the next node when the first one is killed", async () => {
-    await done(["put", "-", "--name", "survivor.txt", "--replicas", "3"], { input: "still here" });
-    const [{ endpoints } = {}] = objects((await done(["profile", "show", "--json"])).stdout);
+    await runOk(["put", "-", "--name", "survivor.txt", "--replicas", "3"], { input: "still here" });
+    const [{ endpoints } = {}] = objects((await runOk(["profile", "show", "--json"])).stdout);
     const [first] = endpoints as string[];
     await cluster.members.find(({ api }) => api === first)?.kill();
-    const { stdout, stderr } = await done(["cat", "survivor.txt"]);
+    const { stdout, stderr } = await runOk(["cat", "survivor.txt"]);
     assert.equal(stdout, "still here");
     assert.match(stderr, /is not responding .*trying the next node/);
-    assert.equal((await done(["cat", "survivor.txt"])).stderr, "", "the next command starts with another node");
+    assert.equal((await runOk(["cat", "survivor.txt"])).stderr, "", "the next command starts with another node");
   });
 });

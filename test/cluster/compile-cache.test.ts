@@ -17,9 +17,9 @@ test("Startup: a node writes its compile cache while it is running, because it m
   const environment = { XDG_CACHE_HOME: cache, NODE_COMPILE_CACHE: "" };
   const node = serve(t, { id: "n1", configFile, environment });
   const giveUpAt = performance.now() + hangTimeoutMs;
-  const isKept = () =>
+  const isCached = () =>
     existsSync(cache) && readdirSync(cache, { recursive: true, withFileTypes: true }).some((each) => each.isFile());
-  while (!isKept()) {
+  while (!isCached()) {
     assert.ok(performance.now() < giveUpAt, "no compile cache was written");
     assert.ok(node.isRunning, node.stderr);
     await new Promise((resolve) => setTimeout(resolve, 20));

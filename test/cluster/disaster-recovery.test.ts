@@ -7,7 +7,7 @@ import { readiness } from "../../cli/local/cluster-api.ts";
 import type { ApiClient } from "../support/api-client.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { deleteReplica, replicasIn } from "../support/replicas-on-disk.ts";
-import { type Ran, runDeposito } from "../support/run-deposito.ts";
+import { type CommandResult, runDeposito } from "../support/run-deposito.ts";
 
 /** A recovery drill: a cluster, the files deposited in it, and the operator's backup and restore commands. */
 class Drill {
@@ -33,13 +33,13 @@ class Drill {
     );
   }
 
-  command(name: "backup" | "restore", node: string, ...options: string[]): Promise<Ran> {
+  command(name: "backup" | "restore", node: string, ...options: string[]): Promise<CommandResult> {
     const { configFile, secrets } = this.cluster;
     return runDeposito([name, "--config", configFile, "--node", node, ...options], { ...secrets });
   }
 
   /** @throws if the command fails. */
-  async succeed(name: "backup" | "restore", node: string, ...options: string[]): Promise<Ran> {
+  async succeed(name: "backup" | "restore", node: string, ...options: string[]): Promise<CommandResult> {
     const ran = await this.command(name, node, ...options);
     assert.equal(ran.code, 0, ran.stderr);
     return ran;
@@ -57,7 +57,7 @@ class Drill {
   }
 
   /** The id of the cluster that the node last founded, according to its log. */
-  groupOf(id: string): string {
+  clusterIdOf(id: string): string {
     const founded = this.cluster
       .node(id)
       .logLines(2000)
@@ -89,7 +89,7 @@ test("A cluster that lost the metadata on a majority of its nodes is restored fr
   await d.deposit(8, 2);
   await d.deposit(4, 3);
   assert.match((await d.succeed("backup", "n2", "--out", file)).stdout, /cluster test .* 12 files/);
-  const former = d.groupOf("n1");
+  const previous = d.clusterIdOf("n1");
   // One node also loses a small and a large replica of files that are in the backup.
   const onN3 = (await replicasIn(cluster.node("n3").dataDir)).toSorted((a, b) => a.sizeBytes - b.sizeBytes);
   const lost = [onN3.at(0), onN3.at(-1)].filter((replica) => replica !== undefined);
@@ -108,8 +108,8 @@ test("A cluster that lost the metadata on a majority of its nodes is restored fr
 
   await t.test("the new cluster has every file of the backup, with its original version", async () => {
     await cluster.start();
-    assert.notEqual(d.groupOf("n1"), former);
-    assert.equal(d.groupOf("n3"), d.groupOf("n1"));
+    assert.notEqual(d.clusterIdOf("n1"), previous);
+    assert.equal(d.clusterIdOf("n3"), d.clusterIdOf("n1"));
     await d.assertAll();
   });
 
@@ -155,7 +155,7 @@ test("A restored cluster never mixes with the old one", async (t) => {
   const { cluster, file } = d;
   await d.deposit(5, 3);
   await d.succeed("backup", "n1", "--out", file);
-  const former = cluster.node("n3");
+  const previous = cluster.node("n3");
   for (const id of ["n1", "n2"]) {
     await cluster.node(id).kill();
     d.destroyMetadata(id);
@@ -175,31 +175,31 @@ test("A restored cluster never mixes with the old one", async (t) => {
 
   const aside = join(cluster.folder, "set-aside");
   await t.test("the cluster is not founded until every node has been restored", async () => {
-    await former.kill();
-    renameSync(former.dataDir, aside);
+    await previous.kill();
+    renameSync(previous.dataDir, aside);
     for (const member of cluster.members) member.start();
     await cluster.eventually("a restored node logs which node was not restored", async () => {
-      const said = cluster
+      const logLine = cluster
         .node("n1")
         .logLines(100)
         .find((line) => line.includes("were not restored from the same backup"));
-      return said?.includes('"n3"') === true ? true : undefined;
+      return logLine?.includes('"n3"') === true ? true : undefined;
     });
-    await former.kill();
+    await previous.kill();
     await d.succeed("restore", "n3", "--from", file);
-    former.start();
+    previous.start();
     await cluster.waitReady();
     await d.deposit(3, 2);
     await d.assertAll();
   });
 
   await t.test("a node that starts with a data directory of the old cluster is ignored", async () => {
-    await former.kill();
-    rmSync(former.dataDir, { recursive: true });
-    renameSync(aside, former.dataDir);
-    former.start();
+    await previous.kill();
+    rmSync(previous.dataDir, { recursive: true });
+    renameSync(aside, previous.dataDir);
+    previous.start();
     await cluster.eventually("the old node finds no leader", async () =>
-      (await readiness(former.api)).reasons.includes("no leader is known") ? true : undefined,
+      (await readiness(previous.api)).reasons.includes("no leader is known") ? true : undefined,
     );
     await d.deposit(3, 2);
     const last = [...d.files.keys()].at(-1) ?? "";
@@ -238,8 +238,8 @@ test("A backup can be restored to fewer nodes: the missing nodes are removed, an
   }
   await cluster.eventually("every file with two replicas has both", async () => {
     const replies = await Promise.all([...d.files.keys()].map((name) => d.client.record("n1", name)));
-    const isWhole = ({ record: { replicas, placement } }: (typeof replies)[number]) =>
+    const isFullyReplicated = ({ record: { replicas, placement } }: (typeof replies)[number]) =>
       replicas === 1 || placement.filter(({ state }) => state === "present").length === replicas;
-    return replies.every(isWhole) ? true : undefined;
+    return replies.every(isFullyReplicated) ? true : undefined;
   });
 });

@@ -46,20 +46,20 @@ test("Damaged replicas are never served, and are replaced", async (t) => {
 
   for (const sizeBytes of [3000, 5 * blockBytes + 77]) {
     await t.test(`one flipped byte anywhere in a replica of ${sizeBytes} B`, async () => {
-      const struck: { readonly name: string; readonly bytes: Buffer; readonly sha256: string }[] = [];
+      const damagedFiles: { readonly name: string; readonly bytes: Buffer; readonly sha256: string }[] = [];
       for (const [where, offset] of Object.entries(damages(sizeBytes))) {
         const [name, bytes] = [`${sizeBytes}/${where}`, randomBytes(sizeBytes)];
         const { sha256 } = (await client.deposit("n2", name, bytes, { replicas: 3 })).record;
         flipReplicaByte(await locateByDigest(cluster.node("n1").dataDir, sha256), offset);
         assert.ok(!(await cluster.replicasOnDisk(sha256)).includes("n1"), `${where} is damaged`);
-        struck.push({ name, bytes, sha256 });
+        damagedFiles.push({ name, bytes, sha256 });
       }
       // The restart clears the node's cache of recently deposited small files.
       await cluster.node("n1").restart();
       await cluster.waitReady();
-      for (const { name, bytes } of struck) await assertServed(client, name, bytes, ["n1", "n1", "n3"]);
-      for (const { sha256 } of struck) await waitRepaired(cluster, sha256, nodeIds);
-      for (const { name, bytes } of struck) await assertServed(client, name, bytes);
+      for (const { name, bytes } of damagedFiles) await assertServed(client, name, bytes, ["n1", "n1", "n3"]);
+      for (const { sha256 } of damagedFiles) await waitRepaired(cluster, sha256, nodeIds);
+      for (const { name, bytes } of damagedFiles) await assertServed(client, name, bytes);
     });
   }
 
@@ -161,12 +161,12 @@ class Deposited {
     this.#client = client;
   }
   async add(through: string, count: number, replicas: number): Promise<readonly RecordBody[]> {
-    const turns = Array.from({ length: count }, async () => {
+    const deposits = Array.from({ length: count }, async () => {
       const [name, bytes] = [`d/${this.#files.size}`, randomBytes(1500)];
       this.#files.set(name, bytes);
       return (await this.#client.deposit(through, name, bytes, { replicas })).record;
     });
-    return await Promise.all(turns);
+    return await Promise.all(deposits);
   }
   /** Asserts that `node` serves every file, and lists the same records as `other`. */
   async assertAll(node: string, other: string): Promise<void> {
@@ -176,12 +176,12 @@ class Deposited {
       await this.#client.list(other, { limit: 1000 }),
     ];
     assert.equal(here.status, 200);
-    assert.deepEqual(withoutStanding(here.json()), withoutStanding(there.json()));
+    assert.deepEqual(withoutHealth(here.json()), withoutHealth(there.json()));
   }
 }
 
 /** Drops the health fields, because two nodes do not notice at the same moment that a third is down. */
-function withoutStanding(list: unknown): unknown {
+function withoutHealth(list: unknown): unknown {
   const { records } = list as {
     readonly records: readonly (RecordBody & { readonly state?: string; readonly remedy?: string })[];
   };
@@ -189,7 +189,12 @@ function withoutStanding(list: unknown): unknown {
 }
 
 /** Kills the node, deposits through the others, damages the node's data with `act`, and restarts it. */
-async function strike(cluster: Cluster, member: ClusterMember, files: Deposited, act: () => void): Promise<void> {
+async function damageAndRestart(
+  cluster: Cluster,
+  member: ClusterMember,
+  files: Deposited,
+  act: () => void,
+): Promise<void> {
   await member.kill();
   const other = nodeIds.find((id) => id !== member.id) ?? "n1";
   await cluster.waitForLeader(member);
@@ -223,7 +228,7 @@ test("A node with damaged metadata recovers from its peers and serves no wrong d
 
   for (const kind of ["catalog", "log"] as const) {
     await t.test(`CURRENT of the ${kind} is empty`, async () => {
-      await strike(cluster, member, files, () =>
+      await damageAndRestart(cluster, member, files, () =>
         writeFileSync(join(levelDbFolder(member.dataDir, kind), "CURRENT"), ""),
       );
       await assertVotes(cluster, member, files);
@@ -232,7 +237,7 @@ test("A node with damaged metadata recovers from its peers and serves no wrong d
 
   await t.test("bits flipped in tables, write-ahead logs and manifests", async (sub) => {
     const random = seededRandom(3);
-    await strike(cluster, member, files, () => {
+    await damageAndRestart(cluster, member, files, () => {
       for (const kind of ["log", "catalog"] as const) {
         const flipped = flipBits(levelDbFiles(levelDbFolder(member.dataDir, kind)), 3, random);
         for (const where of flipped) sub.diagnostic(where.slice(member.dataDir.length));
@@ -242,7 +247,7 @@ test("A node with damaged metadata recovers from its peers and serves no wrong d
 
   await t.test("one slot of the hard-state file is damaged", async () => {
     for (const offset of [100, 4096 + 100]) {
-      await strike(cluster, member, files, () => damage(join(member.dataDir, "hard-state"), offset));
+      await damageAndRestart(cluster, member, files, () => damage(join(member.dataDir, "hard-state"), offset));
     }
     await assertVotes(cluster, member, files);
   });
@@ -293,13 +298,13 @@ test("A full disk stops at most one node: the cluster keeps serving and loses no
     acknowledged.set(name, bytes);
     return reply.record;
   };
-  const presentOf = (answer: string | RecordBody) =>
-    typeof answer === "string" ? answer : answer.placement.filter(({ state }) => state === "present").length;
+  const presentOf = (result: string | RecordBody) =>
+    typeof result === "string" ? result : result.placement.filter(({ state }) => state === "present").length;
   /** Free space is measured once a second, and writes until then could use up the rest. */
-  const knowsItIsFull = (id: string) =>
+  const waitReportsFull = (id: string) =>
     cluster.eventually(`${id} reports that its disk is nearly full`, async () => {
-      const own = (await cluster.statusOf(cluster.node(id)))?.nodes.find((node) => node.id === id);
-      return own !== undefined && own.freeBytes !== null && own.freeBytes < 1 << 20 ? true : undefined;
+      const local = (await cluster.statusOf(cluster.node(id)))?.nodes.find((node) => node.id === id);
+      return local !== undefined && local.freeBytes !== null && local.freeBytes < 1 << 20 ? true : undefined;
     });
   for (let index = 0; index < 12; index++) assert.equal(presentOf(await deposit(3)), 3);
 
@@ -307,7 +312,7 @@ test("A full disk stops at most one node: the cluster keeps serving and loses no
     "below minFreeBytes a node accepts no new replicas, which stay missing until there is free space",
     async () => {
       diskOf("n3").fill(512 << 10);
-      await knowsItIsFull("n3");
+      await waitReportsFull("n3");
       await cluster.eventually("n3 accepts no replicas", async () =>
         presentOf(await deposit(3)) === 2 ? true : undefined,
       );
@@ -329,7 +334,7 @@ test("A full disk stops at most one node: the cluster keeps serving and loses no
 
   await t.test("if too few nodes have free space, the response is 507 and nothing is stored", async () => {
     diskOf("n2").fill(512 << 10);
-    await knowsItIsFull("n2");
+    await waitReportsFull("n2");
     await cluster.eventually("a deposit is refused for lack of space", async () =>
       (await deposit(3)) === "507 not-enough-space" ? true : undefined,
     );
@@ -346,8 +351,8 @@ test("A full disk stops at most one node: the cluster keeps serving and loses no
   await t.test("a node with no free space at all exits, and the others keep serving", async (sub) => {
     await cluster.eventually("n3 has exited", async () => {
       diskOf("n3").fill(0); // refill each time, because LevelDB frees space when it compacts
-      const answer = await deposit(2);
-      if (typeof answer === "string") assert.match(answer, /^(no answer|503 |507 )/);
+      const result = await deposit(2);
+      if (typeof result === "string") assert.match(result, /^(no answer|503 |507 )/);
       return member.isRunning ? undefined : true;
     });
     assert.equal((await member.exited).code, 1);

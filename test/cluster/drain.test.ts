@@ -44,8 +44,8 @@ test("Drain", async (t) => {
     "the leader is drained under load with no failed read or deposit, and no replica is left on it",
     async () => {
       const load = await underLoad(async () => {
-        const answer = await cluster.adminRequest("n2", "POST", `/v1/cluster/nodes/${drained}/drain`);
-        assert.deepEqual(answer, { status: 202, body: { id: drained, membership: "voter" } });
+        const response = await cluster.adminRequest("n2", "POST", `/v1/cluster/nodes/${drained}/drain`);
+        assert.deepEqual(response, { status: 202, body: { id: drained, membership: "voter" } });
         let left: unknown;
         await cluster.eventually(
           `${drained} has no replica`,

@@ -45,9 +45,9 @@ test("Failover", async (t) => {
     await depositForPauses(client, "n1");
     let answered = 0;
     for (let round = 0; round < 4; round++) {
-      const woken = await pauseLeader(cluster, client, round);
-      assert.deepEqual(woken.stale, []);
-      answered += woken.answered;
+      const resumed = await pauseLeader(cluster, client, round);
+      assert.deepEqual(resumed.stale, []);
+      answered += resumed.answered;
     }
     sub.diagnostic(`${answered} reads answered`);
     assert.ok(answered > 0, "no read was answered at all");

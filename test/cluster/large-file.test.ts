@@ -13,7 +13,7 @@ const child = fileURLToPath(new URL("large-file-child.ts", import.meta.url));
 /** Use 2048 for the long run. Memory use must not depend on the size. */
 const sizeMiB = Number(process.env["DEPOSITO_TEST_FILE_MIB"] ?? 64);
 const sizeBytes = sizeMiB * 1024 * 1024;
-const mostMiB = 200;
+const maxMemoryMiB = 200;
 
 /** Runs one transfer in a child process, and kills its coordinator halfway through. */
 async function transferOver(coordinator: ClusterMember, transfer: Transfer): Promise<TransferReport> {
@@ -27,7 +27,7 @@ async function transferOver(coordinator: ClusterMember, transfer: Transfer): Pro
   return await promise;
 }
 
-test(`Library: a file of ${sizeMiB} MiB is deposited and retrieved within ${mostMiB} MiB of memory while its coordinator is killed`, async (t) => {
+test(`Library: a file of ${sizeMiB} MiB is deposited and retrieved within ${maxMemoryMiB} MiB of memory while its coordinator is killed`, async (t) => {
   const cluster = await startCluster(t);
   const [n1, n2, n3] = cluster.members as [ClusterMember, ClusterMember, ClusterMember];
   const { clientId, secret } = await DepositoClient.register({ endpoints: [n1.api] });
@@ -48,6 +48,6 @@ test(`Library: a file of ${sizeMiB} MiB is deposited and retrieved within ${most
   for (const done of [put, get]) {
     assert.deepEqual([done.sizeBytes, done.sha256], [sizeBytes, sha256]);
     assert.ok(done.retries > 0, "the transfer was not retried");
-    assert.ok(done.peakMiB <= mostMiB, `peak memory was ${done.peakMiB} MiB`);
+    assert.ok(done.peakMiB <= maxMemoryMiB, `peak memory was ${done.peakMiB} MiB`);
   }
 });

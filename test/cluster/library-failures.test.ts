@@ -39,9 +39,9 @@ test("Library: killed nodes, broken connections and corrupted bytes", async (t) 
   });
 
   await t.test("a download resumes at another node when its coordinator is killed", async () => {
-    const own = through(second, third, first);
+    const reader = through(second, third, first);
     const coordinator = cluster.node(1);
-    const file = await own.get("killed/put");
+    const file = await reader.get("killed/put");
     const expected = pseudoBytes(sizeBytes);
     let read = 0;
     let rest = Buffer.alloc(0);
@@ -130,8 +130,8 @@ test("Library: killed nodes, broken connections and corrupted bytes", async (t) 
       seen.push(retry);
       for (const member of cluster.members) if (retry.pauseMs > 0 && !member.isRunning) member.start();
     };
-    const patient = new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 60_000, onRetry } });
-    assert.equal((await patient.put("quorum", "x")).size, 1);
+    const retryingClient = new DepositoClient({ endpoints, ...credentials, retry: { limitMs: 60_000, onRetry } });
+    assert.equal((await retryingClient.put("quorum", "x")).size, 1);
     const refusal = seen.map(({ error }) => error).find((error) => error instanceof DepositoProblem);
     assert.deepEqual([refusal?.slug, refusal?.status, refusal?.retryAfterSeconds], ["no-quorum", 503, 1]);
     const pauses = seen.map(({ pauseMs }) => pauseMs);

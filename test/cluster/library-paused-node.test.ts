@@ -17,7 +17,7 @@ test("Library: three real nodes, one of which is paused", async (t) => {
   t.diagnostic(`seed ${seed}`);
   const cluster = await startCluster(t);
   await t.test("a get and a put are served by the other nodes without waiting for a timeout or a backoff", () =>
-    besidePaused(cluster),
+    assertFailsOver(cluster),
   );
   await t.test(
     "files stay linearizable while responses are lost, nodes are paused one at a time, and the secret is rotated",
@@ -26,15 +26,17 @@ test("Library: three real nodes, one of which is paused", async (t) => {
 });
 
 /** Uses the default settings: a retry timeout of 15 s, and 30 s for which a node may be silent. */
-async function besidePaused(cluster: Cluster): Promise<void> {
+async function assertFailsOver(cluster: Cluster): Promise<void> {
   const leader = await cluster.waitForLeader();
   const follower = cluster.members.find((member) => member !== leader);
   assert.ok(follower);
   const credentials = await DepositoClient.register({ endpoints: [leader.api] });
   for (const paused of [follower, leader]) {
     const others = cluster.members.filter((member) => member !== paused);
-    const left: { readonly endpoint: string; readonly pauseMs: number }[] = [];
-    const retry = { onRetry: ({ endpoint, pauseMs }: (typeof left)[number]) => left.push({ endpoint, pauseMs }) };
+    const failovers: { readonly endpoint: string; readonly pauseMs: number }[] = [];
+    const retry = {
+      onRetry: ({ endpoint, pauseMs }: (typeof failovers)[number]) => failovers.push({ endpoint, pauseMs }),
+    };
     const endpoints = [paused, ...others].map(({ api }) => api);
     paused.pause();
     try {
@@ -46,13 +48,13 @@ async function besidePaused(cluster: Cluster): Promise<void> {
     } finally {
       paused.resume();
     }
-    assert.deepEqual(left, [{ endpoint: paused.api, pauseMs: 0 }]);
+    assert.deepEqual(failovers, [{ endpoint: paused.api, pauseMs: 0 }]);
   }
 }
 
 const clients = 6;
 const pauses = 6;
-const answersBetween = 15;
+const responsesBetween = 15;
 
 async function staysLinearizable(cluster: Cluster): Promise<void> {
   const nodes = new Map(cluster.members.map(({ id, api }) => [id, api]));
@@ -72,15 +74,15 @@ async function staysLinearizable(cluster: Cluster): Promise<void> {
   const working = runClients({ recorder, names, tag: "l", count: clients, nodes: () => ids, seed, end: end.signal });
   try {
     for (let pause = 0; pause < pauses; pause++) {
-      await pausedWhile(pick(cluster.members, random), () => answered(recorder, answersBetween));
-      const former = credentials;
-      const { secret } = await new DepositoClient({ endpoints: [...nodes.values()], ...former }).rotateSecret();
-      credentials = { ...former, secret };
+      await pausedWhile(pick(cluster.members, random), () => answered(recorder, responsesBetween));
+      const previous = credentials;
+      const { secret } = await new DepositoClient({ endpoints: [...nodes.values()], ...previous }).rotateSecret();
+      credentials = { ...previous, secret };
       for (const endpoint of nodes.values())
-        await assert.rejects(new DepositoClient({ endpoints: [endpoint], ...former }).put("late", "never"), {
+        await assert.rejects(new DepositoClient({ endpoints: [endpoint], ...previous }).put("late", "never"), {
           slug: "unauthenticated",
         });
-      await answered(recorder, answersBetween);
+      await answered(recorder, responsesBetween);
     }
   } finally {
     end.abort();

@@ -6,7 +6,7 @@ import { limitFileSize, whyNoFileSizeLimit } from "../support/file-size-limit.ts
 
 const editors = 16;
 /** Each edit appends a few hundred bytes to every log, so together they far exceed the file size limit. */
-const maxTurns = 1000;
+const maxEdits = 1000;
 
 test("A node exits when a write to its log fails; no acknowledged change is lost, and the node recovers after a restart", {
   skip: whyNoFileSizeLimit,
@@ -20,12 +20,12 @@ test("A node exits when a write to its log fails; no acknowledged change is lost
   member.expectExit();
   const last = await Promise.all(
     Array.from({ length: editors }, async (_, editor) => {
-      for (let turn = 1; ; turn++) {
-        const contentType = `text/x-${turn}`;
-        const reply = await client.edit(turn % 2 === 0 ? leader.id : other.id, `f${editor}`, { contentType });
+      for (let editNumber = 1; ; editNumber++) {
+        const contentType = `text/x-${editNumber}`;
+        const reply = await client.edit(editNumber % 2 === 0 ? leader.id : other.id, `f${editor}`, { contentType });
         assert.equal(reply.status, 200, reply.bytes.toString());
         if (!member.isRunning) return contentType;
-        assert.ok(turn < maxTurns, "the node keeps running past the file size limit");
+        assert.ok(editNumber < maxEdits, "the node keeps running past the file size limit");
       }
     }),
   );

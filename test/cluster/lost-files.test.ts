@@ -104,9 +104,9 @@ describe("A lost file", () => {
       return isDeepStrictEqual(files, expected) ? true : undefined;
     });
     assert.match(await cluster.metricsOf("n1"), /deposito_cluster_files\{state="lost"\} 2\n/);
-    const own = await run(["status", "--files"]);
-    assert.equal(own.code, 8);
-    assert.match(own.stdout, /^lost {2}0\/1 +\S+ \S+ {2}large\.bin\nlost {2}0\/1 +\S+ \S+ {2}small\.txt\n$/);
+    const clientStatus = await run(["status", "--files"]);
+    assert.equal(clientStatus.code, 8);
+    assert.match(clientStatus.stdout, /^lost {2}0\/1 +\S+ \S+ {2}large\.bin\nlost {2}0\/1 +\S+ \S+ {2}small\.txt\n$/);
     const all = await run(["status", "--files"], { ...operator(), DEPOSITO_CLIENT_ID: "", DEPOSITO_CLIENT_SECRET: "" });
     assert.equal(all.stdout.split(client.credentials.clientId).length - 1, 2, all.stdout);
     assert.doesNotMatch(all.stdout, /large|small/);

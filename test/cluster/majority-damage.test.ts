@@ -8,7 +8,7 @@ import { type Cluster, startCluster } from "../support/cluster.ts";
 import { levelDbFolder } from "../support/disk-faults.ts";
 
 /** Kills every node, empties LevelDB's CURRENT file on the `damaged` ones, and restarts those in `back`. */
-async function strike(
+async function damageAndRestart(
   cluster: Cluster,
   damaged: readonly string[],
   kind: "catalog" | "log",
@@ -31,26 +31,26 @@ async function loseEntries(
   const back = cluster.members.filter(({ id }) => damaged.includes(id));
   for (;;) {
     await change();
-    await strike(cluster, damaged, "log", back);
-    const isMissed = await cluster.eventually("the nodes are ready, or report lost log entries", async () => {
-      const answers = await Promise.all(back.map(({ api }) => readiness(api)));
-      if (answers.every(({ ready }) => ready)) return "no";
-      return answers.every(({ reasons }) => reasons.includes("lost log entries")) ? "yes" : undefined;
+    await damageAndRestart(cluster, damaged, "log", back);
+    const isLeaderless = await cluster.eventually("the nodes are ready, or report lost log entries", async () => {
+      const results = await Promise.all(back.map(({ api }) => readiness(api)));
+      if (results.every(({ ready }) => ready)) return "no";
+      return results.every(({ reasons }) => reasons.includes("lost log entries")) ? "yes" : undefined;
     });
-    if (isMissed === "yes") return;
+    if (isLeaderless === "yes") return;
     for (const member of cluster.members) if (!back.includes(member)) member.start();
     await cluster.waitReady();
   }
 }
 
 /** Resolves once each of `members` is not ready for a reason that matches `pattern`, and has logged it as an error. */
-async function allSay(cluster: Cluster, pattern: RegExp, members = cluster.members): Promise<void> {
+async function waitAllReport(cluster: Cluster, pattern: RegExp, members = cluster.members): Promise<void> {
   let reasons: readonly string[] = [];
   await cluster.eventually(
     "every node reports the problem",
     async () => {
-      const answers = await Promise.all(members.map(({ api }) => readiness(api)));
-      reasons = answers.map((answer) => answer.reasons);
+      const results = await Promise.all(members.map(({ api }) => readiness(api)));
+      reasons = results.map((result) => result.reasons);
       return reasons.every((each) => pattern.test(each)) ? true : undefined;
     },
     () => reasons.join("\n"),
@@ -78,7 +78,7 @@ test("Damage on a majority of the nodes", async (t) => {
     async () => {
       const back = cluster.members.filter(({ id }) => id !== "n3");
       await loseEntries(cluster, ["n1", "n2"], () => client.deposit("n1", "b", randomBytes(1000), { replicas: 3 }));
-      await allSay(cluster, /no node can be elected: n1, n2 lost log entries.*Disaster recovery/, back);
+      await waitAllReport(cluster, /no node can be elected: n1, n2 lost log entries.*Disaster recovery/, back);
       assert.match((await cluster.status())?.trouble ?? "", /no node can be elected: n1, n2/);
       cluster.node("n3").start();
       await cluster.waitReady();
@@ -87,14 +87,14 @@ test("Damage on a majority of the nodes", async (t) => {
   );
 
   await t.test("nodes without a catalog fetch it from the one node that has it", async () => {
-    await strike(cluster, ["n1", "n3"], "catalog");
+    await damageAndRestart(cluster, ["n1", "n3"], "catalog");
     await cluster.waitReady();
     await assertServed();
   });
 
   await t.test("if no node has a catalog, none serves requests, and each reports why and what to do", async () => {
-    await strike(cluster, ["n1", "n2", "n3"], "catalog");
-    await allSay(cluster, /no node of the cluster has a usable catalog.*Disaster recovery/);
+    await damageAndRestart(cluster, ["n1", "n2", "n3"], "catalog");
+    await waitAllReport(cluster, /no node of the cluster has a usable catalog.*Disaster recovery/);
     const reply = await client.record("n2", "a");
     assert.equal(reply.slug, "no-quorum");
     assert.match(reply.bytes.toString(), /no node of the cluster has a usable catalog/);

@@ -44,7 +44,7 @@ test("Programs: the manual's examples deposit a file once and read it back, alth
       const [program = "", ...rest] = probe;
       if (spawnSync(program, rest).status !== 0) return sub.skip(`NOT RUN: ${program} is not installed`);
       const client = await cluster.registerClient();
-      const nodes = [`http://127.0.0.1:${closed}`, await losesFirstAnswer(node), node];
+      const nodes = [`http://127.0.0.1:${closed}`, await dropFirstResponse(node), node];
       const { clientId, secret } = client.credentials;
       const environment = { CLIENT: `${clientId}:${secret}`, NODES: nodes.join(" ") };
       const folder = join(cluster.folder, `example-${language}`);
@@ -66,16 +66,16 @@ test("Programs: the manual's examples deposit a file once and read it back, alth
 });
 
 /** Starts a proxy that forwards requests but drops the connection instead of the first response. Returns its URL. */
-async function losesFirstAnswer(node: string): Promise<string> {
+async function dropFirstResponse(node: string): Promise<string> {
   let hasLost = false;
-  const proxy = createServer((asked, response) => {
-    const { method, url = "", headers } = asked;
-    const passed = request(`${node}${url}`, { method, headers }, (answer) => {
-      if (hasLost) return void answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers));
+  const proxy = createServer((incoming, response) => {
+    const { method, url = "", headers } = incoming;
+    const passed = request(`${node}${url}`, { method, headers }, (upstream) => {
+      if (hasLost) return void upstream.pipe(response.writeHead(upstream.statusCode ?? 0, upstream.headers));
       hasLost = true;
       response.destroy();
     });
-    asked.pipe(passed);
+    incoming.pipe(passed);
   });
   return `http://127.0.0.1:${await listenOnFreePort(proxy)}`;
 }

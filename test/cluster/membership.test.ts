@@ -18,7 +18,7 @@ function slugOf({ body }: { readonly body: unknown }): string {
 }
 
 /** Asserts that the node exits on its own, with one line that says it was removed. */
-async function endsAsRemoved(member: ClusterMember): Promise<void> {
+async function assertExitsAsRemoved(member: ClusterMember): Promise<void> {
   const { code } = await member.exited;
   assert.equal(code, 9, member.stderr);
   assert.match(member.stderr, new RegExp(`^deposito: node ${member.id} was removed from the cluster test: [^\\n]*$`));
@@ -80,7 +80,7 @@ describe("Membership", () => {
     });
     n5.expectExit();
     assert.deepEqual(await removeNode(cluster, "n2", "n5"), { status: 202, body: { id: "n5", membership: "leaving" } });
-    await endsAsRemoved(n5);
+    await assertExitsAsRemoved(n5);
     await waitForMembership(cluster, "n5", "removed");
     const before = load.acknowledged.size;
     await cluster.eventually("deposits continue", async () =>
@@ -129,9 +129,9 @@ describe("Membership", () => {
     // With its old data directory, the node learns at every start that it was removed.
     dead.start();
     dead.expectExit();
-    await endsAsRemoved(dead);
-    const former = join(cluster.folder, "former");
-    renameSync(dead.dataDir, former);
+    await assertExitsAsRemoved(dead);
+    const oldDataDir = join(cluster.folder, "former");
+    renameSync(dead.dataDir, oldDataDir);
     dead.start();
     await waitForJoinHint(cluster, dead);
     assert.equal((await addNode(cluster, "n4", dead)).status, 202);
@@ -139,16 +139,16 @@ describe("Membership", () => {
     await cluster.waitReady();
     await dead.kill();
     rmSync(dead.dataDir, { recursive: true });
-    renameSync(former, dead.dataDir);
+    renameSync(oldDataDir, dead.dataDir);
     dead.start();
     dead.expectExit();
-    await endsAsRemoved(dead);
+    await assertExitsAsRemoved(dead);
     // If its catalog is damaged and cannot show the removal, its peers report it.
     for (const name of readdirSync(dead.dataDir))
       if (name.startsWith("catalog-")) writeFileSync(join(dead.dataDir, name, "CURRENT"), "");
     dead.start();
     dead.expectExit();
-    await endsAsRemoved(dead);
+    await assertExitsAsRemoved(dead);
   });
 
   test("a node that is removed", async (t) => {
@@ -186,14 +186,14 @@ describe("Membership", () => {
 
     await t.test("while it is paused exits when it resumes, and the others keep serving", async () => {
       const leader = await cluster.waitForLeader();
-      const asleep = cluster.members.find((member) => member !== leader) as ClusterMember;
-      asleep.pause();
-      assert.equal((await removeNode(cluster, leader.id, asleep.id)).status, 202);
-      await waitForMembership(cluster, asleep.id, "removed");
-      asleep.expectExit();
-      asleep.resume();
-      await endsAsRemoved(asleep);
-      cluster.untrack(asleep);
+      const paused = cluster.members.find((member) => member !== leader) as ClusterMember;
+      paused.pause();
+      assert.equal((await removeNode(cluster, leader.id, paused.id)).status, 202);
+      await waitForMembership(cluster, paused.id, "removed");
+      paused.expectExit();
+      paused.resume();
+      await assertExitsAsRemoved(paused);
+      cluster.untrack(paused);
       assert.equal((await client.deposit(leader.id, "h", "two are left", { replicas: 2 })).status, 201);
     });
 
@@ -230,7 +230,7 @@ describe("Membership", () => {
     const removed = cluster.node("n2");
     removed.expectExit();
     assert.equal((await removeNode(cluster, "n3", "n2")).status, 202);
-    await endsAsRemoved(removed);
+    await assertExitsAsRemoved(removed);
     await client.deposit("n4", "f", "while it was away", { replicas: 2 });
     away.start();
     await cluster.waitReady();

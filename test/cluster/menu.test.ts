@@ -9,7 +9,7 @@ import { temporaryFolder } from "../support/serve.ts";
 import { Terminal } from "../support/terminal.ts";
 
 /** Simulates a user's machine: a home directory and a working directory. */
-function personIn(folder: string, locale: string) {
+function userIn(folder: string, locale: string) {
   return {
     folder,
     environment: {
@@ -48,7 +48,7 @@ describe("Menu", () => {
     const bytes = "what was deposited\n".repeat(1000);
     writeFileSync(join(folder, "letter.txt"), bytes);
 
-    const terminal = Terminal.open(t, [], personIn(folder, "en_US.UTF-8"));
+    const terminal = Terminal.open(t, [], userIn(folder, "en_US.UTF-8"));
     await terminal.waitFor("? Run as");
     terminal.press("down", "enter");
     await connectTo(terminal, cluster, { host: "Host", port: "Port" });
@@ -92,7 +92,7 @@ describe("Menu", () => {
     terminal.press("up", "enter");
     assert.equal(await terminal.exited, 0, terminal.text);
 
-    const again = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
+    const again = Terminal.open(t, [], userIn(folder, "pt_BR.UTF-8"));
     await again.waitFor("? Executar como");
     again.press("down", "enter");
     await connectTo(again, cluster, { host: "Host", port: "Porta" });
@@ -110,14 +110,14 @@ describe("Menu", () => {
   test("a server prompts for its port, saves its secrets in an owner-only file, serves, and exits on Ctrl-C", async (t) => {
     const folder = temporaryFolder(t);
     const port = await freeServerPort();
-    const terminal = Terminal.open(t, [], personIn(folder, "pt_BR.UTF-8"));
+    const terminal = Terminal.open(t, [], userIn(folder, "pt_BR.UTF-8"));
     await terminal.waitFor("? Executar como");
     terminal.press("enter");
     await terminal.waitFor("? Porta (4001)");
     terminal.enter(String(port));
     await terminal.waitFor(`O servidor está disponível em http://127.0.0.1:${port}`);
-    const answer = await fetch(`http://127.0.0.1:${port}/readyz`);
-    assert.equal(answer.status, 200);
+    const response = await fetch(`http://127.0.0.1:${port}/readyz`);
+    assert.equal(response.status, 200);
     const secrets = join(folder, "data", "deposito", `server-${port}`, "secrets.env");
     assert.equal(statSync(secrets).mode & 0o777, 0o600);
     terminal.press("ctrl-c");
@@ -133,7 +133,7 @@ describe("Menu", () => {
     const dev = { endpoints: ["http://dev.example"], clientId: "a client elsewhere", secret: "only here" };
     mkdirSync(dirname(profiles), { recursive: true });
     writeFileSync(profiles, JSON.stringify({ current: "dev", profiles: { dev } }));
-    const terminal = Terminal.open(t, args, personIn(folder, "C"));
+    const terminal = Terminal.open(t, args, userIn(folder, "C"));
     await terminal.waitFor("Ctrl-C stops the cluster.");
     terminal.press("ctrl-c");
     assert.equal(await terminal.exited, 0, terminal.text);

@@ -85,7 +85,7 @@ test("Proxies: everyday requests work through nginx as the manual configures it"
   });
 
   await t.test("S3 signatures stay valid", async () => {
-    const asked = {
+    const objectRequest = {
       method: "PUT",
       url: "/day/a%20file%20%231",
       body: "by S3",
@@ -93,21 +93,21 @@ test("Proxies: everyday requests work through nginx as the manual configures it"
       ...credentials,
       nowMs: Date.now(),
     };
-    const bucket = { ...asked, url: "/day", body: "" };
-    for (const each of [bucket, asked]) {
-      const answer = await request(`http://127.0.0.1:${s3}${each.url}`, {
+    const bucket = { ...objectRequest, url: "/day", body: "" };
+    for (const each of [bucket, objectRequest]) {
+      const response = await request(`http://127.0.0.1:${s3}${each.url}`, {
         method: "PUT",
         headers: signRequest(each),
         body: each.body,
       });
-      assert.equal(answer.statusCode, 200, await answer.body.text());
+      assert.equal(response.statusCode, 200, await response.body.text());
     }
   });
 });
 
 /** Debian's default configuration, with the manual's `location` block for each port. */
 function configuration(ports: readonly (readonly [from: number, to: number])[]): string {
-  const places = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
+  const tempPaths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
   const servers = ports.map(
     ([from, to]) => `server { listen 127.0.0.1:${from}; ${location.replace("127.0.0.1:4001", `127.0.0.1:${to}`)} }`,
   );
@@ -117,7 +117,7 @@ function configuration(ports: readonly (readonly [from: number, to: number])[]):
 events { }
 http {
   sendfile on; tcp_nopush on; types_hash_max_size 2048; default_type application/octet-stream; gzip on; access_log off;
-  ${places.join(" ")}
+  ${tempPaths.join(" ")}
   ${servers.join("\n  ")}
 }
 `;

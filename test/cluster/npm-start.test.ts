@@ -13,7 +13,7 @@ import { listenOnFreePort } from "../support/listen-on-free-port.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 /** Returns two nodes, of which the first votes, and a function that starts any of them in the same folder. */
-async function ownNodes(t: TestContext) {
+async function twoLocalNodes(t: TestContext) {
   const dataDir = temporaryFolder(t);
   const ports = await freePorts(4);
   const [n1, n2] = localNodes({
@@ -36,7 +36,7 @@ async function ownNodes(t: TestContext) {
 }
 
 test("npm start: a node that is not a cluster member does not block the use of the others", async (t) => {
-  const { n1, n2, start } = await ownNodes(t);
+  const { n1, n2, start } = await twoLocalNodes(t);
   const alone = await start(n1);
   assert.equal(await alone.waitUntilUp(), "n1");
   const { credentials } = await alone.client("test");
@@ -48,7 +48,7 @@ test("npm start: a node that is not a cluster member does not block the use of t
 });
 
 test("npm start: a removed node that still has its data directory exits without stopping the others", async (t) => {
-  const { n1, n2, start } = await ownNodes(t);
+  const { n1, n2, start } = await twoLocalNodes(t);
   const both = await start(n1, n2);
   await both.waitUntilUp();
   const { DEPOSITO_ADMIN_TOKEN: adminToken } = both.secrets;
@@ -62,11 +62,11 @@ test("npm start: a removed node that still has its data directory exits without 
 });
 
 test("npm start: waits for a node that takes minutes to convert an older release's data, as long as it makes progress", async (t) => {
-  let asked = 0;
+  let readyChecks = 0;
   const server = createServer(({ url }, response) => {
-    if (url === "/readyz") asked += 1;
-    response.writeHead(asked < 6 ? 503 : 200, { "Content-Type": "application/json" });
-    response.end(JSON.stringify({ reasons: [`${10 * asked} % is done`], leader: "n1", nodes: [{ id: "n1" }] }));
+    if (url === "/readyz") readyChecks += 1;
+    response.writeHead(readyChecks < 6 ? 503 : 200, { "Content-Type": "application/json" });
+    response.end(JSON.stringify({ reasons: [`${10 * readyChecks} % is done`], leader: "n1", nodes: [{ id: "n1" }] }));
   });
   const port = await listenOnFreePort(server);
   const apiPort = () => port;
@@ -74,6 +74,6 @@ test("npm start: waits for a node that takes minutes to convert an older release
   const nodes = localNodes({ count: 1, apiPort, peerPort: () => 1, dataDir: () => dataDir });
   const cluster = new RunningCluster({ configFile: "", dataDir, file: { cluster: "own", nodes } });
   t.mock.getter(NodeProcess.prototype, "isRunning", () => true);
-  t.mock.method(performance, "now", () => 40_000 * asked);
+  t.mock.method(performance, "now", () => 40_000 * readyChecks);
   assert.equal(await cluster.waitUntilUp(), "n1");
 });

@@ -28,12 +28,12 @@ test("Partition: deposits continue, and the node that was cut off lists them all
   const cluster = await startCluster(t, { proxied: true });
   await cluster.waitConnected();
   const client = await cluster.registerClient();
-  for (const [where, waysOf] of Object.entries(cuts))
+  for (const [where, directionsOf] of Object.entries(cuts))
     await t.test(where, async () => {
       const leader = await cluster.waitForLeader();
       const [follower, third] = cluster.members.filter((member) => member !== leader) as [ClusterMember, ClusterMember];
       const isLeaderAway = where.startsWith("the leader is cut off");
-      const heal = cluster.network.injectFault(waysOf(leader.id, follower.id, third.id), { isCut: true });
+      const heal = cluster.network.injectFault(directionsOf(leader.id, follower.id, third.id), { isCut: true });
       try {
         await assertWrites(cluster, client, where, isLeaderAway ? [follower, third] : [leader, third]);
       } finally {

@@ -15,8 +15,8 @@ test("Peer encryption: traffic between nodes is unreadable on the wire, and a ro
   });
   const depositAndRetrieve = async (content: string) => {
     for (const { id } of cluster.members) await client.deposit(id, name, `${id}: ${content}`, { replicas: 2 });
-    const answers = await Promise.all(cluster.members.map(({ id }) => client.retrieve(id, name)));
-    for (const answer of answers) assert.equal(answer.bytes.toString(), `n3: ${content}`);
+    const responses = await Promise.all(cluster.members.map(({ id }) => client.retrieve(id, name)));
+    for (const response of responses) assert.equal(response.bytes.toString(), `n3: ${content}`);
   };
   await depositAndRetrieve(bytes);
   await depositAndRetrieve("words for their owner alone");

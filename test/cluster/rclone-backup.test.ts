@@ -39,7 +39,7 @@ const names = [
 const sizes = [5, 40_000, 40_000, 1, 2, 3, 4, 5, 6, 0, 9_000_000];
 
 /** A cluster, one of its clients, and its S3 endpoint for rclone. */
-interface Group {
+interface S3Cluster {
   readonly cluster: Cluster;
   readonly client: ApiClient;
   readonly endpoint: string;
@@ -48,14 +48,14 @@ interface Group {
 test("Backup: rclone copies changes to a second cluster, from which a third cluster gets every file", async (t) => {
   for (const program of ["rclone", "jq"])
     if (spawnSync(program, ["--version"]).status !== 0) return t.skip(`NOT RUN: ${program} is not installed`);
-  const live = await startGroup(t, 3);
-  const backup = await startGroup(t, 1);
+  const live = await startS3Cluster(t, 3);
+  const backup = await startS3Cluster(t, 1);
   const folder = temporaryFolder(t);
   const script = join(folder, "backup-files");
-  writeFileSync(script, commandsThatBegin("#!/bin/sh"));
+  writeFileSync(script, shellBlockStartingWith("#!/bin/sh"));
   const quick = /backup-files (--.+)\n/.exec(section)?.[1]?.split(" ") ?? [];
   assert.notDeepEqual(quick, []);
-  const shell = (from: Group, args: readonly string[]) =>
+  const shell = (from: S3Cluster, args: readonly string[]) =>
     run("sh", args, { env: environmentOf({ live: from, backup }), timeout: 5 * hangTimeoutMs });
 
   for (const [at, name] of names.entries()) {
@@ -71,8 +71,8 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
     const [replaced = "", removed = "", moved = "", retyped = ""] = names;
     const copiedBy = Math.ceil(Date.now() / 1000) * 1000; // S3 reports times in whole seconds
     await live.cluster.eventually("the next second", async () => Date.now() > copiedBy || undefined);
-    const former = (await live.client.retrieve("n1", replaced)).bytes;
-    await live.client.deposit("n1", replaced, randomBytes(former.length));
+    const previous = (await live.client.retrieve("n1", replaced)).bytes;
+    await live.client.deposit("n1", replaced, randomBytes(previous.length));
     await live.client.edit("n1", retyped, { contentType: "text/other" });
     await live.client.remove("n1", removed);
     const renamed = await live.client.send("n1", "PATCH", `/v1/records/${encodeURIComponent(moved)}`, {
@@ -86,7 +86,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
     assert.equal((await readsOf(live)) - before, 3);
     assert.deepEqual(await filesOf(backup, "files/"), await filesOf(live));
     const kept = [...(await filesOf(backup, "replaced/")).keys()].find((name) => name.endsWith(`/${replaced}`));
-    assert.deepEqual((await backup.client.retrieve("n1", `replaced/${kept}`)).bytes, former);
+    assert.deepEqual((await backup.client.retrieve("n1", `replaced/${kept}`)).bytes, previous);
 
     await shell(live, [script]);
     assert.equal((await readsOf(live)) - before, 3, "comparing all modification times finds nothing more to read");
@@ -98,14 +98,14 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
   await operate(live, "backup", "n1", "--out", metadata);
   await Promise.all(live.cluster.members.map((member) => member.kill()));
   for (const { dataDir } of live.cluster.members) rmSync(dataDir, { recursive: true });
-  const fresh = await startGroup(t, 1);
+  const fresh = await startS3Cluster(t, 1);
   const restoreFiles = async (): Promise<void> => {
     const deposito = `deposito() { '${process.execPath}' '${bundled("main")}' "$@"; }`;
     const env = {
       ...environmentOf({ live, backup }),
       ...commandEnvironment([live.cluster.node("n1").api], live.client.credentials),
     };
-    await run("sh", ["-e", "-c", `${deposito}\n${commandsThatBegin("deposito ls")}`], {
+    await run("sh", ["-e", "-c", `${deposito}\n${shellBlockStartingWith("deposito ls")}`], {
       cwd: folder,
       env,
       timeout: 5 * hangTimeoutMs,
@@ -113,7 +113,7 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
   };
   await t.test("the restore drill copies every byte, name and content type into a fresh cluster", async () => {
     const env = environmentOf({ drill: fresh, backup });
-    await run("sh", ["-e", "-c", commandsThatBegin("rclone copy --metadata --fast-list backup")], {
+    await run("sh", ["-e", "-c", shellBlockStartingWith("rclone copy --metadata --fast-list backup")], {
       env,
       timeout: 5 * hangTimeoutMs,
     });
@@ -155,13 +155,13 @@ test("Backup: rclone copies changes to a second cluster, from which a third clus
 });
 
 /** The manual's shell block that starts with `start`. */
-function commandsThatBegin(start: string): string {
+function shellBlockStartingWith(start: string): string {
   const block = section.split("```sh\n").find((each) => each.startsWith(start));
   assert.ok(block !== undefined, `the manual has no shell block that starts with ${start}`);
   return block.slice(0, block.indexOf("```"));
 }
 
-async function startGroup(t: TestContext, nodes: number): Promise<Group> {
+async function startS3Cluster(t: TestContext, nodes: number): Promise<S3Cluster> {
   const [port = 0] = await freePorts(1);
   const s3 = { host: "127.0.0.1", port };
   const mapNodes = ([first, ...others]: readonly ClusterNode[]) => (first ? [{ ...first, s3 }, ...others] : []);
@@ -170,26 +170,31 @@ async function startGroup(t: TestContext, nodes: number): Promise<Group> {
 }
 
 /** Environment variables equivalent to rclone's configuration file. */
-function environmentOf(groups: Readonly<Record<string, Group>>): NodeJS.ProcessEnv {
+function environmentOf(remotes: Readonly<Record<string, S3Cluster>>): NodeJS.ProcessEnv {
   const { AWS_CA_BUNDLE: _, AWS_PROFILE: __, ...inherited } = process.env;
-  const settings = Object.entries(groups).flatMap(([name, { client, endpoint }]) => {
+  const settings = Object.entries(remotes).flatMap(([name, { client, endpoint }]) => {
     const { clientId, secret } = client.credentials;
     const keys = { access_key_id: clientId, secret_access_key: secret };
-    const own = { type: "s3", provider: "Other", endpoint, storage_class: storageClass, ...keys };
-    return Object.entries(own).map(([key, value]) => [`RCLONE_CONFIG_${name}_${key}`.toUpperCase(), value]);
+    const remoteConfig = { type: "s3", provider: "Other", endpoint, storage_class: storageClass, ...keys };
+    return Object.entries(remoteConfig).map(([key, value]) => [`RCLONE_CONFIG_${name}_${key}`.toUpperCase(), value]);
   });
   const direct = { no_proxy: "127.0.0.1", NO_PROXY: "127.0.0.1", RCLONE_CONFIG: "/dev/null" };
   return { ...inherited, ...direct, ...Object.fromEntries(settings) };
 }
 
 /** Runs `backup` or `restore` for one node. */
-async function operate({ cluster }: Group, name: "backup" | "restore", node: string, ...options: readonly string[]) {
+async function operate(
+  { cluster }: S3Cluster,
+  name: "backup" | "restore",
+  node: string,
+  ...options: readonly string[]
+) {
   const args = [name, "--config", cluster.configFile, "--node", node, ...options];
   const { code, stderr } = await runDeposito(args, { ...cluster.secrets });
   assert.equal(code, 0, stderr);
 }
 
-async function recordsOf({ client }: Group, prefix: string): Promise<readonly RecordBody[]> {
+async function recordsOf({ client }: S3Cluster, prefix: string): Promise<readonly RecordBody[]> {
   const page = (await client.list("n1", { prefix, limit: 1000 })).json() as { readonly records: readonly RecordBody[] };
   return page.records;
 }
@@ -198,17 +203,17 @@ async function recordsOf({ client }: Group, prefix: string): Promise<readonly Re
  * The digest and content type of each file under a prefix, keyed by the rest of its name. Skips the bucket's empty
  * marker file.
  */
-async function filesOf(group: Group, prefix = ""): Promise<Map<string, string>> {
-  const files = (await recordsOf(group, prefix)).filter(({ name }) => name !== prefix);
+async function filesOf(remote: S3Cluster, prefix = ""): Promise<Map<string, string>> {
+  const files = (await recordsOf(remote, prefix)).filter(({ name }) => name !== prefix);
   return new Map(files.map(({ name, sha256, contentType }) => [name.slice(prefix.length), `${sha256} ${contentType}`]));
 }
 
-async function countsOf(group: Group): Promise<Map<string, number>> {
-  return new Map((await recordsOf(group, "")).map(({ name, replicas }) => [name, replicas]));
+async function countsOf(remote: S3Cluster): Promise<Map<string, number>> {
+  return new Map((await recordsOf(remote, "")).map(({ name, replicas }) => [name, replicas]));
 }
 
 /** How many objects the cluster has served over S3. */
-async function readsOf({ client }: Group): Promise<number> {
+async function readsOf({ client }: S3Cluster): Promise<number> {
   const text = (await client.send("n1", "GET", "/metrics")).bytes.toString();
   const line = 'deposito_http_requests_total{route="s3 GET /{bucket}/{key}",method="GET",status="200"}';
   return metricValue(text, line) ?? 0;

@@ -41,7 +41,7 @@ test("Cluster: replicas move to an added node, while no file becomes under-repli
   assert.equal((await addNode(cluster, "n1", newcomer)).status, 202);
   await waitForMembership(cluster, "n4", "voter");
   let seen: readonly RecordBody[] = [];
-  const fewest = new Map<string, number>();
+  const minPresent = new Map<string, number>();
   await cluster.eventually(
     "n4 has its share of the replicas",
     async () => {
@@ -49,7 +49,7 @@ test("Cluster: replicas move to an added node, while no file becomes under-repli
       seen = page.records;
       for (const { name, placement } of seen) {
         const present = placement.filter(({ state }) => state === "present").length;
-        fewest.set(name, Math.min(present, fewest.get(name) ?? present));
+        minPresent.set(name, Math.min(present, minPresent.get(name) ?? present));
       }
       const onNew = seen.filter(({ placement }) => placement.some(({ node }) => node === "n4"));
       return onNew.length >= files / 5 ? true : undefined;
@@ -62,7 +62,7 @@ test("Cluster: replicas move to an added node, while no file becomes under-repli
   await load.stop();
   assert.deepEqual([load.failed, load.lastFailure], [0, undefined]);
   assert.deepEqual(
-    [...fewest.values()],
+    [...minPresent.values()],
     Array(files).fill(replicas),
     "the minimum number of present replicas of each file",
   );

@@ -38,11 +38,11 @@ test("A node that was down while the log was trimmed catches up from a snapshot 
     const [here, there] = [await client.record("n3", name), await client.record(leader.id, name)];
     assert.deepEqual(here.json(), there.json());
   }
-  const said = away.logLines(1000);
-  const pulled = said.findIndex((line) => line.includes("snapshot received"));
+  const logLines = away.logLines(1000);
+  const pulled = logLines.findIndex((line) => line.includes("snapshot received"));
   assert.ok(pulled >= 0, "the node received a snapshot");
   assert.ok(
-    said.slice(pulled).some((line) => line.includes('"msg":"serving"')),
+    logLines.slice(pulled).some((line) => line.includes('"msg":"serving"')),
     "the node resumed serving from the snapshot, in the same process",
   );
 });

@@ -72,8 +72,8 @@ test("Upgrade: every node opens the first release's data intact, and an unfinish
   const isRaised = async () => ((await cluster.status())?.level === currentLevel ? true : undefined);
   await cluster.eventually("the cluster reaches the current level", isRaised);
   const expected = JSON.parse(readFileSync(join(cluster.folder, "expected.json"), "utf8")) as Expected;
-  await mustHaveFiles(cluster, expected);
-  await mustGoOn(cluster, expected);
+  await assertFiles(cluster, expected);
+  await assertWritable(cluster, expected);
 });
 
 test("Upgrade: level 3 data gives the same responses before the level is raised and after the migration", async (t) => {
@@ -94,7 +94,7 @@ test("Upgrade: level 3 data gives the same responses before the level is raised 
   const { answers = [], objects = {}, clients } = expected;
   const [owner] = clients;
   assert.ok(owner && answers.length > 0);
-  const ask = async ({ door: coordinator, as, method = "GET", path, query }: KeptRequest, at: number) => {
+  const send = async ({ door: coordinator, as, method = "GET", path, query }: KeptRequest, at: number) => {
     const port = (coordinator === "s3" ? ports[at % 3] : cluster.members[at % 3]?.node.api.port) ?? 0;
     const url = query === undefined ? path : `${path}?${new URLSearchParams(query).toString()}`;
     const signed = as && { method, url, port, clientId: as.id, secret: as.secret, nowMs: Date.now() };
@@ -103,19 +103,19 @@ test("Upgrade: level 3 data gives the same responses before the level is raised 
     const { statusCode, body } = await request(`http://127.0.0.1:${port}${url}`, { method, headers, reset: true });
     return { status: statusCode, bytes: Buffer.from(await body.arrayBuffer()) };
   };
-  const mustAnswer = async () => {
-    await mustHaveFiles(cluster, expected);
+  const assertResponses = async () => {
+    await assertFiles(cluster, expected);
     for (const [name, { sha256 }] of Object.entries(objects)) {
       const as: KeptRequest["as"] = { id: owner.clientId, secret: owner.secret };
-      assert.equal(sha256Of((await ask({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
+      assert.equal(sha256Of((await send({ door: "s3", as, path: encodeURI(`/${name}`) }, 0)).bytes), sha256, name);
     }
     for (const [at, { request: kept, status, sha256, has = [] }] of answers.entries()) {
-      const { status: found, bytes } = await ask(kept, at);
+      const { status: found, bytes } = await send(kept, at);
       const missing = has.filter((text) => !bytes.includes(text));
       assert.deepEqual([found, sha256 && sha256Of(bytes), missing], [status, sha256, []], kept.path);
     }
   };
-  await mustAnswer();
+  await assertResponses();
   assert.equal((await cluster.status())?.level, 3);
   await cluster.eventually("the level is raised", async () => {
     await cluster.adminRequest("n1", "POST", "/v1/cluster/level");
@@ -123,11 +123,11 @@ test("Upgrade: level 3 data gives the same responses before the level is raised 
   });
   const hasFinished = ({ logFile }: ClusterMember) => readFileSync(logFile, "utf8").includes("level 4 is finished");
   await cluster.eventually("the migration is finished", async () => cluster.members.some(hasFinished) || undefined);
-  await mustAnswer();
-  await mustGoOn(cluster, expected);
+  await assertResponses();
+  await assertWritable(cluster, expected);
 });
 
-async function mustHaveFiles(cluster: Cluster, expected: Expected): Promise<void> {
+async function assertFiles(cluster: Cluster, expected: Expected): Promise<void> {
   const byS3 = new Set(["album/", ...Object.keys(expected.objects ?? {})]);
   for (const { files, ...credentials } of expected.clients) {
     const client = cluster.clientOf(credentials);
@@ -148,7 +148,7 @@ async function mustHaveFiles(cluster: Cluster, expected: Expected): Promise<void
 }
 
 /** Finishes the unfinished upload, and deposits a new file. */
-async function mustGoOn(cluster: Cluster, expected: Expected): Promise<void> {
+async function assertWritable(cluster: Cluster, expected: Expected): Promise<void> {
   const [owner] = expected.clients;
   assert.ok(owner);
   const client = cluster.clientOf(owner);

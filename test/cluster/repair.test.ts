@@ -34,7 +34,7 @@ async function recordsAt(client: ApiClient, node: string): Promise<readonly Reco
 }
 
 /** Waits until every responsive node reports that `id` holds no replicas and that none is missing. */
-async function emptied(cluster: Cluster, id: string): Promise<void> {
+async function waitEmptied(cluster: Cluster, id: string): Promise<void> {
   const last = new Map<string, unknown>();
   const isEmpty = async () => {
     for (const member of cluster.members.filter(({ isResponsive }) => isResponsive)) {
@@ -60,7 +60,7 @@ test("Repair: replicas of a node that is down beyond the grace period are re-cre
   const had = (await recordsAt(client, "n1")).filter(({ placement }) => placement.some(({ node }) => node === "n4"));
   assert.ok(had.length > 0, "n4 held replicas");
   await cluster.node("n4").kill();
-  await emptied(cluster, "n4");
+  await waitEmptied(cluster, "n4");
   let made = 0;
   for (const node of ["n1", "n2", "n3", "n5"]) made += await madeBy(cluster, node);
   assert.ok(made >= had.length, `only ${made} of ${had.length} replicas were re-created`);
@@ -85,12 +85,12 @@ test("Repair: replicas of a node that is down beyond the grace period are re-cre
   const isSettled = async () => {
     const records = await recordsAt(client, "n4");
     const recorded = records.flatMap(({ sha256, placement }) => placement.map(({ node }) => `${sha256} on ${node}`));
-    const onDisks = [...(await cluster.allReplicasOnDisk())].flatMap(([node, some]) =>
-      some.map(({ sha256, intact }) => `${sha256} on ${node}${intact ? "" : ", damaged"}`),
+    const onDisks = [...(await cluster.allReplicasOnDisk())].flatMap(([node, nodeReplicas]) =>
+      nodeReplicas.map(({ sha256, intact }) => `${sha256} on ${node}${intact ? "" : ", damaged"}`),
     );
     surplus = onDisks.filter((replica) => !recorded.includes(replica));
-    const isWhole = records.every(({ placement }) => placement.length === replicas);
-    return (isWhole && isDeepStrictEqual(onDisks.toSorted(), recorded.toSorted())) || undefined;
+    const isFullyReplicated = records.every(({ placement }) => placement.length === replicas);
+    return (isFullyReplicated && isDeepStrictEqual(onDisks.toSorted(), recorded.toSorted())) || undefined;
   };
   await cluster.eventually("the disks hold exactly the replicas in the records", isSettled, () => surplus.join(", "));
 });

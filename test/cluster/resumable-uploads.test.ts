@@ -8,7 +8,7 @@ import { startCluster } from "../support/cluster.ts";
 import { tusUpload } from "../support/tus-upload.ts";
 
 const MiB = 1024 * 1024;
-const patient = Array.from({ length: 100 }, (_, attempt) => Math.min(500, attempt * 50));
+const retryDelays = Array.from({ length: 100 }, (_, attempt) => Math.min(500, attempt * 50));
 
 /** Starts a proxy that breaks each connection after the number of bytes given by the next element of `cuts`. */
 async function openBreakingPort(target: string, cuts: number[]): Promise<{ api: string; close: () => void }> {
@@ -54,8 +54,8 @@ test("Cluster: a resumable upload survives broken connections, a killed node and
       api: port.api,
       authorization,
       metadata: { name: "broken", replicas: "3", sha256 },
-      retryDelaysMs: patient,
-      onResponse: (method, answer) => methods.push(`${method} ${answer.getStatus()}`),
+      retryDelaysMs: retryDelays,
+      onResponse: (method, response) => methods.push(`${method} ${response.getStatus()}`),
     });
     assert.deepEqual(cuts, [], "every cut happened");
     assert.equal(last.getHeader("Deposito-Outcome"), "created");
@@ -73,8 +73,8 @@ test("Cluster: a resumable upload survives broken connections, a killed node and
         authorization,
         metadata: { name: "killed", sha256 },
         partBytes: 5 * MiB,
-        onResponse: (method, answer) => {
-          upload = answer.getHeader("Location") ?? upload;
+        onResponse: (method, response) => {
+          upload = response.getHeader("Location") ?? upload;
           if (method === "PATCH") cluster.node("n1").kill().then(killed.resolve, killed.reject);
         },
       });
@@ -91,7 +91,7 @@ test("Cluster: a resumable upload survives broken connections, a killed node and
 
   await t.test("the upload's node never returns: the client gets 404, and tus-js-client starts over", async () => {
     await cluster.waitReady();
-    const begun = await client.send("n1", "POST", "/v1/uploads", {
+    const created = await client.send("n1", "POST", "/v1/uploads", {
       headers: {
         "tus-resumable": "1.0.0",
         "upload-length": String(bytes.length),
@@ -99,19 +99,19 @@ test("Cluster: a resumable upload survives broken connections, a killed node and
       },
     });
     await cluster.node("n1").kill();
-    const uploadUrl = `${cluster.node("n2").api}${begun.header("location")}`;
+    const uploadUrl = `${cluster.node("n2").api}${created.header("location")}`;
     const metadata = { name: "lost", sha256 };
-    const answers: string[] = [];
+    const responses: string[] = [];
     await tusUpload(bytes, {
       api: cluster.node("n2").api,
       authorization,
       metadata,
       uploadUrl,
-      retryDelaysMs: patient,
-      onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      retryDelaysMs: retryDelays,
+      onResponse: (method, response) => responses.push(`${method} ${response.getStatus()}`),
     });
-    const [first, second] = answers.filter((answer) => answer !== "HEAD 423");
-    assert.deepEqual([first, second], ["HEAD 404", "POST 201"], answers.join(", "));
+    const [first, second] = responses.filter((response) => response !== "HEAD 423");
+    assert.deepEqual([first, second], ["HEAD 404", "POST 201"], responses.join(", "));
     assert.ok(await retrieved("lost"));
   });
 });

@@ -25,21 +25,21 @@ interface Program {
   readonly name: string;
   /** A command that succeeds if the program is installed. */
   readonly probe: readonly string[];
-  readonly up: (at: Place) => readonly (readonly string[])[];
-  readonly down: (at: Place) => readonly (readonly string[])[];
+  readonly up: (at: Locations) => readonly (readonly string[])[];
+  readonly down: (at: Locations) => readonly (readonly string[])[];
   /** Where the downloaded files end up. Defaults to the target folder. */
-  readonly lands?: (at: Place) => string;
+  readonly lands?: (at: Locations) => string;
   /** The program escapes control characters in names, such as `^M`. */
   readonly marksControls?: true;
 }
 
-interface Place {
+interface Locations {
   readonly endpoint: string;
   readonly bucket: string;
   readonly from: string;
   readonly to: string;
   /** A folder for the program's own state. */
-  readonly own: string;
+  readonly stateDir: string;
 }
 
 const boto = (act: string) => `
@@ -119,14 +119,20 @@ for turn in range(3):
 
 import { temporaryFolder } from "../support/serve.ts";
 
-const aws = (at: Place, ...args: readonly string[]) => ["aws", "--endpoint-url", at.endpoint, "s3", ...args];
-const s3cmd = ({ endpoint }: Place, ...args: readonly string[]) => {
+const aws = (at: Locations, ...args: readonly string[]) => ["aws", "--endpoint-url", at.endpoint, "s3", ...args];
+const s3cmd = ({ endpoint }: Locations, ...args: readonly string[]) => {
   const host = endpoint.replace("http://", "");
   return ["s3cmd", "--config=/dev/null", `--host=${host}`, `--host-bucket=${host}`, "--no-ssl", "--quiet", ...args];
 };
-const mc = ({ own }: Place, ...args: readonly string[]) => ["mc", "--quiet", "--config-dir", own, ...args];
-const restic = ({ endpoint, bucket, own }: Place, ...args: readonly string[]) => {
-  return ["restic", "--quiet", "--cache-dir", own, "-r", `s3:${endpoint}/${bucket}`, ...args];
+const mc = ({ stateDir }: Locations, ...args: readonly string[]) => [
+  "mc",
+  "--quiet",
+  "--config-dir",
+  stateDir,
+  ...args,
+];
+const restic = ({ endpoint, bucket, stateDir }: Locations, ...args: readonly string[]) => {
+  return ["restic", "--quiet", "--cache-dir", stateDir, "-r", `s3:${endpoint}/${bucket}`, ...args];
 };
 
 const programs: readonly Program[] = [
@@ -190,10 +196,10 @@ test(`S3: programs upload and download ${fileCount} files and one of ${largeMiB}
 
   for (const program of programs)
     await t.test(program.name, async (sub) => {
-      if (!(await isThere(program.probe))) return sub.skip(`NOT RUN: ${program.name} is not installed`);
-      const [to, own] = [join(folder, program.name), join(folder, `${program.name}-own`)];
-      for (const each of [to, own]) mkdirSync(each);
-      const at = { endpoint, bucket: `from-${program.name}`, from, to, own };
+      if (!(await isInstalled(program.probe))) return sub.skip(`NOT RUN: ${program.name} is not installed`);
+      const [to, stateDir] = [join(folder, program.name), join(folder, `${program.name}-own`)];
+      for (const each of [to, stateDir]) mkdirSync(each);
+      const at = { endpoint, bucket: `from-${program.name}`, from, to, stateDir };
       const sent = runAll(program.up(at), environment);
       const victim = await killDuring(cluster, client, at.bucket, sent);
       await sent;
@@ -206,16 +212,16 @@ test(`S3: programs upload and download ${fileCount} files and one of ${largeMiB}
     });
 
   await t.test("of fifty create-only writes through three nodes, exactly one succeeds", async () => {
-    const ask = async (at: number, method: "PUT" | "GET", body: string, headers: Readonly<Record<string, string>>) => {
+    const send = async (at: number, method: "PUT" | "GET", body: string, headers: Readonly<Record<string, string>>) => {
       const [port = 0, url] = [ports[at % 3], "/all-files/locks/state"];
       const signed = signRequest({ method, url, body, headers, port, ...client.credentials, nowMs: Date.now() });
-      const answer = await request(`http://127.0.0.1:${port}${url}`, { method, headers: signed, body: body || null });
-      return { status: answer.statusCode, text: await answer.body.text() };
+      const response = await request(`http://127.0.0.1:${port}${url}`, { method, headers: signed, body: body || null });
+      return { status: response.statusCode, text: await response.body.text() };
     };
     const write = async (at: number): Promise<Invocation> => {
       const value = `writer ${at}`;
       const calledAt = performance.now();
-      const { status, text } = await ask(at, "PUT", value, { "if-none-match": "*" });
+      const { status, text } = await send(at, "PUT", value, { "if-none-match": "*" });
       assert.ok(status === 200 || status === 412, `${status} ${text}`);
       const result =
         status === 200 ? ({ type: "deposited", how: "created" } as const) : ({ type: "precondition-failed" } as const);
@@ -224,7 +230,7 @@ test(`S3: programs upload and download ${fileCount} files and one of ${largeMiB}
     };
     const read = async (at: number): Promise<Invocation> => {
       const calledAt = performance.now();
-      const { status, text: value } = await ask(at, "GET", "", {});
+      const { status, text: value } = await send(at, "GET", "", {});
       assert.equal(status, 200, value);
       const outcome = { returnedAt: performance.now(), result: { type: "found", value } as const };
       return { process: `reader ${at}`, name: "state", operation: { type: "retrieve" }, calledAt, outcome };
@@ -240,21 +246,22 @@ test(`S3: programs upload and download ${fileCount} files and one of ${largeMiB}
     ["pyarrow: every write and deletion by forked workers takes effect", forkedWorkers, "boto3, pyarrow"],
   ] as const)
     await t.test(title, async (sub) => {
-      if (!(await isThere(["python3", "-c", `import ${needed}`]))) return sub.skip(`NOT RUN: not installed: ${needed}`);
+      if (!(await isInstalled(["python3", "-c", `import ${needed}`])))
+        return sub.skip(`NOT RUN: not installed: ${needed}`);
       const bucket = `of-${needed.replace(", ", "-")}`;
       await run("python3", ["-c", program, endpoint, bucket], { env: environment, timeout: 5 * hangTimeoutMs });
     });
 
   await t.test("terraform: the state lock holds on every node, and the state survives a killed node", async (sub) => {
-    if (!(await isThere(["terraform", "version"]))) return sub.skip("NOT RUN: terraform is not installed");
-    const own = join(folder, "terraform");
-    mkdirSync(own);
-    writeFileSync(join(own, "main.tf"), waitingResource);
-    const gate = join(own, "gate");
+    if (!(await isInstalled(["terraform", "version"]))) return sub.skip("NOT RUN: terraform is not installed");
+    const stateDir = join(folder, "terraform");
+    mkdirSync(stateDir);
+    writeFileSync(join(stateDir, "main.tf"), waitingResource);
+    const gate = join(stateDir, "gate");
     await run("mkfifo", [gate]);
     const terraform = (at: number, ...args: readonly string[]) => {
       const env = { ...environment, AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${ports[at]}`, CHECKPOINT_DISABLE: "1" };
-      return run("terraform", [`-chdir=${own}`, ...args], { env, timeout: 5 * hangTimeoutMs });
+      return run("terraform", [`-chdir=${stateDir}`, ...args], { env, timeout: 5 * hangTimeoutMs });
     };
     await client.deposit("n1", "states/", "");
     await terraform(0, "init");
@@ -301,7 +308,7 @@ resource "terraform_data" "waiting" {
 }
 `;
 
-async function isThere([command = "", ...args]: readonly string[]): Promise<boolean> {
+async function isInstalled([command = "", ...args]: readonly string[]): Promise<boolean> {
   return run(command, args).then(
     () => true,
     () => false,

@@ -18,7 +18,7 @@ import { lostReplicaCount, SmallFiles } from "../support/small-files.ts";
 const nodeIds = ["n1", "n2", "n3"] as const;
 
 /** Kills n2, damages its disk and restarts it. It must then serve every file and repair its disk. */
-async function strike(cluster: Cluster, files: SmallFiles, act: (dataDir: string) => Promise<void> | void) {
+async function damageAndRestart(cluster: Cluster, files: SmallFiles, act: (dataDir: string) => Promise<void> | void) {
   const member = cluster.node("n2");
   await member.kill();
   await act(member.dataDir);
@@ -61,7 +61,7 @@ test("Small files: whatever part of a segment is damaged, no wrong bytes are ser
 
   await t.test("a segment is deleted by hand while its node is down", async () => {
     const segment = await fillSegment();
-    await strike(cluster, files, () => rmSync(segment));
+    await damageAndRestart(cluster, files, () => rmSync(segment));
     assert.ok((await lostReplicaCount(cluster, "n2")) > 0, "n2 reports lost replicas");
   });
 
@@ -74,19 +74,19 @@ test("Small files: whatever part of a segment is damaged, no wrong bytes are ser
 
   await t.test("the index is deleted: nothing is lost, and removed blobs reappear only briefly", async () => {
     await again();
-    await strike(cluster, files, (dataDir) => rmSync(segmentIndexOf(dataDir), { recursive: true }));
+    await damageAndRestart(cluster, files, (dataDir) => rmSync(segmentIndexOf(dataDir), { recursive: true }));
     assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
   await t.test("the index's CURRENT file is deleted: nothing is lost", async () => {
     await again();
-    await strike(cluster, files, (dataDir) => rmSync(join(segmentIndexOf(dataDir), "CURRENT")));
+    await damageAndRestart(cluster, files, (dataDir) => rmSync(join(segmentIndexOf(dataDir), "CURRENT")));
     assert.equal(await lostReplicaCount(cluster, "n2"), 0);
   });
 
   await t.test("bits are flipped in the index", async (sub) => {
     await again();
-    await strike(cluster, files, (dataDir) => {
+    await damageAndRestart(cluster, files, (dataDir) => {
       const flipped = flipBits(levelDbFiles(segmentIndexOf(dataDir)), 3, seededRandom(1));
       for (const where of flipped) sub.diagnostic(where.slice(dataDir.length));
     });
@@ -94,7 +94,7 @@ test("Small files: whatever part of a segment is damaged, no wrong bytes are ser
 
   await t.test("one bit is flipped in each part of a replica: header, data, checksums", async () => {
     await again();
-    await strike(cluster, files, async (dataDir) => {
+    await damageAndRestart(cluster, files, async (dataDir) => {
       const replicas = (await replicasIn(dataDir)).filter(({ sizeBytes }) => sizeBytes > 2);
       const parts = [3, 9, 14, 20, 40, 66, 71, 78, 81, 86, 98, 110, 126, 128, -1, -4, -5];
       for (const [at, part] of parts.entries()) {
@@ -108,15 +108,16 @@ test("Small files: whatever part of a segment is damaged, no wrong bytes are ser
 
   await t.test("one bit is flipped in the first kilobyte of each segment, at a different offset in each", async () => {
     await again();
-    const places = [0, 520, 9, 30, 42, 540, 20, 1000];
-    await strike(cluster, files, async (dataDir) => {
-      for (const [at, path] of (await segmentsIn(dataDir)).entries()) damage(path, places[at % places.length] ?? 0, 4);
+    const offsets = [0, 520, 9, 30, 42, 540, 20, 1000];
+    await damageAndRestart(cluster, files, async (dataDir) => {
+      for (const [at, path] of (await segmentsIn(dataDir)).entries())
+        damage(path, offsets[at % offsets.length] ?? 0, 4);
     });
   });
 
   await t.test("the whole first kilobyte of a segment is damaged", async () => {
     await again();
-    await strike(cluster, files, async (dataDir) => {
+    await damageAndRestart(cluster, files, async (dataDir) => {
       const paths = await segmentsIn(dataDir);
       const path = paths[Math.floor(paths.length / 2)] ?? assert.fail("n2 has no segment");
       for (let at = 0; at < 1024; at += 7) damage(path, at);

@@ -13,7 +13,7 @@ const files = 10_000;
 /** Each catalog chunk takes at least twice this long, so that the receiver can be killed mid-transfer. */
 const delayMs = 150;
 /** A dead node refuses connections immediately, so polling it without a pause would starve the other tasks. */
-const askEveryMs = 10;
+const pollIntervalMs = 10;
 
 test("A node that is killed while receiving a snapshot starts over, completes it, and never serves a partial catalog", async (t) => {
   const owner = newOwner();
@@ -50,12 +50,12 @@ test("A node that is killed while receiving a snapshot starts over, completes it
   const before = load.acknowledged.size;
   await cluster.eventually("deposits continue", async () => (load.acknowledged.size > before + 5 ? true : undefined));
   await load.stop();
-  const answers = await served.stop();
+  const responses = await served.stop();
   t.diagnostic(
-    `${load.acknowledged.size} deposits acknowledged; responses during the transfer: ${JSON.stringify(answers)}`,
+    `${load.acknowledged.size} deposits acknowledged; responses during the transfer: ${JSON.stringify(responses)}`,
   );
-  assert.deepEqual(answers.wrong, []);
-  assert.ok(answers.right > 0 && answers.refused > 0, JSON.stringify(answers));
+  assert.deepEqual(responses.wrong, []);
+  assert.ok(responses.right > 0 && responses.refused > 0, JSON.stringify(responses));
   assert.equal(catalogsOf(newcomer).length, 1);
   assert.deepEqual(await load.lostFrom(newcomer.id), []);
 });
@@ -63,35 +63,35 @@ test("A node that is killed while receiving a snapshot starts over, completes it
 /** Polls a node for data that was in the catalog before it joined. It must return complete data or refuse. */
 function watchOwner(cluster: Cluster, owner: ReturnType<typeof newOwner>, { id }: ClusterMember) {
   const client = cluster.clientOf(owner);
-  const answers = { right: 0, refused: 0, wrong: [] as string[] };
+  const responses = { right: 0, refused: 0, wrong: [] as string[] };
   let isStopped = false;
-  const ask = async (number: number): Promise<void> => {
+  const poll = async (number: number): Promise<void> => {
     const replies = await Promise.all([
       client.send(id, "GET", "/v1/clients/me"),
       client.record(id, filledName(number)),
     ]).catch(() => undefined);
     for (const reply of replies ?? []) {
-      if (reply.status === 503) answers.refused++;
-      else if (reply.status === 200 && isWhole(reply.json())) answers.right++;
-      else answers.wrong.push(`${reply.status} ${reply.bytes.toString()}`);
+      if (reply.status === 503) responses.refused++;
+      else if (reply.status === 200 && isComplete(reply.json())) responses.right++;
+      else responses.wrong.push(`${reply.status} ${reply.bytes.toString()}`);
     }
   };
   const running = (async () => {
     for (let number = 1; !isStopped; number = (number * 7) % files || 1) {
-      await ask(number);
-      await delay(askEveryMs);
+      await poll(number);
+      await delay(pollIntervalMs);
     }
   })();
   return {
     async stop() {
       isStopped = true;
       await running;
-      return answers;
+      return responses;
     },
   };
 }
 
-function isWhole(body: unknown): boolean {
+function isComplete(body: unknown): boolean {
   const { files: counted } = body as { readonly files?: number };
   return counted === undefined || counted === files;
 }

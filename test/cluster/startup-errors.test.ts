@@ -29,7 +29,7 @@ async function nodesIn(folder: string, count: number): Promise<readonly ClusterN
   });
 }
 
-function assertClear({ code, stderr }: StartupFailure, ...parts: readonly (string | RegExp)[]): void {
+function assertStartupError({ code, stderr }: StartupFailure, ...parts: readonly (string | RegExp)[]): void {
   assert.equal(code, 1, stderr);
   assert.equal(stderr.split("\n").length, 1, `expected one line, got: ${stderr}`);
   assert.match(stderr, /^deposito: /);
@@ -53,9 +53,9 @@ async function occupy(t: TestContext, port: number): Promise<void> {
   t.after(() => server.close());
 }
 
-async function until(what: string, ask: () => boolean | Promise<boolean>): Promise<void> {
+async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<void> {
   const giveUpAt = performance.now() + hangTimeoutMs;
-  while (!(await ask())) {
+  while (!(await isMet())) {
     if (performance.now() > giveUpAt) throw new Error(`timed out waiting until ${what}`);
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
@@ -83,14 +83,14 @@ describe("Startup errors: one line with the reason, and exit code 1", () => {
     writeFileSync(configFile, JSON.stringify(wrong));
     const refusal = await startupFailureOf(t, { id: "n1", configFile, environment: {} });
     const paths = ["cluster", "secret", "adminToken", "defaultReplicas", "colour", "limits.uploadIdleMs"];
-    assertClear(refusal, ...paths.map((path) => `${path}: `), "nodes[1].role: ", "nodes[1].api.port: ");
+    assertStartupError(refusal, ...paths.map((path) => `${path}: `), "nodes[1].role: ", "nodes[1].api.port: ");
     assert.ok(!refusal.stderr.includes("short"), "the secret is not echoed");
   });
 
   test("a node id that is not in the configuration: the error lists the configured ids", async (t) => {
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, await nodesIn(folder, 3), secrets);
-    assertClear(await startupFailureOf(t, { id: "n4", configFile, environment: {} }), "n1, n2, n3");
+    assertStartupError(await startupFailureOf(t, { id: "n4", configFile, environment: {} }), "n1, n2, n3");
   });
 
   test("a data directory that holds unrelated files: nothing in it is changed", async (t) => {
@@ -101,7 +101,7 @@ describe("Startup errors: one line with the reason, and exit code 1", () => {
     writeFileSync(script, "");
     const paths = [join(folder, "n1"), join(script, ".."), script];
     for (const path of paths) chmodSync(path, 0o755);
-    assertClear(
+    assertStartupError(
       await startupFailureOf(t, { id: "n1", configFile, environment: {} }),
       "contains bin but no hard-state file",
     );
@@ -118,7 +118,7 @@ describe("Startup errors: one line with the reason, and exit code 1", () => {
       const port = nodes[0]?.[kind].port ?? 0;
       await occupy(t, port);
       const configFile = writeConfig(folder, nodes, secrets);
-      assertClear(await startupFailureOf(t, { id: "n1", configFile, environment: {} }), String(port), "in use");
+      assertStartupError(await startupFailureOf(t, { id: "n1", configFile, environment: {} }), String(port), "in use");
       // Otherwise a node started on the wrong machine would claim the directory and lock out the right one.
       if (kind === "api") assert.ok(!existsSync(join(folder, "n1", "hard-state")), "the directory must not be claimed");
     });
@@ -128,7 +128,10 @@ describe("Startup errors: one line with the reason, and exit code 1", () => {
     const seed = (await startCluster(t, { nodes: 1, config: { defaultReplicas: 1 } })).node("n1").node;
     const folder = temporaryFolder(t);
     const configFile = writeConfig(folder, [seed, ...(await nodesIn(folder, 2)).slice(1)], secrets);
-    assertClear(await startupFailureOf(t, { id: "n2", configFile, environment: {} }), "is the cluster secret the same");
+    assertStartupError(
+      await startupFailureOf(t, { id: "n2", configFile, environment: {} }),
+      "is the cluster secret the same",
+    );
   });
 
   test("SIGTERM while waiting for the other seeds: the node exits with 0 and can be started again", async (t) => {
@@ -163,13 +166,13 @@ test("A single node", async (t) => {
       const { pid } = cluster.node("n1");
       const environment = { ...cluster.secrets };
       const refusal = await startupFailureOf(sub, { id: "n1", configFile: cluster.configFile, environment });
-      assertClear(refusal, "in use by another process: stop that process first");
+      assertStartupError(refusal, "in use by another process: stop that process first");
       const folder = temporaryFolder(sub);
       const [elsewhere] = await nodesIn(folder, 1);
       assert.ok(elsewhere !== undefined);
       for (const id of ["n1", "n9"]) {
         const configFile = writeConfig(folder, [{ ...elsewhere, id, dataDir: node.dataDir }], cluster.secrets);
-        assertClear(await startupFailureOf(sub, { id, configFile, environment }), node.dataDir);
+        assertStartupError(await startupFailureOf(sub, { id, configFile, environment }), node.dataDir);
       }
       assert.equal((await client.deposit("n1", "g", "still here")).status, 201);
       assert.equal(cluster.node("n1").pid, pid);
@@ -179,7 +182,7 @@ test("A single node", async (t) => {
   await t.test("another node cannot use its data directory, which stays unchanged", async (sub) => {
     assert.deepEqual(await cluster.node("n1").stop(), { code: 0, signal: null, forced: false });
     const configFile = writeConfig(temporaryFolder(sub), [{ ...node, id: "n2" }], cluster.secrets);
-    assertClear(await startupFailureOf(sub, { id: "n2", configFile, environment: {} }), node.dataDir, "n1");
+    assertStartupError(await startupFailureOf(sub, { id: "n2", configFile, environment: {} }), node.dataDir, "n1");
     await cluster.start();
     assert.equal((await client.retrieve("n1", "g")).bytes.toString(), "still here");
   });
@@ -248,7 +251,7 @@ describe("A node in a cluster of three", () => {
       for (const { api } of emptied) assert.equal((await readiness(api)).ready, false);
       cluster.node("n1").start();
       for (const member of emptied) {
-        assertClear({ ...(await member.exited), stderr: member.stderr }, member.id);
+        assertStartupError({ ...(await member.exited), stderr: member.stderr }, member.id);
       }
       const reply = await client.deposit("n1", "lacking", "no majority");
       assert.equal(reply.slug, "no-quorum");
@@ -295,15 +298,15 @@ describe("SIGTERM under load", () => {
     const follower = cluster.members.find((member) => member !== leader) ?? cluster.node(0);
 
     const opened = Promise.withResolvers<void>();
-    const asked = Promise.withResolvers<void>();
-    const slow = client.deposit(follower.id, "slow", slowBody(opened, asked.promise), { replicas: 3 });
+    const sendRest = Promise.withResolvers<void>();
+    const slow = client.deposit(follower.id, "slow", slowBody(opened, sendRest.promise), { replicas: 3 });
     await opened.promise;
     await until("the node has started to stage the upload", async () =>
       cluster.members.some(({ dataDir }) => stagesIn(dataDir).some(({ sizeBytes }) => sizeBytes > 100_000)),
     );
     const ending = follower.stop();
     await until("the node accepts no new connections", async () => !(await listening(follower.node.api.port)));
-    asked.resolve();
+    sendRest.resolve();
     const reply = await slow;
     assert.equal(reply.status, 201, reply.bytes.toString());
     assert.equal((await ending).code, 0);

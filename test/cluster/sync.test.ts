@@ -22,24 +22,24 @@ test("Sync: every file arrives in both directions although a node is killed midw
     cluster.members.map(({ api }) => api),
     credentials,
   );
-  for (const [way, victim] of [
+  for (const [direction, victim] of [
     [["./here", "x/"], "n1"],
     [["x/", "./back"], "n2"],
   ] as const) {
-    const child = spawn(process.execPath, [bundled("main"), "sync", ...way], {
+    const child = spawn(process.execPath, [bundled("main"), "sync", ...direction], {
       cwd: folder,
       env: { ...process.env, ...environment },
       stdio: ["ignore", "pipe", "pipe"],
     });
     t.after(() => child.kill("SIGKILL"));
     const ended = once(child, "exit");
-    const said = child.stderr.toArray();
+    const stderrChunks = child.stderr.toArray();
     let lines = 0;
     for await (const _ of createInterface(child.stdout)) if (++lines === count / 4) await cluster.node(victim).kill();
     const [code] = (await ended) as [number];
     // The command reports the files that failed, and running it again copies them.
-    const again = code === 0 ? undefined : await runDeposito(["sync", ...way], environment, { folder });
-    assert.equal(again?.code ?? code, 0, `${Buffer.concat(await said).toString()}\n${again?.stderr}`);
+    const again = code === 0 ? undefined : await runDeposito(["sync", ...direction], environment, { folder });
+    assert.equal(again?.code ?? code, 0, `${Buffer.concat(await stderrChunks).toString()}\n${again?.stderr}`);
     await cluster.node(victim).restart();
     await cluster.waitForLeader();
   }

@@ -14,7 +14,7 @@ import type { CertificateFiles } from "../../node/config/certificate.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { testTimings } from "../support/cluster-options.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { type Ran, runDeposito } from "../support/run-deposito.ts";
+import { type CommandResult, runDeposito } from "../support/run-deposito.ts";
 import { serve, temporaryFolder } from "../support/serve.ts";
 
 /** Starts three nodes that share one TLS certificate, and whose listen addresses differ from their advertised ones. */
@@ -52,7 +52,7 @@ async function startSecured(t: TestContext) {
   const secrets = newSecrets();
   for (const { id } of nodes) serve(t, { id, configFile, environment: { ...secrets } });
   const profiles = { DEPOSITO_PROFILES: join(folder, "profiles.json") };
-  const run = (...args: string[]): Promise<Ran> => runDeposito(args, profiles, { folder });
+  const run = (...args: string[]): Promise<CommandResult> => runDeposito(args, profiles, { folder });
   const endpoints = nodes.map(({ api }) => `https://localhost:${api.port}`);
   return { folder, configFile, secrets, authority, use, endpoints, run, s3Port: port(6)(0) };
 }
@@ -75,8 +75,8 @@ async function serialAt(endpoint: string): Promise<string> {
   });
 }
 
-async function renewed(endpoints: readonly string[], former: string): Promise<void> {
-  for (const endpoint of endpoints) while ((await serialAt(endpoint)) === former) await delay(50);
+async function renewed(endpoints: readonly string[], previousSerial: string): Promise<void> {
+  for (const endpoint of endpoints) while ((await serialAt(endpoint)) === previousSerial) await delay(50);
 }
 
 test("TLS: curl, the library and the command line work with a private CA, also across a certificate renewal", {
@@ -127,7 +127,7 @@ test("TLS: curl, the library and the command line work with a private CA, also a
   const backup = ["backup", "--config", configFile, "--node", "n2", "--out", join(folder, "a.backup")];
   assert.match((await runDeposito(backup, { ...secrets })).stdout, /read back and verified/);
 
-  const former = await serialAt(first);
+  const previousSerial = await serialAt(first);
   let isRenewed = false;
   const load = Array.from({ length: 4 }, async (_, writer) => {
     for (let count = 0; !isRenewed; count++) {
@@ -136,7 +136,7 @@ test("TLS: curl, the library and the command line work with a private CA, also a
     }
   });
   use(authority.issue());
-  await Promise.all([renewed(endpoints, former).finally(() => (isRenewed = true)), ...load]);
+  await Promise.all([renewed(endpoints, previousSerial).finally(() => (isRenewed = true)), ...load]);
 
   const wrong = [
     [{ days: -1 }, /its certificate has expired/],

@@ -37,7 +37,7 @@ async function waitStaged(cluster: Cluster, node: string, sizeBytes: number): Pr
 }
 
 /** Waits until no disk has a stage, or a blob with this digest. */
-async function assertNoLitter(cluster: Cluster, sha256: string): Promise<void> {
+async function assertNoLeftovers(cluster: Cluster, sha256: string): Promise<void> {
   await cluster.eventually(
     "nothing of the upload is left",
     async () => {
@@ -58,8 +58,8 @@ test("A node is killed while a deposit is in flight", async (t) => {
   for (const tenth of [5, 10]) {
     await t.test(`a holder killed after ${tenth} tenths of 20 MiB: the deposit succeeds`, async () => {
       const [coordinator, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];
-      const [name, own] = [`tenth/${tenth}`, Buffer.concat([Buffer.from(`${tenth}`), bytes])];
-      const body = tenths(own, tenth, async () => {
+      const [name, content] = [`tenth/${tenth}`, Buffer.concat([Buffer.from(`${tenth}`), bytes])];
+      const body = tenths(content, tenth, async () => {
         await waitStaged(cluster, victim, (tenth - 1) * 2 * MiB);
         await cluster.node(victim).kill();
       });
@@ -69,19 +69,19 @@ test("A node is killed while a deposit is in flight", async (t) => {
       await cluster.waitConnected();
       assert.equal(reply.status, 201, reply.bytes.toString());
       assert.ok(presentOf(reply.record).length >= 2, JSON.stringify(reply.record.placement));
-      assert.equal(reply.record.sha256, sha256Of(own));
-      deposited.set(name, own);
+      assert.equal(reply.record.sha256, sha256Of(content));
+      deposited.set(name, content);
     });
   }
 
   await t.test("all those files are fully replicated afterwards", async () => {
     await cluster.waitFullyReplicated();
     const onDisk = await cluster.allReplicasOnDisk();
-    for (const [name, own] of deposited) {
-      const isThere = (node: string) =>
-        onDisk.get(node)?.some(({ sha256, intact }) => intact && sha256 === sha256Of(own)) === true;
-      assert.deepEqual(nodeIds.filter(isThere), nodeIds, name);
-      assert.equal(sha256Of((await client.retrieve("n1", name)).bytes), sha256Of(own));
+    for (const [name, content] of deposited) {
+      const hasReplica = (node: string) =>
+        onDisk.get(node)?.some(({ sha256, intact }) => intact && sha256 === sha256Of(content)) === true;
+      assert.deepEqual(nodeIds.filter(hasReplica), nodeIds, name);
+      assert.equal(sha256Of((await client.retrieve("n1", name)).bytes), sha256Of(content));
       await client.remove("n1", name);
     }
   });
@@ -100,7 +100,7 @@ test("A node is killed while a deposit is in flight", async (t) => {
       assert.deepEqual(((await client.list(other, { prefix: "door" })).json() as { records: unknown[] }).records, []);
       coordinator.start();
       await cluster.waitReady();
-      await assertNoLitter(cluster, sha256Of(bytes));
+      await assertNoLeftovers(cluster, sha256Of(bytes));
       assert.equal((await client.deposit(other, "door", bytes, { replicas: 3 })).status, 201);
       await client.remove(other, "door");
     },
@@ -117,18 +117,18 @@ test("A node is killed while a deposit is in flight", async (t) => {
       for (let round = 0; round < 3; round++) {
         const coordinator = nodeIds[round % 3] ?? "n1";
         const other = nodeIds[(round + 1) % 3] ?? "n1";
-        const [name, own] = [`retry/${round}`, randomBytes(20_000)];
-        const lost = client.deposit(coordinator, name, own, { replicas: 3 }).catch(() => undefined);
+        const [name, content] = [`retry/${round}`, randomBytes(20_000)];
+        const lost = client.deposit(coordinator, name, content, { replicas: 3 }).catch(() => undefined);
         // Kill at points from the first byte to a little after the usual response time.
         await new Promise((resolve) => setTimeout(resolve, (round / 2) * usualMs));
         await cluster.node(coordinator).kill();
-        const answer = await lost;
+        const response = await lost;
         await cluster.waitForLeader();
-        const again = await client.deposit(other, name, own, { replicas: 3 });
+        const again = await client.deposit(other, name, content, { replicas: 3 });
         assert.ok([200, 201].includes(again.status), again.bytes.toString());
-        assert.match(again.record.outcome ?? "", answer === undefined ? /^(created|unchanged)$/ : /^unchanged$/);
-        outcomes.push(`${answer?.status ?? "lost"} → ${again.record.outcome}`);
-        assert.ok((await client.retrieve(other, name)).bytes.equals(own));
+        assert.match(again.record.outcome ?? "", response === undefined ? /^(created|unchanged)$/ : /^unchanged$/);
+        outcomes.push(`${response?.status ?? "lost"} → ${again.record.outcome}`);
+        assert.ok((await client.retrieve(other, name)).bytes.equals(content));
         cluster.node(coordinator).start();
         await cluster.waitReady();
       }
@@ -160,10 +160,10 @@ test("Uploads and downloads on a healthy cluster", async (t) => {
       };
       await client.deposit("n2", "warm", bytes, { replicas: 3 });
       await Promise.all([0, 1, 2, 3].map(upload));
-      await assertNoLitter(cluster, sha256Of(randomBytes(1)));
+      await assertNoLeftovers(cluster, sha256Of(randomBytes(1)));
       const before = new Map(nodeIds.map((node) => [node, descriptorsOf(pidOf(node))]));
       for (let round = 0; round < 2; round++) await Promise.all([0, 1, 2, 3].map((index) => upload(4 * round + index)));
-      await assertNoLitter(cluster, sha256Of(randomBytes(1)));
+      await assertNoLeftovers(cluster, sha256Of(randomBytes(1)));
       await cluster.eventually(
         "no node has more descriptors open than before",
         async () => (nodeIds.every((node) => descriptorsOf(pidOf(node)) <= (before.get(node) ?? 0)) ? true : undefined),
@@ -244,14 +244,14 @@ test("Uploads and downloads on a healthy cluster", async (t) => {
         });
         assert.equal(statusCode, 200);
         const parts: Buffer[] = [];
-        let [received, isStricken] = [0, false];
+        let [received, isFaultInjected] = [0, false];
         for await (const part of body as AsyncIterable<Buffer>) {
           parts.push(part);
           received += part.length;
-          if (received < 8 * MiB || isStricken) continue;
+          if (received < 8 * MiB || isFaultInjected) continue;
           other.start();
           await cluster.waitReady();
-          isStricken = true;
+          isFaultInjected = true;
           if (how === "kill") await source.kill();
           else source.pause();
         }
@@ -316,7 +316,7 @@ async function* repeat(block: Buffer, sizeBytes: number): AsyncGenerator<Buffer>
 
 /** Deposits as curl does for large bodies: waits for 100 Continue before sending the body. */
 async function expectContinue(cluster: Cluster, client: ApiClient, node: string, name: string, bytes: Buffer) {
-  const asked = httpRequest(`${cluster.node(node).api}/v1/files/${name}`, {
+  const outgoing = httpRequest(`${cluster.node(node).api}/v1/files/${name}`, {
     method: "PUT",
     headers: {
       authorization: basicAuth(client.credentials),
@@ -326,15 +326,15 @@ async function expectContinue(cluster: Cluster, client: ApiClient, node: string,
     },
   });
   let continued = false;
-  asked.on("continue", () => {
+  outgoing.on("continue", () => {
     continued = true;
-    asked.end(bytes);
+    outgoing.end(bytes);
   });
-  asked.flushHeaders();
-  const [answer] = await once(asked, "response");
+  outgoing.flushHeaders();
+  const [response] = await once(outgoing, "response");
   const parts: Buffer[] = [];
-  for await (const part of answer as AsyncIterable<Buffer>) parts.push(part);
-  asked.destroy();
+  for await (const part of response as AsyncIterable<Buffer>) parts.push(part);
+  outgoing.destroy();
   const record = JSON.parse(Buffer.concat(parts).toString()) as RecordBody;
-  return { continued, status: (answer as { readonly statusCode: number }).statusCode, record };
+  return { continued, status: (response as { readonly statusCode: number }).statusCode, record };
 }

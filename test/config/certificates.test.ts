@@ -30,8 +30,8 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
 
   /** Opens the TLS port of a starting node, which answers every request. Tests replace its certificate files. */
   async function serving(t: TestContext, first = issue()) {
-    const place = mkdtempSync(join(folder, "node-"));
-    const files = { certificate: join(place, "fullchain.pem"), key: join(place, "privkey.pem") };
+    const directory = mkdtempSync(join(folder, "node-"));
+    const files = { certificate: join(directory, "fullchain.pem"), key: join(directory, "privkey.pem") };
     copyFileSync(first.certificate, files.certificate);
     copyFileSync(first.key, files.key);
     const { logger, messages } = recordingLogger("warn");
@@ -46,48 +46,56 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       registration: "open",
       limits: { maxFileBytes: 1, uploadIdleMs: 1000 },
     } as const;
-    const room = { self, config, metrics: createMetrics(), logger, clock, limits: defaultApiLimits, certificate };
+    const baseOptions = {
+      self,
+      config,
+      metrics: createMetrics(),
+      logger,
+      clock,
+      limits: defaultApiLimits,
+      certificate,
+    };
     const options = {
-      ...room,
+      ...baseOptions,
       onFatal: (error: unknown) => assert.fail(String(error)),
       reasons: () => ["it is a test"],
     };
     const close = await systemNetwork.openStartupServer({ host: "127.0.0.1", port }, options);
     t.after(() => close(0));
     /** Sends a request that must succeed, and returns the serial number of the server's certificate. */
-    const ask = async (more: RequestOptions = {}): Promise<string> => {
+    const fetchSerial = async (more: RequestOptions = {}): Promise<string> => {
       const ca = readFileSync(authority?.caFile ?? "");
       const sent = request({ host: "localhost", port, path: "/livez", ca, agent: false, ...more }).end();
-      const [answer] = (await once(sent, "response")) as [IncomingMessage];
-      const { serialNumber } = (answer.socket as TLSSocket).getPeerCertificate();
-      assert.equal(answer.statusCode, 200);
-      await text(answer);
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
+      const { serialNumber } = (response.socket as TLSSocket).getPeerCertificate();
+      assert.equal(response.statusCode, 200);
+      await text(response);
       return serialNumber;
     };
-    return { files, certificate, said: messages, port, close, ask, clock };
+    return { files, certificate, messages, port, close, fetchSerial, clock };
   }
 
   test("a client that trusts only the root CA can connect, because the chain is sent", async (t) => {
-    const { ask } = await serving(t);
-    assert.match(await ask(), /^[0-9A-F]+$/);
+    const { fetchSerial } = await serving(t);
+    assert.match(await fetchSerial(), /^[0-9A-F]+$/);
   });
 
   test("renewed files take effect whether overwritten, renamed or symlinked, and open connections keep their certificate", async (t) => {
-    const { files, certificate, ask, said } = await serving(t);
+    const { files, certificate, fetchSerial, messages } = await serving(t);
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
     t.after(() => agent.destroy());
-    const first = await ask({ agent });
+    const first = await fetchSerial({ agent });
     const written = issue();
     writeFileSync(files.certificate, readFileSync(written.certificate));
     writeFileSync(files.key, readFileSync(written.key));
     certificate.reload();
-    const second = await ask();
+    const second = await fetchSerial();
     assert.notEqual(second, first);
     const renamed = issue();
     renameSync(renamed.certificate, files.certificate);
     renameSync(renamed.key, files.key);
     certificate.reload();
-    const third = await ask();
+    const third = await fetchSerial();
     assert.notEqual(third, second);
     const linked = issue();
     for (const name of ["certificate", "key"] as const) {
@@ -95,42 +103,42 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       renameSync(`${files[name]}.new`, files[name]);
     }
     certificate.reload();
-    assert.notEqual(await ask(), third);
-    assert.equal(await ask({ agent }), first);
-    assert.deepEqual(said, []);
+    assert.notEqual(await fetchSerial(), third);
+    assert.equal(await fetchSerial({ agent }), first);
+    assert.deepEqual(messages, []);
   });
 
   test("a half-written or mismatched pair is ignored, and logged once", async (t) => {
-    const { files, certificate, ask, said } = await serving(t);
-    const first = await ask();
+    const { files, certificate, fetchSerial, messages } = await serving(t);
+    const first = await fetchSerial();
     const next = issue();
     writeFileSync(files.certificate, readFileSync(next.certificate).subarray(0, 300));
     certificate.reload();
     certificate.reload();
-    assert.equal(said.length, 1);
+    assert.equal(messages.length, 1);
     assert.match(
-      said[0] ?? "",
+      messages[0] ?? "",
       /^keeping the previous certificate, .*fullchain\.pem contains no complete PEM certificate/,
     );
     copyFileSync(next.certificate, files.certificate);
     certificate.reload();
-    assert.match(said[1] ?? "", /privkey\.pem does not match the certificate in .*fullchain\.pem/);
-    assert.equal(await ask(), first);
+    assert.match(messages[1] ?? "", /privkey\.pem does not match the certificate in .*fullchain\.pem/);
+    assert.equal(await fetchSerial(), first);
     copyFileSync(next.key, files.key);
     certificate.reload();
-    assert.notEqual(await ask(), first);
-    assert.equal(said.length, 2);
+    assert.notEqual(await fetchSerial(), first);
+    assert.equal(messages.length, 2);
   });
 
   test("no request fails while certificates are renewed under load", async (t) => {
-    const { files, certificate, ask } = await serving(t);
+    const { files, certificate, fetchSerial } = await serving(t);
     const pairs = [issue(), issue()].map((pair) => [readFileSync(pair.certificate), readFileSync(pair.key)] as const);
     const agent = new Agent({ keepAlive: true });
     t.after(() => agent.destroy());
-    const met = new Set([await ask()]);
+    const serials = new Set([await fetchSerial()]);
     let renewals = 0;
     const client = async (options: RequestOptions): Promise<void> => {
-      while (renewals < 10) met.add(await ask(options));
+      while (renewals < 10) serials.add(await fetchSerial(options));
     };
     const clients = [{}, {}, {}, { agent }, { agent }].map(client);
     while (renewals < 10) {
@@ -138,11 +146,11 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       writeFileSync(files.certificate, cert);
       writeFileSync(files.key, key);
       certificate.reload();
-      met.add(await ask());
+      serials.add(await fetchSerial());
       renewals++;
     }
     await Promise.all(clients);
-    assert.equal(met.size, 3);
+    assert.equal(serials.size, 3);
   });
 
   test("the node polls its certificate files", async (t) => {
@@ -161,14 +169,14 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
     [6, 4, 5],
   ] as const)
     test(`a ${days}-day certificate logs a warning after ${lateDays} days but not after ${quietDays}, once a day`, async (t) => {
-      const { said, clock, certificate } = await serving(t, issue(days));
-      const lookAfter = (passedDays: number): number => {
+      const { messages, clock, certificate } = await serving(t, issue(days));
+      const warningsAfter = (passedDays: number): number => {
         clock.wallMs = () => Date.now() + passedDays * 86_400_000;
         certificate.reload();
-        return said.length;
+        return messages.length;
       };
-      assert.deepEqual([quietDays, lateDays, lateDays].map(lookAfter), [0, 1, 1]);
-      assert.match(said[0] ?? "", /fullchain\.pem expires at .*: renew it/);
+      assert.deepEqual([quietDays, lateDays, lateDays].map(warningsAfter), [0, 1, 1]);
+      assert.match(messages[0] ?? "", /fullchain\.pem expires at .*: renew it/);
       const metrics = createMetrics();
       registerCertificateMetrics(metrics, certificate);
       assert.ok((await metrics.metrics()).includes(`deposito_tls_certificate_lifetime_seconds ${days * 86_400}\n`));
@@ -185,17 +193,17 @@ describe("Certificates", { skip: lacksOpenssl }, () => {
       const files = issue();
       for (const path of [files.certificate, files.key])
         writeFileSync(path, encode(readFileSync(path, "utf8").replaceAll("\n", "\r\n")));
-      assert.match(await (await serving(t, files)).ask(), /^[0-9A-F]+$/);
+      assert.match(await (await serving(t, files)).fetchSerial(), /^[0-9A-F]+$/);
       assert.equal(loadCaCertificates(files.certificate, {}, english)?.match(/BEGIN/g)?.length, 2);
     }
   });
 
   test("clients reject an expired certificate, and one for other names, with the cause", async (t) => {
     const expired = await serving(t, issue(-1));
-    await assert.rejects(expired.ask(), { code: "CERT_HAS_EXPIRED" });
-    assert.match(expired.said[0] ?? "", /expired at .*, so clients refuse this node/);
+    await assert.rejects(expired.fetchSerial(), { code: "CERT_HAS_EXPIRED" });
+    assert.match(expired.messages[0] ?? "", /expired at .*, so clients refuse this node/);
     const other = await serving(t, authority?.issue({ names: "DNS:n1.example.org" }));
-    await assert.rejects(other.ask(), { code: "ERR_TLS_CERT_ALTNAME_INVALID" });
+    await assert.rejects(other.fetchSerial(), { code: "ERR_TLS_CERT_ALTNAME_INVALID" });
   });
 
   test("a plain HTTP request is told to use HTTPS", async (t) => {

@@ -20,34 +20,34 @@ function failing(error: Error): CatalogStore {
 
 test("Damage guard: every read that hits damage reports it and still throws", async () => {
   const damage = new DepositoError("catalog-damaged", "a wrong checksum");
-  const told: unknown[] = [];
-  const catalog = withDamageGuard(failing(damage), (error) => told.push(error));
+  const reported: unknown[] = [];
+  const catalog = withDamageGuard(failing(damage), (error) => reported.push(error));
   const snapshot = await catalog.snapshot();
   assert.throws(() => catalog.get(key), damage);
   await assert.rejects(catalog.range(bounds), damage);
   assert.throws(() => snapshot.get(key), damage);
   await assert.rejects(snapshot.range(bounds), damage);
   await snapshot.close();
-  assert.deepEqual(told, [damage, damage, damage, damage]);
+  assert.deepEqual(reported, [damage, damage, damage, damage]);
 });
 
 test("Damage guard: a full disk is reported, also when opening a snapshot", async () => {
   const full = new DepositoError("storage-failed", "no space left on device");
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   const refusing = { ...failing(full), snapshot: () => Promise.reject(full) };
-  const catalog = withDamageGuard(refusing, (error) => told.push(error));
+  const catalog = withDamageGuard(refusing, (error) => reported.push(error));
   await assert.rejects(catalog.range(bounds), full);
   await assert.rejects(catalog.snapshot(), full);
-  assert.deepEqual(told, [full, full]);
+  assert.deepEqual(reported, [full, full]);
 });
 
 test("Damage guard: any other error is thrown but not reported", async () => {
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   const closed = new DepositoError("no-quorum", "closed");
-  const catalog = withDamageGuard(failing(closed), (error) => told.push(error));
+  const catalog = withDamageGuard(failing(closed), (error) => reported.push(error));
   assert.throws(() => catalog.get(key), closed);
   await assert.rejects(catalog.range(bounds), closed);
-  assert.deepEqual(told, []);
+  assert.deepEqual(reported, []);
 });
 
 test("Damage guard: reads and writes pass through", async () => {

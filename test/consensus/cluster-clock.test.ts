@@ -14,7 +14,7 @@ import { ReplicationGroup } from "./support/replication-group.ts";
 const yearMs = 365 * 86_400_000;
 
 /** The offset of the cluster clock from the clock of n1, given the other nodes' offsets from n1. */
-function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
+function clusterClockOffset(others: ReadonlyMap<NodeId, number | undefined>): number {
   const clock = new ManualClock();
   const gossipOf = (node: NodeId) => {
     const ahead = node === n1 ? 0 : others.get(node);
@@ -31,7 +31,7 @@ function aheadOf(others: ReadonlyMap<NodeId, number | undefined>): number {
 
 test("Rules: a leader whose clock is years ahead expires no file before the other nodes would", () => {
   assert.equal(
-    aheadOf(
+    clusterClockOffset(
       new Map([
         [n2, -yearMs],
         [n3, -yearMs + 5],
@@ -39,12 +39,12 @@ test("Rules: a leader whose clock is years ahead expires no file before the othe
     ),
     -yearMs + 5,
   );
-  assert.equal(aheadOf(new Map([[n2, -yearMs]])), -yearMs);
+  assert.equal(clusterClockOffset(new Map([[n2, -yearMs]])), -yearMs);
 });
 
 test("Rules: the leader's clock is used if one other clock is wrong, or the others are close or unreported", () => {
   assert.equal(
-    aheadOf(
+    clusterClockOffset(
       new Map([
         [n2, -yearMs],
         [n3, yearMs],
@@ -53,7 +53,7 @@ test("Rules: the leader's clock is used if one other clock is wrong, or the othe
     0,
   );
   assert.equal(
-    aheadOf(
+    clusterClockOffset(
       new Map([
         [n2, -900],
         [n3, -1000],
@@ -62,7 +62,7 @@ test("Rules: the leader's clock is used if one other clock is wrong, or the othe
     0,
   );
   assert.equal(
-    aheadOf(
+    clusterClockOffset(
       new Map([
         [n2, undefined],
         [n3, undefined],
@@ -70,22 +70,22 @@ test("Rules: the leader's clock is used if one other clock is wrong, or the othe
     ),
     0,
   );
-  assert.equal(aheadOf(new Map()), 0);
+  assert.equal(clusterClockOffset(new Map()), 0);
 });
 
 test("Rules: a clock that jumps years ahead is never used, not even before the next frame from a peer", () => {
   const clock = new ManualClock();
-  const rightMs = clock.wallMs();
+  const correctMs = clock.wallMs();
   const gossipOf = (node: NodeId) => {
-    const wallMs = node === n1 ? clock.wallMs() : rightMs;
+    const wallMs = node === n1 ? clock.wallMs() : correctMs;
     return { status: nodeStatus(node, { wallMs }), lastSeenWallMs: wallMs, alive: true };
   };
   const agreed = clusterClock({ cluster: { members: () => nodes(3).map((id) => ({ id })) as never }, gossipOf, clock });
-  assert.equal(agreed.wallMs(), rightMs);
-  clock.wallMs = () => rightMs + yearMs;
-  assert.equal(agreed.wallMs(), rightMs);
+  assert.equal(agreed.wallMs(), correctMs);
+  clock.wallMs = () => correctMs + yearMs;
+  assert.equal(agreed.wallMs(), correctMs);
   clock.advance(1000);
-  assert.equal(agreed.wallMs(), rightMs);
+  assert.equal(agreed.wallMs(), correctMs);
 });
 
 test("Clocks: with one node reporting no time and one clock 40 days behind, a new file gets the later time", async (t) => {

@@ -26,8 +26,8 @@ describe("replicated catalog: three nodes", () => {
     for (const { replicated } of group.nodes) {
       await group.until("the node is ready", () => replicated.readiness().ready);
       assert.deepEqual(replicated.readiness().reasons, []);
-      const lives = (members: readonly MemberInfo[]) => members.map(({ id, incarnation }) => [id, incarnation]);
-      assert.deepEqual(lives(replicated.roster().members), lives(group.founding.members));
+      const incarnations = (members: readonly MemberInfo[]) => members.map(({ id, incarnation }) => [id, incarnation]);
+      assert.deepEqual(incarnations(replicated.roster().members), incarnations(group.founding.members));
       assert.equal(replicated.totals().files, 0);
     }
     assert.match(await (group.nodes[0] as RunningNode).metrics.metrics(), /deposito_log_sync_seconds_count [1-9]/);
@@ -156,11 +156,11 @@ describe("replicated catalog: three nodes", () => {
     const before = await register(coordinator);
     await group.caughtUp(coordinator.id);
     await group.stop(down.id);
-    const meanwhile = await register(coordinator);
+    const missed = await register(coordinator);
     const back = await group.startNode(down.id);
     assert.ok(readClient(back.replicated.catalog, before));
     await back.replicated.barrier();
-    assert.ok(readClient(back.replicated.catalog, meanwhile));
+    assert.ok(readClient(back.replicated.catalog, missed));
   });
 
   test("no data is lost when all nodes are stopped and restarted together", async (t) => {
@@ -181,9 +181,9 @@ describe("replicated catalog: three nodes", () => {
     const leader = await group.leader();
     for (const { id } of others(group, leader.id)) group.disconnect(id);
     const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
-    const ends = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
+    const rejections = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
     await group.stop(leader.id);
-    await Promise.all(ends);
+    await Promise.all(rejections);
   });
 });
 

@@ -80,7 +80,7 @@ test("Console: batch actions on files and folders", async (t) => {
     await page.getByRole("button", { name: "Undo" }).click();
     await page.getByText("1 of 2 restored").waitFor();
     await page.getByRole("list", { name: "Not restored" }).getByText("docs/old/c.txt").waitFor();
-    for (const complaint of visitor.errors.splice(0)) assert.match(complaint, /status of 404/);
+    for (const error of visitor.errors.splice(0)) assert.match(error, /status of 404/);
   });
 
   await t.test("the version history shows moves and deletions", async () => {

@@ -17,7 +17,7 @@ test("Console: selection and batch actions", async (t) => {
   const remove = () =>
     runBatch(selectedEntries.value, { type: "remove", canUndo: false }, selectedEntries.value.length);
   /** Lists ten files and selects them all. */
-  const chooseTen = async () => {
+  const selectTen = async () => {
     page.files.clear();
     for (let at = 0; at < 10; at += 1) page.store("ann", `f${at}`, `${at}`);
     await readListing();
@@ -27,7 +27,7 @@ test("Console: selection and batch actions", async (t) => {
   await signInClient({ clientId: "ann", secret: page.secret });
 
   await t.test("a range selection always starts at the anchor, as with Shift", async () => {
-    await chooseTen();
+    await selectTen();
     const file = (at: number) => rows.value[at] as (typeof rows.value)[number];
     moveCursor(file(4));
     selectRangeTo(file(6));
@@ -39,7 +39,7 @@ test("Console: selection and batch actions", async (t) => {
   await t.test(
     "deletion skips files replaced since they were selected, and tolerates files that are already deleted",
     async () => {
-      await chooseTen();
+      await selectTen();
       page.store("ann", "f3", "another");
       page.files.delete("ann f5");
       await remove();
@@ -69,9 +69,9 @@ test("Console: selection and batch actions", async (t) => {
   await t.test(
     "an error that affects all files stops the batch, is reported, and leaves the rest selected",
     async () => {
-      await chooseTen();
-      let asked = 0;
-      page.refuses = (method) => method === "DELETE" && ++asked > 4;
+      await selectTen();
+      let deleteCount = 0;
+      page.refuses = (method) => method === "DELETE" && ++deleteCount > 4;
       await remove();
       page.refuses = () => false;
       assert.ok(batchProgress.value?.error instanceof Error);

@@ -15,14 +15,14 @@ test("Console: a hidden tab closes its event stream, and reports missed changes 
     page.document.hidden = !isShown;
     page.document.dispatchEvent(new Event("visibilitychange"));
   };
-  const tell = (state: string) => {
+  const emit = (state: string) => {
     for (const stream of page.streams) stream.write(`event: node\ndata: {"id":"n2","state":"${state}"}\n\n`);
   };
   followCluster();
   await signInClient({ clientId: "ann", secret: page.secret });
   await until(() => page.streams.size === 1);
-  tell("up");
-  tell("down");
+  emit("up");
+  emit("down");
   await until(() => eventLog.value.length === 1);
 
   show(false);
@@ -37,7 +37,7 @@ test("Console: a hidden tab closes its event stream, and reports missed changes 
   }
   show(true);
   await until(() => page.streams.size === 1);
-  tell("up");
+  emit("up");
   await until(() => eventLog.value.length === 2);
   assert.deepEqual(
     eventLog.value.map(({ event }) => event.type === "node" && event.state),

@@ -35,7 +35,7 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
   const { clientId, secret } = credentials;
   const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
   const origin = cluster.node("n1").api;
-  const known = origin.replace("//", `//${clientId}:${secret}@`);
+  const urlWithCredentials = origin.replace("//", `//${clientId}:${secret}@`);
 
   await t.test(
     "no stored file runs with the console's origin: in the preview, in a new tab, or at its URL",
@@ -55,7 +55,11 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
         await preview.locator("img, pre").waitFor({ state: "attached" });
         const address = await preview.evaluate((shown) => shown.querySelector("img")?.src);
         if (address !== undefined) assert.notEqual(await ranAs(page.context(), address), origin, `${name} in a tab`);
-        assert.equal(await ranAs(page.context(), `${known}/v1/files/${name}`), null, `${name} at its address`);
+        assert.equal(
+          await ranAs(page.context(), `${urlWithCredentials}/v1/files/${name}`),
+          null,
+          `${name} at its address`,
+        );
       }
     },
   );
@@ -72,7 +76,7 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
     "a form on another site cannot change a client's secret, even though the browser adds the credentials",
     async () => {
       const { page } = await ConsoleUser.open(browser, origin);
-      await page.goto(`${known}/v1/clients/me`);
+      await page.goto(`${urlWithCredentials}/v1/clients/me`);
       await page.goto(`${origin}/v1/clients/me`);
       assert.match((await page.textContent("body")) ?? "", new RegExp(clientId), "the browser kept no credentials");
       const form = `<form method="post" action="${origin}/v1/clients/me/secret"><button>Win a prize</button></form>`;
@@ -106,7 +110,7 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
     async () => {
       await serve(t, appPort, (_, response) => html(response, "<title>app</title>"));
       const page = await browser.newPage();
-      const ask = async () =>
+      const request = async () =>
         page.evaluate(
           async ({ address, headers }) => {
             const deposit = await fetch(address, { method: "PUT", headers, body: "from afar" });
@@ -117,9 +121,9 @@ test("Cross-origin: neither a stored file nor another site can act as the browse
           { address: `${origin}/v1/files/afar`, headers: { Authorization: authorization, "Deposito-Replicas": "1" } },
         );
       await page.goto(app);
-      assert.deepEqual(await ask(), [201, 206, "afar", true]);
+      assert.deepEqual(await request(), [201, 206, "afar", true]);
       await page.goto(`http://localhost:${foreignPort}`);
-      await assert.rejects(ask(), /Failed to fetch/);
+      await assert.rejects(request(), /Failed to fetch/);
     },
   );
 });

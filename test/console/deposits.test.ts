@@ -11,7 +11,7 @@ test("Console: deposits", async (t) => {
   const { deposits, depositFiles, finished, retry, stop } = await import("../../console/state/transfers/deposits.ts");
   const { listing, readListing } = await import("../../console/state/files/listing.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type);
-  const given = (name: string, bytes = name) => ({ path: name, file: new File([bytes], name) });
+  const pickedFile = (name: string, bytes = name) => ({ path: name, file: new File([bytes], name) });
   const signIn = (clientId: string) => signInClient({ clientId, secret: page.secret });
 
   await t.test(
@@ -21,12 +21,12 @@ test("Console: deposits", async (t) => {
       await readListing();
       const held = Promise.withResolvers<void>();
       page.before = (method) => (method === "PUT" ? held.promise : undefined);
-      depositFiles(["1", "2", "3", "4", "5"].map((name) => given(name)));
+      depositFiles(["1", "2", "3", "4", "5"].map((name) => pickedFile(name)));
       signOut();
       await signIn("bob");
       assert.deepEqual([deposits.value.length, listing.value], [0, undefined]);
       held.resolve();
-      depositFiles([given("his")]);
+      depositFiles([pickedFile("his")]);
       await until(() => stages().every((stage) => stage === "done"));
       assert.deepEqual(
         [...page.files.keys()].filter((key) => key.startsWith("bob")),
@@ -39,7 +39,7 @@ test("Console: deposits", async (t) => {
     deposits.value = [];
     const held = Promise.withResolvers<void>();
     page.before = (method) => (method === "PUT" ? held.promise : undefined);
-    depositFiles(["a", "b", "c", "d"].map((name) => given(name)));
+    depositFiles(["a", "b", "c", "d"].map((name) => pickedFile(name)));
     page.secret = "new";
     held.resolve();
     await until(() => hasExpired.value);
@@ -51,7 +51,7 @@ test("Console: deposits", async (t) => {
   await t.test("a confirmed replacement applies only to the version that the user was asked about", async () => {
     deposits.value = [];
     page.store("bob", "plan", "old");
-    depositFiles([given("plan", "mine")]);
+    depositFiles([pickedFile("plan", "mine")]);
     const isNewer = () => deposits.value.map(({ stage }) => stage.type === "exists" && stage.isNewer);
     await until(() => stages().join() === "exists");
     assert.deepEqual(isNewer(), [false]);
@@ -69,11 +69,11 @@ test("Console: deposits", async (t) => {
   await t.test("all deposits can be stopped at once, and keeping an existing file is not a failure", async () => {
     deposits.value = [];
     page.store("bob", "standing", "old");
-    depositFiles([given("standing", "mine")]);
+    depositFiles([pickedFile("standing", "mine")]);
     await until(() => stages().join() === "exists");
     const held = Promise.withResolvers<void>();
     page.before = (method) => (method === "PUT" ? held.promise : undefined);
-    depositFiles(Array.from({ length: 1500 }, (_, at) => given(`mistake ${at}`)));
+    depositFiles(Array.from({ length: 1500 }, (_, at) => pickedFile(`mistake ${at}`)));
     const { size } = page.files;
     stop(deposits.value);
     assert.deepEqual(Object.groupBy(stages(), (stage) => stage).kept?.length, 1);
@@ -87,7 +87,7 @@ test("Console: deposits", async (t) => {
     deposits.value = [];
     const { version } = page.store("bob", "photo", "as it was");
     page.store("bob", "list", "1, 2");
-    depositFiles([given("photo", "as it was"), given("list", "1, 3")]);
+    depositFiles([pickedFile("photo", "as it was"), pickedFile("list", "1, 3")]);
     await until(() => stages().join() === "done,exists");
     assert.deepEqual(deposits.value[0]?.stage, { type: "done", outcome: "unchanged" });
     assert.equal(page.files.get("bob photo")?.version, version);
@@ -96,7 +96,7 @@ test("Console: deposits", async (t) => {
   await t.test("polling finds replicas that no event reported, and stops waiting for a deleted file", async () => {
     deposits.value = [];
     page.initialReplicas = 1;
-    depositFiles([given("seen"), given("deleted")]);
+    depositFiles([pickedFile("seen"), pickedFile("deleted")]);
     await until(() => stages().join() === "replicating,replicating");
     assert.equal(finished.value.length, 2, "they are deposited, and can be dismissed");
     page.store("bob", "seen", "seen");

@@ -11,15 +11,15 @@ test("Console: consecutive file events share one log entry, so that a node failu
   await signInClient({ clientId: "ann", secret: page.secret });
   const end = followEvents(() => undefined);
   await until(() => page.streams.size === 1);
-  const tell = (type: string, data: object) => {
+  const emit = (type: string, data: object) => {
     for (const stream of page.streams) stream.write(`event: ${type}\ndata: ${JSON.stringify(data)}\n\n`);
   };
-  tell("node", { id: "n2", state: "up" });
-  tell("node", { id: "n2", state: "down" });
-  for (let at = 0; at < 1000; at += 1) tell("file", { name: `f${at % 500}`, version: at, present: 1, replicas: 2 });
+  emit("node", { id: "n2", state: "up" });
+  emit("node", { id: "n2", state: "down" });
+  for (let at = 0; at < 1000; at += 1) emit("file", { name: `f${at % 500}`, version: at, present: 1, replicas: 2 });
   await until(() => eventLog.value[0]?.files?.size === 500);
-  tell("node", { id: "n2", state: "up" });
-  tell("file", { name: "later", version: 1, present: 2, replicas: 2 });
+  emit("node", { id: "n2", state: "up" });
+  emit("file", { name: "later", version: 1, present: 2, replicas: 2 });
   await until(() => eventLog.value.length === 4);
   assert.deepEqual(
     eventLog.value.map(({ event, files }) => (event.type === "node" ? event.state : files?.size)),

@@ -13,7 +13,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
   const { browser, api, credentials } = await startSingleNode(t);
   const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/");
   const { page } = visitor;
-  await answerLists(page);
+  await mockListing(page);
   await visitor.signInAsClient(credentials);
   const focused = () => page.evaluate(() => document.activeElement?.textContent);
 
@@ -61,7 +61,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
  * Mocks the listing of a folder that would take minutes to fill: files `f-0.txt` and so on, and subfolders of two files
  * each.
  */
-async function answerLists(page: Page): Promise<void> {
+async function mockListing(page: Page): Promise<void> {
   const at = new Date(0).toISOString();
   const sum = { files: 2, bytes: 2, replicaBytes: 2 };
   const placement = [{ node: "n1", state: "present" }];
@@ -71,16 +71,16 @@ async function answerLists(page: Page): Promise<void> {
   ].toSorted();
   const isFolder = (name: string) => name.endsWith("/");
   const recordOf = (name: string) => {
-    const facts = { size: 1, etag: '"1"', sha256: "1", contentType: "text/plain", version: 1 };
-    return { name, ...facts, createdAt: at, updatedAt: at, replicas: 1, state: "safe", placement };
+    const fields = { size: 1, etag: '"1"', sha256: "1", contentType: "text/plain", version: 1 };
+    return { name, ...fields, createdAt: at, updatedAt: at, replicas: 1, state: "safe", placement };
   };
   await page.route("**/v1/records?*", (route) => {
     const query = new URL(route.request().url()).searchParams;
-    const sought = names.filter((name) => name.includes(query.get("search") ?? ""));
-    const from = sought.indexOf(query.get("after") ?? "") + 1;
-    const some = sought.slice(from, from + Number(query.get("limit")));
+    const matching = names.filter((name) => name.includes(query.get("search") ?? ""));
+    const from = matching.indexOf(query.get("after") ?? "") + 1;
+    const some = matching.slice(from, from + Number(query.get("limit")));
     const records = some.filter((name) => !isFolder(name)).map(recordOf);
-    const next = from + some.length < sought.length ? some.at(-1) : null;
+    const next = from + some.length < matching.length ? some.at(-1) : null;
     return route.fulfill({ json: { records, prefixes: some.filter(isFolder), next } });
   });
   await page.route("**/v1/usage?*", (route) => {

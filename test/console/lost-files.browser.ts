@@ -20,14 +20,14 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
     const visitor = await ConsoleUser.open(browser, origin);
     await visitor.signInAsOperator(cluster.secrets.DEPOSITO_ADMIN_TOKEN);
     assert.equal((await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes/n3/drain")).status, 202);
-    const held = visitor.page.getByRole("table", { name: "Files blocking the drain of n3" });
-    await held.getByText(client.credentials.clientId).waitFor();
+    const blockers = visitor.page.getByRole("table", { name: "Files blocking the drain of n3" });
+    await blockers.getByText(client.credentials.clientId).waitFor();
     await visitor.page.getByText("Not enough nodes can accept replicas. Add a node").waitFor();
-    assert.equal(await held.getByText("three.txt").count(), 0, "operators do not see file names");
+    assert.equal(await blockers.getByText("three.txt").count(), 0, "operators do not see file names");
     await visitor.assertAccessible();
     visitor.assertNoErrors();
     assert.equal((await cluster.adminRequest("n1", "DELETE", "/v1/cluster/nodes/n3/drain")).status, 202);
-    await held.waitFor({ state: "detached" });
+    await blockers.waitFor({ state: "detached" });
     await visitor.page.context().close();
   });
 

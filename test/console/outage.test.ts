@@ -12,8 +12,8 @@ test("Console: deposits survive an outage", async (t) => {
   const { deposits, depositFiles, stop } = await import("../../console/state/transfers/deposits.ts");
   const stages = () => deposits.value.map(({ stage }) => stage.type).join();
   /** Advances the mocked clock until the condition holds. */
-  const until = async (isSo: () => boolean) => {
-    while (!isSo()) {
+  const until = async (condition: () => boolean) => {
+    while (!condition()) {
       t.mock.timers.tick(100);
       await setImmediate();
     }
@@ -26,10 +26,10 @@ test("Console: deposits survive an outage", async (t) => {
     page.isOffline = true;
     drop();
     await until(() => stages() === "cut-off,cut-off,cut-off,waiting,waiting");
-    const asked: string[] = [];
-    page.before = (method) => void asked.push(method);
-    await until(() => asked.length === 100);
-    assert.ok(!asked.includes("PUT"), "no upload is attempted during the outage");
+    const methods: string[] = [];
+    page.before = (method) => void methods.push(method);
+    await until(() => methods.length === 100);
+    assert.ok(!methods.includes("PUT"), "no upload is attempted during the outage");
     page.isOffline = false;
     await until(() => stages() === "done,done,done,done,done");
     assert.equal(page.files.size, names.length);
@@ -47,14 +47,14 @@ test("Console: deposits survive an outage", async (t) => {
       page.offlineAtBytes = film.length / 2;
       depositFiles([{ path: "film", file: new File([film], "film") }]);
       const stage = () => deposits.value[0]?.stage;
-      const isTold = () => {
+      const isRetrying = () => {
         const now = stage();
         return now?.type === "sending" && now.retryError !== undefined && now.sentBytes > 0;
       };
-      await until(isTold);
+      await until(isRetrying);
       let ticks = 0;
       await until(() => ++ticks === 1200);
-      assert.ok(isTold());
+      assert.ok(isRetrying());
       page.offlineAtBytes = Number.POSITIVE_INFINITY;
       page.isOffline = false;
       await until(() => stage()?.type === "done");

@@ -10,12 +10,12 @@ test("Background throttle: allows little work right after the start and during c
   const clock = new ManualClock();
   const clients = new ClientTraffic(clock);
   /** Counts the units of work that the throttle allows in one second. */
-  const inASecond = async (each: () => void = () => undefined, pace = clients.backgroundThrottle) => {
+  const inASecond = async (onTick: () => void = () => undefined, throttle = clients.backgroundThrottle) => {
     const stopping = new AbortController();
     let pieces = 0;
     const working = (async () => {
       for (;;)
-        await pace.run(stopping.signal, async () => {
+        await throttle.run(stopping.signal, async () => {
           pieces += 1;
           clock.advance(pieceMs);
         });
@@ -23,8 +23,8 @@ test("Background throttle: allows little work right after the start and during c
     const endMs = clock.monotonicMs() + 1000;
     while (clock.monotonicMs() < endMs) {
       clock.advance(1);
-      each();
-      for (let turn = 0; turn < 2; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+      onTick();
+      for (let tick = 0; tick < 2; tick += 1) await new Promise((resolve) => setImmediate(resolve));
     }
     stopping.abort(new Error("enough"));
     await assert.rejects(working, /enough/);
@@ -34,12 +34,15 @@ test("Background throttle: allows little work right after the start and during c
   const starting = await inASecond();
   clock.advance(60_000);
   const quiet = await inASecond();
-  const unhurried = await inASecond(undefined, clients.slowThrottle);
-  assert.ok(unhurried <= 15, `${unhurried} units under the slow throttle, without client traffic`);
-  const beside = await clients.track(() => inASecond());
-  assert.ok(starting <= 15 && beside <= 15, `${starting} units right after the start, ${beside} during client traffic`);
+  const slow = await inASecond(undefined, clients.slowThrottle);
+  assert.ok(slow <= 15, `${slow} units under the slow throttle, without client traffic`);
+  const withClients = await clients.track(() => inASecond());
+  assert.ok(
+    starting <= 15 && withClients <= 15,
+    `${starting} units right after the start, ${withClients} during client traffic`,
+  );
   clock.advance(1000);
-  const elsewhere = await inASecond(() => clients.noteRemoteActivity());
-  assert.ok(elsewhere <= 15, `${elsewhere} units while this node serves clients of other coordinators`);
+  const withRemoteClients = await inASecond(() => clients.noteRemoteActivity());
+  assert.ok(withRemoteClients <= 15, `${withRemoteClients} units while this node serves clients of other coordinators`);
   assert.ok(quiet >= 150, `${quiet} units without client traffic`);
 });

@@ -164,7 +164,7 @@ export async function startNodes(): Promise<Server> {
       // New scanners start without a pause. One pass may create work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
-        for (const walk of [new LifecycleScanner(leader), new VersionExpiry(leader)]) while (await walk.step());
+        for (const scanner of [new LifecycleScanner(leader), new VersionExpiry(leader)]) while (await scanner.step());
       }
     },
     async close() {

@@ -4,6 +4,7 @@ import { DepositoError, type ErrorCode } from "../../node/base/errors.ts";
 import { newBlobId, newClientId, newIncarnation, newUploadId, parseClusterId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
 import { errorOfRefusal, refusalOf } from "../../node/peers/transport/refusal.ts";
+import { freePorts } from "../support/free-ports.ts";
 import { blobInfoOf, nodeId, ok, PeerCluster } from "./support/nodes.ts";
 import {
   alwaysRespond,
@@ -46,14 +47,14 @@ test("Every call to a node that is not listening, or is unknown, fails as unreac
   await gone.close();
   const client = coordinator.client();
   const bytes = bytesOf("x");
-  const facts = blobInfoOf(bytes);
+  const blobInfo = blobInfoOf(bytes);
   for (const to of [n2, nodeId("n9")]) {
     const calls = [
-      () => storeOne(client, to, facts, bytes),
-      () => client.openSink(to, facts.blobId),
-      () => client.readBlob(to, facts.blobId, { start: 0, end: 1 }, neverAborted),
-      () => client.requestPull(to, n1, facts),
-      () => client.discard(to, [facts.blobId]),
+      () => storeOne(client, to, blobInfo, bytes),
+      () => client.openSink(to, blobInfo.blobId),
+      () => client.readBlob(to, blobInfo.blobId, { start: 0, end: 1 }, neverAborted),
+      () => client.requestPull(to, n1, blobInfo),
+      () => client.discard(to, [blobInfo.blobId]),
       () => client.snapshotChunk(to, undefined),
     ];
     for (const call of calls) await assert.rejects(call(), failsWith("peer-unreachable"), call.toString());
@@ -66,13 +67,13 @@ test("Every call except hello from a removed member fails as not-a-member", asyn
     directory: cluster.directory(coordinator.id, { incarnation: newIncarnation() }),
   });
   const bytes = bytesOf("x");
-  const facts = blobInfoOf(bytes);
+  const blobInfo = blobInfoOf(bytes);
   const calls = [
-    () => storeOne(client, holder.id, facts, bytes),
-    () => client.openSink(holder.id, facts.blobId),
-    () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 1 }, neverAborted),
-    () => client.requestPull(holder.id, coordinator.id, facts),
-    () => client.discard(holder.id, [facts.blobId]),
+    () => storeOne(client, holder.id, blobInfo, bytes),
+    () => client.openSink(holder.id, blobInfo.blobId),
+    () => client.readBlob(holder.id, blobInfo.blobId, { start: 0, end: 1 }, neverAborted),
+    () => client.requestPull(holder.id, coordinator.id, blobInfo),
+    () => client.discard(holder.id, [blobInfo.blobId]),
     () => client.snapshotChunk(holder.id, undefined),
   ];
   for (const call of calls) await assert.rejects(call(), failsWith("not-a-member"), call.toString());
@@ -102,12 +103,12 @@ for (const [what, args] of [
     const { cluster, coordinator, holder } = await pair();
     await startFakePeer(cluster, holder.id, alwaysRespond(args));
     const client = coordinator.client();
-    const facts = blobInfoOf(bytesOf("x"));
+    const blobInfo = blobInfoOf(bytesOf("x"));
     for (const call of [
       () => client.hello(ok(cluster.members.get(holder.id)).address),
-      () => client.requestPull(holder.id, coordinator.id, facts),
-      () => client.openSink(holder.id, facts.blobId),
-      () => storeOne(client, holder.id, facts, bytesOf("x")),
+      () => client.requestPull(holder.id, coordinator.id, blobInfo),
+      () => client.openSink(holder.id, blobInfo.blobId),
+      () => storeOne(client, holder.id, blobInfo, bytesOf("x")),
       () => client.uploads(holder.id).status({ clientId: newClientId(), uploadId: newUploadId(holder.id) }),
     ])
       await assert.rejects(call(), failsWith("peer-refused"), call.toString());
@@ -115,8 +116,12 @@ for (const [what, args] of [
 
 test("A member with an IPv6 address is dialed at that address", async () => {
   const { cluster, coordinator, holder } = await pair();
-  ok(cluster.members.get(holder.id)).address = { host: "::1", port: 1 };
-  await assert.rejects(coordinator.client().snapshotChunk(holder.id, undefined), /node n2: connect E\w+ ::1:1/);
+  const [port = 0] = await freePorts(1);
+  ok(cluster.members.get(holder.id)).address = { host: "::1", port };
+  await assert.rejects(
+    coordinator.client().snapshotChunk(holder.id, undefined),
+    new RegExp(`node n2: connect E\\w+ ::1:${port}`),
+  );
 });
 
 test("A failed hello names the address in its error, because the node id is unknown", async () => {
@@ -135,36 +140,36 @@ const refusals: readonly (readonly [told: ErrorCode, here: ErrorCode])[] = [
   ["peer-unreachable", "peer-refused"],
   ["storage-unreadable", "peer-refused"],
 ];
-for (const [told, here] of refusals)
-  test(`A peer's ${told} error becomes ${here} for the caller, and names the peer`, () => {
-    const error = errorOfRefusal("node n2", ok(refusalOf(new DepositoError(told, "why"))));
-    assert.equal(error.code, here);
+for (const [remoteCode, localCode] of refusals)
+  test(`A peer's ${remoteCode} error becomes ${localCode} for the caller, and names the peer`, () => {
+    const error = errorOfRefusal("node n2", ok(refusalOf(new DepositoError(remoteCode, "why"))));
+    assert.equal(error.code, localCode);
     assert.match(error.message, /^node n2 answered .*why/);
   });
 
 test("abortCalls fails every in-flight call to the peer, and the next call reconnects", async () => {
   const { cluster, coordinator, holder } = await pair();
   const client = coordinator.client();
-  const facts = blobInfoOf(bytesOf("x"));
-  holder.holder.put(facts, bytesOf("x"));
+  const blobInfo = blobInfoOf(bytesOf("x"));
+  holder.holder.put(blobInfo, bytesOf("x"));
   // Idle connections are not reused either, because bytes written to them would be lost.
   await client.snapshotChunk(holder.id, undefined);
   client.abortCalls(holder.id);
   const { address } = ok(cluster.members.get(holder.id));
-  let asked = 0;
-  const everAsked = Promise.withResolvers<void>();
+  let callCount = 0;
+  const allReceived = Promise.withResolvers<void>();
   await startFakePeer(cluster, holder.id, () => {
-    asked += 1;
-    if (asked === 4) everAsked.resolve();
+    callCount += 1;
+    if (callCount === 4) allReceived.resolve();
   });
   const calls = [
     client.openSink(holder.id, newBlobId()),
-    client.readBlob(holder.id, facts.blobId, { start: 0, end: 100_000 }, neverAborted),
-    client.requestPull(holder.id, coordinator.id, facts),
+    client.readBlob(holder.id, blobInfo.blobId, { start: 0, end: 100_000 }, neverAborted),
+    client.requestPull(holder.id, coordinator.id, blobInfo),
     client.snapshotChunk(holder.id, undefined),
   ];
   const failed = Promise.all(calls.map((call) => assert.rejects(call, failsWith("peer-unreachable"))));
-  await everAsked.promise;
+  await allReceived.promise;
   client.abortCalls(holder.id);
   await failed;
   ok(cluster.members.get(holder.id)).address = address;
@@ -184,14 +189,14 @@ test("requestPull: the peer gets the source node and the blob, and may take long
 
 test("requestPull: the peer's error is returned, and an unreachable third node does not make the peer unreachable", async () => {
   const { coordinator, holder } = await pair();
-  const facts = blobInfoOf(bytesOf("to be pulled"));
-  const ask = () => coordinator.client().requestPull(holder.id, coordinator.id, facts);
+  const blobInfo = blobInfoOf(bytesOf("to be pulled"));
+  const pull = () => coordinator.client().requestPull(holder.id, coordinator.id, blobInfo);
   holder.holder.refuseWith = new DepositoError("not-enough-space", "full");
-  await assert.rejects(ask(), failsWith("not-enough-space"));
+  await assert.rejects(pull(), failsWith("not-enough-space"));
   holder.holder.refuseWith = new DepositoError("peer-unreachable", "n3 is gone");
-  await assert.rejects(ask(), failsWith("peer-refused"));
+  await assert.rejects(pull(), failsWith("peer-refused"));
   holder.holder.refuseWith = new TypeError("an ordinary mistake");
-  await assert.rejects(ask(), failsWith("peer-refused"));
+  await assert.rejects(pull(), failsWith("peer-refused"));
   assert.deepEqual(holder.fatal, []);
 });
 
@@ -216,7 +221,7 @@ test("A failed disk, a damaged catalog or a bug is fatal on the peer, and is not
 test("discard: deletes any number of blobs on the peer", async () => {
   const { coordinator, holder } = await pair();
   const blobs = Array.from({ length: 12_000 }, () => blobInfoOf(bytesOf("x")));
-  for (const facts of blobs) holder.holder.put(facts, bytesOf("x"));
+  for (const blobInfo of blobs) holder.holder.put(blobInfo, bytesOf("x"));
   await coordinator.client().discard(
     holder.id,
     blobs.slice(1).map(({ blobId }) => blobId),

@@ -52,17 +52,17 @@ test("Quorum: reachedByQuorum returns the largest value that a majority of both 
 
 test("Quorum: an election is lost as soon as a majority becomes impossible", () => {
   const configuration = configurationOf({ voters: [n1, n2, n3] });
-  const answers = (...granted: [NodeId, boolean][]) => countVotes(configuration, new Map(granted));
-  assert.equal(answers([n1, true]), "pending");
-  assert.equal(answers([n1, true], [n2, false]), "pending");
-  assert.equal(answers([n1, true], [n2, false], [n3, false]), "lost");
-  assert.equal(answers([n1, true], [n3, true], [n4, false]), "won");
+  const resultOf = (...granted: [NodeId, boolean][]) => countVotes(configuration, new Map(granted));
+  assert.equal(resultOf([n1, true]), "pending");
+  assert.equal(resultOf([n1, true], [n2, false]), "pending");
+  assert.equal(resultOf([n1, true], [n2, false], [n3, false]), "lost");
+  assert.equal(resultOf([n1, true], [n3, true], [n4, false]), "won");
 });
 
 test("TermRuns: agrees with a plain list of terms at every index", () => {
   const steps = fc.array(fc.tuple(fc.nat(3), fc.nat(12)), { maxLength: 40 });
   fc.assert(
-    fc.property(steps, fc.nat(15), fc.nat(5), (drawn, askedIndex, askedTerm) => {
+    fc.property(steps, fc.nat(15), fc.nat(5), (drawn, queryIndex, queryTerm) => {
       const runs = new TermRuns(at(0, 0), [], logIndex(0));
       let [terms, base]: [number[], number] = [[0], 0];
       for (const [kind, value] of drawn) {
@@ -83,9 +83,9 @@ test("TermRuns: agrees with a plain list of terms at every index", () => {
         assert.equal(runs.termAt(logIndex(index)), index < base ? undefined : terms[index], `term at ${index}`);
       assert.deepEqual(runs.last, at(terms.length - 1, terms.at(-1) ?? 0));
       let expected: number | undefined;
-      for (let index = base; index <= Math.min(askedIndex, terms.length - 1); index += 1)
-        if ((terms[index] ?? 0) <= askedTerm) expected = index;
-      assert.equal(runs.findConflictByTerm(logIndex(askedIndex), term(askedTerm))?.index, expected);
+      for (let index = base; index <= Math.min(queryIndex, terms.length - 1); index += 1)
+        if ((terms[index] ?? 0) <= queryTerm) expected = index;
+      assert.equal(runs.findConflictByTerm(logIndex(queryIndex), term(queryTerm))?.index, expected);
     }),
     { numRuns: 500 },
   );

@@ -10,7 +10,7 @@ import type { Configuration, DesiredMembers } from "../../node/raft/types.ts";
 import { configurationEntry, configurationOf, n1, n2, n3, n4, node } from "./support/fixtures.ts";
 
 const nodeCount = 6;
-const allNodes = Array.from({ length: nodeCount }, (_, place) => node(place + 1));
+const allNodes = Array.from({ length: nodeCount }, (_, position) => node(position + 1));
 
 /** An arbitrary membership with at least one voter. Each node is a voter, a learner, or neither. */
 const members: fc.Arbitrary<DesiredMembers> = fc
@@ -18,9 +18,9 @@ const members: fc.Arbitrary<DesiredMembers> = fc
     fc.array(fc.nat(2), { minLength: nodeCount, maxLength: nodeCount }),
     fc.shuffledSubarray([...allNodes], { minLength: nodeCount }),
   )
-  .map(([places, order]) => ({
-    voters: order.filter((_, at) => places[at] === 0),
-    learners: order.filter((_, at) => places[at] === 1),
+  .map(([roles, order]) => ({
+    voters: order.filter((_, at) => roles[at] === 0),
+    learners: order.filter((_, at) => roles[at] === 1),
   }))
   .filter(({ voters }) => voters.length > 0);
 
@@ -30,7 +30,7 @@ function quorumsOf(configuration: Configuration): number[] {
   return sets.filter((bits) => isQuorum(configuration, (id) => (bits & (1 << allNodes.indexOf(id))) !== 0));
 }
 
-function alwaysMeet(one: Configuration, other: Configuration): boolean {
+function alwaysIntersect(one: Configuration, other: Configuration): boolean {
   const others = quorumsOf(other);
   return quorumsOf(one).every((bits) => others.every((each) => (bits & each) !== 0));
 }
@@ -40,9 +40,9 @@ test("Configuration: in any membership change, the quorums of consecutive steps 
     fc.property(members, members, (from, wanted) => {
       const before = configurationOf(from);
       const first = beginChange(before, wanted);
-      assert.ok(isValidTransition(before, first) && alwaysMeet(before, first));
+      assert.ok(isValidTransition(before, first) && alwaysIntersect(before, first));
       const last = isJoint(first) ? leaveJoint(first) : first;
-      assert.ok(alwaysMeet(first, last) && hasMembers(last, wanted));
+      assert.ok(alwaysIntersect(first, last) && hasMembers(last, wanted));
       if (isJoint(first)) assert.ok(isValidTransition(first, last));
       assert.equal(
         isJoint(first),
@@ -70,7 +70,7 @@ test("Configuration: a transition is valid only if the old and new quorums alway
     fc.property(members, members, members, fc.boolean(), fc.boolean(), (a, b, c, isFirstJoint, isNextJoint) => {
       const first = configurationOf({ voters: a.voters, outgoing: isFirstJoint ? b.voters : [] });
       const next = configurationOf({ voters: c.voters, outgoing: isNextJoint ? b.voters : [] });
-      if (isValidTransition(first, next)) assert.ok(alwaysMeet(first, next));
+      if (isValidTransition(first, next)) assert.ok(alwaysIntersect(first, next));
     }),
     { numRuns: 300 },
   );

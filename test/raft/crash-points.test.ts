@@ -50,23 +50,23 @@ type Order = "messages first" | "disks first";
 /** Performs one delivery or one sync. Returns false if nothing is pending. */
 function act(cluster: Cluster, order: Order): boolean {
   const deliver = (): boolean => {
-    const flying = cluster.inFlight.shift();
-    if (flying !== undefined) cluster.deliver(flying);
-    return flying !== undefined;
+    const envelope = cluster.inFlight.shift();
+    if (envelope !== undefined) cluster.deliver(envelope);
+    return envelope !== undefined;
   };
   const sync = (): boolean => cluster.running.some((each) => each.sync());
   return order === "messages first" ? deliver() || sync() : sync() || deliver();
 }
 
-function began({ from, outsiders, voters, learners }: Change, appliesAtOnce: boolean): Cluster {
+function startChange({ from, outsiders, voters, learners }: Change, appliesImmediately: boolean): Cluster {
   const cluster = clusterWithLeader({ configuration: configurationOf(from), nonMembers: outsiders ?? [] });
-  for (const each of cluster.nodes.values()) each.appliesImmediately = appliesAtOnce;
+  for (const each of cluster.nodes.values()) each.appliesImmediately = appliesImmediately;
   assert.equal(cluster.change(n1, voters, learners), undefined);
   cluster.propose(n1, "after the change");
   return cluster;
 }
 
-function isMade(cluster: Cluster, { voters, learners }: Change): boolean {
+function isComplete(cluster: Cluster, { voters, learners }: Change): boolean {
   const { leader } = cluster;
   if (leader === undefined) return false;
   const { configuration, commitIndex, last } = leader.alive.status();
@@ -76,9 +76,9 @@ function isMade(cluster: Cluster, { voters, learners }: Change): boolean {
   return false;
 }
 
-function strike(change: Change, victims: readonly NodeId[], order: Order, afterActs: number): boolean {
-  const appliesAtOnce = afterActs % 2 === 0;
-  const cluster = began(change, appliesAtOnce);
+function crashAndRecover(change: Change, victims: readonly NodeId[], order: Order, afterActs: number): boolean {
+  const appliesImmediately = afterActs % 2 === 0;
+  const cluster = startChange(change, appliesImmediately);
   for (let done = 0; done < afterActs; done += 1) if (!act(cluster, order)) return false;
   for (const victim of victims) cluster.crash(victim);
   if (victims.length < cluster.nodes.size) cluster.run(3 * electionTimeoutMs);
@@ -87,8 +87,8 @@ function strike(change: Change, victims: readonly NodeId[], order: Order, afterA
     each.appliesImmediately = true;
     each.apply(Number.POSITIVE_INFINITY);
   }
-  for (let turn = 0; !isMade(cluster, change); turn += 1) {
-    assert.ok(turn < 400, "the change never completes");
+  for (let iteration = 0; !isComplete(cluster, change); iteration += 1) {
+    assert.ok(iteration < 400, "the change never completes");
     cluster.run(50);
   }
   cluster.run(2 * electionTimeoutMs);
@@ -103,12 +103,12 @@ function strike(change: Change, victims: readonly NodeId[], order: Order, afterA
 for (const change of changes)
   for (const order of ["messages first", "disks first"] as const)
     test(`Crash: ${change.title}, with a crash at any point, ${order}`, () => {
-      const nodes = [...began(change, true).nodes.keys()];
+      const nodes = [...startChange(change, true).nodes.keys()];
       let points = 0;
       for (const victims of [...nodes.map((id) => [id]), [n1, n2], nodes])
         for (let afterActs = 0; ; afterActs += examples(7, 1)) {
           try {
-            if (!strike(change, victims, order, afterActs)) break;
+            if (!crashAndRecover(change, victims, order, afterActs)) break;
           } catch (error) {
             if (error instanceof Error) error.message = `${victims.join(" ")} after ${afterActs}: ${error.message}`;
             throw error;

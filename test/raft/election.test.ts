@@ -19,8 +19,8 @@ import {
 test("Raft: the term at startup is at least the last entry's term, and a vote from an older term is discarded", () => {
   const solo = new SingleCore({ terms: [1, 4], hardState: { term: term(3), votedFor: n2 } });
   assert.equal(solo.term, 4);
-  const answer = solo.receive(n3, voteRequest({ term: 4, last: at(2, 4) }));
-  assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
+  const response = solo.receive(n3, voteRequest({ term: 4, last: at(2, 4) }));
+  assert.equal(only(messagesOf(response, "vote-response")).granted, true);
 });
 
 test("Raft: a candidate rejected by a majority becomes a follower in the same term", () => {
@@ -86,8 +86,8 @@ test("Raft: a refused connection ends the leader's lease, so the follower grants
   solo.receive(n2, heartbeat({ term: 1 }));
   const refused = solo.step({ type: "peer-refused", peer: n2 });
   assert.deepEqual(refused.leadership, { role: "follower", term: 1, leader: undefined });
-  const answer = solo.receive(n3, voteRequest({ term: 2, last: at(1, 1) }));
-  assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
+  const response = solo.receive(n3, voteRequest({ term: 2, last: at(1, 1) }));
+  assert.equal(only(messagesOf(response, "vote-response")).granted, true);
 });
 
 test("Raft: after the leader's process dies, a failed pre-vote or vote is retried within T/8, for two timeouts", () => {

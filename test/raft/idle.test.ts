@@ -4,7 +4,7 @@ import type { Cluster } from "./support/cluster.ts";
 import { clusterWithLeader } from "./support/cluster-with-leader.ts";
 import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
 
-function quiet(setup: Parameters<typeof clusterWithLeader>[0] = {}): Cluster {
+function idleCluster(setup: Parameters<typeof clusterWithLeader>[0] = {}): Cluster {
   const cluster = clusterWithLeader(setup);
   cluster.run(10 * heartbeatMs);
   return cluster;
@@ -17,7 +17,7 @@ function messagesDuring(cluster: Cluster, ms: number): number {
 }
 
 test("Idle: an idle group of three sends ten messages per second", () => {
-  const cluster = quiet();
+  const cluster = idleCluster();
   const perSecond = messagesDuring(cluster, 60_000) / 60;
   assert.equal(perSecond, 10);
   assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
@@ -25,7 +25,7 @@ test("Idle: an idle group of three sends ten messages per second", () => {
 
 test("Idle: a follower that is unresponsive, behind, or unaware of a commit gets every heartbeat", () => {
   for (const fault of ["silent", "behind", "untold"] as const) {
-    const cluster = quiet();
+    const cluster = idleCluster();
     if (fault === "silent") cluster.cutOneWay(n2, n1);
     if (fault === "behind") cluster.stalledDisks.add(n2);
     if (fault === "untold") cluster.filter = ({ to, message }) => to !== n2 || message.type === "append-request";
@@ -41,12 +41,12 @@ test("Idle: a follower that is unresponsive, behind, or unaware of a commit gets
 });
 
 test("Idle: followers hear from the leader at least every five heartbeat intervals", () => {
-  const cluster = quiet();
+  const cluster = idleCluster();
   let heardMs = cluster.nowMs;
   let longestMs = 0;
-  for (let turn = 0; turn < 800; turn += 1) {
+  for (let iteration = 0; iteration < 800; iteration += 1) {
     // Commits at irregular times trigger additional heartbeats.
-    if (turn % 29 === 0) cluster.propose(n1, `p${turn}`);
+    if (iteration % 29 === 0) cluster.propose(n1, `p${iteration}`);
     const before = cluster.sent.length;
     cluster.run(13);
     const heard = cluster.sent.slice(before).some(({ from, to }) => from === n1 && to === n3);
@@ -57,7 +57,7 @@ test("Idle: followers hear from the leader at least every five heartbeat interva
 });
 
 test("Idle: a read does not wait for the next heartbeat", () => {
-  const cluster = quiet();
+  const cluster = idleCluster();
   cluster.run(heartbeatMs / 2);
   const position = cluster.read(n2);
   cluster.settle();
@@ -68,7 +68,7 @@ test("Idle: a read does not wait for the next heartbeat", () => {
 });
 
 test("Idle: with a short election timeout, no heartbeat is skipped", () => {
-  const cluster = quiet({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
+  const cluster = idleCluster({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
   const before = cluster.sent.length;
   cluster.run(20 * heartbeatMs);
   assert.equal(cluster.sent.slice(before).filter(({ to }) => to === n2).length, 20);
@@ -76,7 +76,7 @@ test("Idle: with a short election timeout, no heartbeat is skipped", () => {
 
 test("Idle: an isolated leader steps down within three election timeouts, or within one if a request is pending", () => {
   for (const hasRequest of [false, true]) {
-    const cluster = quiet();
+    const cluster = idleCluster();
     cluster.cut(n1);
     if (hasRequest) cluster.read(n1);
     cluster.run((hasRequest ? 1 : 3) * electionTimeoutMs + heartbeatMs);
@@ -87,7 +87,7 @@ test("Idle: an isolated leader steps down within three election timeouts, or wit
 test("Idle: a leader is replaced within two election timeouts if it is isolated, and within three if it only cannot receive", () => {
   for (const fault of ["silent", "deaf"] as const)
     for (let seed = 1; seed <= 20; seed += 1) {
-      const cluster = quiet({ seed });
+      const cluster = idleCluster({ seed });
       cluster.run(seed * 53);
       if (fault === "silent") cluster.cut(n1);
       else for (const follower of [n2, n3]) cluster.cutOneWay(follower, n1);
@@ -97,7 +97,7 @@ test("Idle: a leader is replaced within two election timeouts if it is isolated,
 });
 
 test("Idle: a leader that steps down does not trigger an election by a follower in the same minority", () => {
-  const cluster = quiet({ voters: 5 });
+  const cluster = idleCluster({ voters: 5 });
   for (const near of [n1, n2])
     for (const far of [n3, n4, n5]) {
       cluster.cutOneWay(near, far);
@@ -112,7 +112,7 @@ test("Idle: a leader that steps down does not trigger an election by a follower 
 
 test("Idle: after an idle period, followers get a full election timeout to respond", () => {
   for (let offsetMs = 0; offsetMs < 2 * electionTimeoutMs; offsetMs += 40) {
-    const cluster = quiet();
+    const cluster = idleCluster();
     cluster.run(offsetMs);
     cluster.cut(n1);
     cluster.propose(n1, "a");
@@ -131,7 +131,7 @@ test("Idle: a leader that was itself paused contacts its followers before steppi
 });
 
 test("Idle: a follower with uncommitted entries gets every heartbeat", () => {
-  const cluster = quiet();
+  const cluster = idleCluster();
   cluster.stalledDisks.add(n1);
   cluster.cut(n3);
   cluster.propose(n1, "n2 alone has it synced");

@@ -32,7 +32,7 @@ function reachOnly(cluster: Cluster, index: number, ...nodes: NodeId[]): void {
 }
 
 /** Crashes `id` and runs until the others have elected a new leader. */
-function lose(cluster: Cluster, id: NodeId): void {
+function crashAndReelect(cluster: Cluster, id: NodeId): void {
   cluster.crash(id);
   cluster.heal();
   cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== id, 40 * electionTimeoutMs);
@@ -53,7 +53,7 @@ test("Joint: an unreplicated joint entry is rolled back when the leader fails, a
   cluster.change(n1, [n1, n2, n4]);
   cluster.run(heartbeatMs);
   assert.deepEqual(cluster.configurationAt(n1), joint);
-  lose(cluster, n1);
+  crashAndReelect(cluster, n1);
   assertEverywhere(cluster, before, [n2, n3, n4]);
   cluster.restart(n1);
   cluster.run(electionTimeoutMs);
@@ -71,7 +71,7 @@ test("Joint: an uncommitted joint entry is completed by the next leader that has
   assert.equal(cluster.at(n1).alive.status().commitIndex, 1, "a majority of the new voters is not enough");
   // n2 and n3 could elect a leader that lacks the entry, so make n4 campaign first.
   cluster.step(n4, { type: "peer-refused", peer: n1 });
-  lose(cluster, n1);
+  crashAndReelect(cluster, n1);
   assert.equal(cluster.leader?.id, n4);
   assertEverywhere(cluster, final, [n2, n4]);
 });
@@ -83,7 +83,7 @@ test("Joint: the next leader completes a committed joint entry whose final entry
   cluster.run(heartbeatMs);
   assert.deepEqual([cluster.at(n1).alive.status().commitIndex, cluster.configurationAt(n1)], [2, final]);
   assert.deepEqual(cluster.configurationAt(n2), joint);
-  lose(cluster, n1);
+  crashAndReelect(cluster, n1);
   assertEverywhere(cluster, final, [n2, n4]);
   cluster.restart(n1);
   cluster.run(electionTimeoutMs);
@@ -146,12 +146,12 @@ test("Joint: elections, commits, reads and CheckQuorum each need a majority of b
     cluster.filter = ({ message }) => message.type !== "append-response";
     cluster.change(n1, [n1, n4, n5]);
     cluster.settle();
-    const answers = cluster.at(n1).confirmedReads.length;
+    const confirmedBefore = cluster.at(n1).confirmedReads.length;
     cluster.filter = ({ from, to }) => ![lost, kept].includes(from) && ![lost, kept].includes(to);
     cluster.read(n1);
     cluster.run(heartbeatMs);
     assert.equal(cluster.at(n1).alive.status().commitIndex, 1, "no commit");
-    assert.equal(cluster.at(n1).confirmedReads.length, answers, "no read");
+    assert.equal(cluster.at(n1).confirmedReads.length, confirmedBefore, "no read");
     cluster.run(electionTimeoutMs);
     assert.notEqual(cluster.at(n1).alive.status().role, "leader", "no leader");
     cluster.run(10 * electionTimeoutMs);
@@ -241,7 +241,7 @@ test("Joint: a learner with the most up-to-date log that is asked for its vote l
     [2, 1, 2],
   );
   // Two of three voters are left. Under its own configuration n1 needs n4's vote, but its log is behind n4's.
-  lose(cluster, n2);
+  crashAndReelect(cluster, n2);
   const { leader } = cluster;
   assert.ok(leader !== undefined && [n1, n3].includes(leader.id), `${leader?.id} leads`);
   cluster.propose(leader.id, "goes on");

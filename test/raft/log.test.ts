@@ -7,7 +7,7 @@ import type { Entry, LogPosition } from "../../node/raft/types.ts";
 import { at, entry } from "./support/fixtures.ts";
 
 /** A reference model of the log. It keeps all entries, and the writes that are not synced yet. */
-class PlainLog {
+class ReferenceLog {
   entries: Entry[] = [];
   disk: Entry[] = [];
   writes: (readonly Entry[])[] = [];
@@ -17,7 +17,7 @@ class PlainLog {
   /** The last index up to which the disk matches the log and no in-flight write will change it. */
   get persisted(): number {
     const touched = Math.min(...this.writes.map(([first]) => first?.index ?? Number.POSITIVE_INFINITY));
-    const differs = this.disk.findIndex((each, place) => each !== this.entries[place]);
+    const differs = this.disk.findIndex((each, offset) => each !== this.entries[offset]);
     const agreed = differs < 0 ? this.disk.length : differs;
     return Math.max(this.applied, Math.min(agreed, touched - 1));
   }
@@ -44,7 +44,7 @@ const step = fc.record({
 test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, applies and trims", () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), fc.constantFrom(0, 80, 100_000), (steps, maxCachedBytes) => {
-      const [none, plain] = [logIndex(0), new PlainLog()];
+      const [none, plain] = [logIndex(0), new ReferenceLog()];
       const log = new RaftLog({
         base: at(0, 0),
         termRuns: [],
@@ -59,7 +59,7 @@ test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, appl
         if (kind === "append" || kind === "rewrite") {
           const first = kind === "append" ? last + 1 : Math.max(plain.applied + 1, last - by);
           if (kind === "rewrite") term += 1;
-          const entries = Array.from({ length: by + 1 }, (_, place) => entry(first + place, term));
+          const entries = Array.from({ length: by + 1 }, (_, offset) => entry(first + offset, term));
           if (first <= last) log.truncateFrom(logIndex(first));
           log.append(entries);
           plain.write(entries);
@@ -80,7 +80,7 @@ test("RaftLog: agrees with a plain list after any appends, rewrites, syncs, appl
   );
 });
 
-function assertSame(log: RaftLog, plain: PlainLog, maxCachedBytes: number): void {
+function assertSame(log: RaftLog, plain: ReferenceLog, maxCachedBytes: number): void {
   const { entries, base, applied } = plain;
   assert.equal(log.last.index, entries.length);
   // After a rewrite, `log.persisted` may lag behind the disk until the next sync.

@@ -115,19 +115,19 @@ test("Removal: when two voters shrink to one, the remaining voter elects itself"
 test("Removal: a removed node is notified that its removal is committed, and gets no further messages", () => {
   for (const learners of [[n4], []]) {
     const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
-    const gone = learners.length > 0 ? n3 : n4;
+    const removedNode = learners.length > 0 ? n3 : n4;
     const voters = learners.length > 0 ? [n1, n2] : [n1, n2, n3];
     cluster.change(n1, voters, learners);
     cluster.settle();
-    const { commitIndex, configuration, leader } = cluster.at(gone).alive.status();
+    const { commitIndex, configuration, leader } = cluster.at(removedNode).alive.status();
     assert.deepEqual(configuration, configurationOf({ voters, learners }));
     assert.equal(commitIndex, cluster.at(n1).alive.status().commitIndex);
     assert.equal(leader, n1);
-    assert.equal(cluster.at(n1).alive.status().progress.has(gone), false);
+    assert.equal(cluster.at(n1).alive.status().progress.has(removedNode), false);
     const before = cluster.sent.length;
     cluster.propose(n1, "not for all");
     cluster.run(10 * electionTimeoutMs);
-    assert.ok(cluster.sent.slice(before).every(({ from, to }) => from !== gone && to !== gone));
+    assert.ok(cluster.sent.slice(before).every(({ from, to }) => from !== removedNode && to !== removedNode));
     assert.equal(cluster.at(n1).alive.status().term, 1);
   }
 });
@@ -186,15 +186,15 @@ test("Removal: a node follows a leader that is missing from its configuration, w
   follower.receive(n4, appendRequest({ term: 2, entries: [] }));
   assert.deepEqual([follower.core.status().leader, follower.term], [n4, 2]);
   const voter = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3] }), term: 1 });
-  const answer = messagesOf(voter.receive(n4, voteRequest({ term: 2, last: at(0, 0) })), "vote-response");
-  assert.deepEqual([answer[0]?.granted, voter.term], [true, 2]);
+  const responses = messagesOf(voter.receive(n4, voteRequest({ term: 2, last: at(0, 0) })), "vote-response");
+  assert.deepEqual([responses[0]?.granted, voter.term], [true, 2]);
 });
 
 test("Removal: a transfer to a removed node changes nothing", () => {
   const cluster = clusterWithLeader();
   cluster.change(n1, [n1, n2]);
   cluster.settle();
-  for (const asked of [n1, n2]) cluster.step(asked, { type: "transfer-leadership", to: n3 });
+  for (const recipient of [n1, n2]) cluster.step(recipient, { type: "transfer-leadership", to: n3 });
   cluster.run(2 * electionTimeoutMs);
   assert.deepEqual([cluster.leader?.id, termsOf(cluster, n1, n2, n3)], [n1, [1, 1, 1]]);
   assert.equal(cluster.propose(n1, "a").refusedProposals, undefined);

@@ -11,7 +11,7 @@ interface Append {
   readonly previous: number;
   readonly count: number;
 }
-type Answer = { readonly matched: number } | { readonly rejected: number; readonly end: number };
+type AppendResult = { readonly matched: number } | { readonly rejected: number; readonly end: number };
 
 const lastIndex = 30;
 const maxInflight = 3;
@@ -19,7 +19,7 @@ const maxInflight = 3;
 class Pair {
   readonly progress = new Progress({ nextIndex: lastIndex + 1, maxInflight });
   readonly appends: Append[] = [];
-  readonly answers: Answer[] = [];
+  readonly results: AppendResult[] = [];
   agreed: number;
   end: number;
   nowMs = 0;
@@ -42,21 +42,21 @@ class Pair {
   }
 
   receive({ previous, count }: Append): void {
-    if (previous > this.agreed) this.answers.push({ rejected: previous, end: Math.min(this.end, previous) });
+    if (previous > this.agreed) this.results.push({ rejected: previous, end: Math.min(this.end, previous) });
     else {
       if (previous + count > this.agreed) this.agreed = previous + count;
       this.end = Math.max(this.end, this.agreed);
-      this.answers.push({ matched: previous + count });
+      this.results.push({ matched: previous + count });
     }
   }
 
-  hear(answer: Answer): void {
+  onResult(result: AppendResult): void {
     const { progress } = this;
     const before = progress.matchIndex;
-    if ("matched" in answer) progress.onMatched(logIndex(answer.matched), logIndex(0));
+    if ("matched" in result) progress.onMatched(logIndex(result.matched), logIndex(0));
     // The follower's extra entries are from older terms, so its hint is at or above the last matching index.
-    else progress.onRejected(logIndex(answer.rejected), logIndex(Math.max(this.agreed, 0)), logIndex(answer.end));
-    assert.ok(progress.matchIndex >= before || "rejected" in answer, "a match never lowers matchIndex");
+    else progress.onRejected(logIndex(result.rejected), logIndex(Math.max(this.agreed, 0)), logIndex(result.end));
+    assert.ok(progress.matchIndex >= before || "rejected" in result, "a match never lowers matchIndex");
   }
 
   check(): void {
@@ -85,7 +85,7 @@ test("Progress: with lost, duplicate or late messages, matchIndex is never too h
         if (kind === "beat") pair.progress.onHeartbeatResponse(1, pair.nowMs, 50, logIndex(lastIndex));
         if (kind === "break") pair.progress.onUnreachable();
         if (kind === "receive") for (const each of take(pair.appends, place, fate)) pair.receive(each);
-        if (kind === "hear") for (const each of take(pair.answers, place, fate)) pair.hear(each);
+        if (kind === "hear") for (const each of take(pair.results, place, fate)) pair.onResult(each);
         pair.check();
       }
       for (let round = 0; round < 100; round += 1) {
@@ -93,7 +93,7 @@ test("Progress: with lost, duplicate or late messages, matchIndex is never too h
         pair.progress.onHeartbeatResponse(1, pair.nowMs, 50, logIndex(lastIndex));
         pair.send();
         for (const each of pair.appends.splice(0)) pair.receive(each);
-        for (const each of pair.answers.splice(0)) pair.hear(each);
+        for (const each of pair.results.splice(0)) pair.onResult(each);
         pair.check();
       }
       assert.deepEqual([pair.progress.state, pair.progress.matchIndex], ["replicate", lastIndex]);
@@ -110,9 +110,9 @@ function take<T>(from: T[], place: number, fate: string): T[] {
 
 test("Progress: after a loss the window grows by one per response, so late responses do not cause repeated resends", () => {
   const pair = new Pair(0, 0);
-  pair.hear({ rejected: lastIndex, end: 0 });
-  const sentAfter = (answer: Answer) => {
-    pair.hear(answer);
+  pair.onResult({ rejected: lastIndex, end: 0 });
+  const sentAfter = (result: AppendResult) => {
+    pair.onResult(result);
     pair.send();
     return pair.appends.splice(0).length;
   };

@@ -22,7 +22,7 @@ import {
 } from "./support/fixtures.ts";
 
 /** A core that acknowledged entries up to `acknowledged`, but whose log contains only `terms`. */
-function doubtful(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): SingleCore {
+function withLostAcks(terms: readonly number[], acknowledged: LogPosition, setup: Setup = {}): SingleCore {
   return new SingleCore({ terms, acknowledged, ...setup });
 }
 
@@ -39,7 +39,7 @@ test("Recovery: after a restart, only unapplied entries are delivered, once they
 
 test("Lost acks: the node votes only for candidates whose log reaches its acknowledged position", () => {
   const isGranted = (last: LogPosition) => {
-    const solo = doubtful([1, 2], at(5, 2));
+    const solo = withLostAcks([1, 2], at(5, 2));
     const preVote = solo.receive(n2, { type: "pre-vote-request", term: term(3), last });
     const vote = solo.receive(n2, voteRequest({ term: 3, last }));
     const { granted } = only(messagesOf(vote, "vote-response"));
@@ -51,16 +51,16 @@ test("Lost acks: the node votes only for candidates whose log reaches its acknow
 });
 
 test("Lost acks: the node never campaigns, even on timeout-now or as the only voter", () => {
-  const solo = doubtful([1], at(2, 1));
+  const solo = withLostAcks([1], at(2, 1));
   for (let ticks = 0; ticks < 3; ticks += 1) assert.equal(solo.tick().messages.length, 0);
   solo.receive(n2, { type: "timeout-now", term: term(1) });
   assert.equal(solo.core.status().role, "follower");
-  const alone = doubtful([1], at(2, 1), { configuration: configurationOf({ voters: [n1] }) });
+  const alone = withLostAcks([1], at(2, 1), { configuration: configurationOf({ voters: [n1] }) });
   assert.equal(alone.core.status().role, "follower");
 });
 
 test("Lost acks: within the same term, the node recovers once its log reaches the acknowledged index", () => {
-  const solo = doubtful([1, 1], at(5, 1));
+  const solo = withLostAcks([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 4 }));
   assert.equal(solo.core.status().lostAcks, true, "the leader may count it for 5");
   solo.receive(n2, appendRequest({ term: 1, previous: at(4, 1), entries: entriesOf([1], 5), commit: 4 }));
@@ -68,7 +68,7 @@ test("Lost acks: within the same term, the node recovers once its log reaches th
 });
 
 test("Lost acks: the node recovers once it has synced an entry from a later term", () => {
-  const solo = doubtful([1, 1], at(5, 1));
+  const solo = withLostAcks([1, 1], at(5, 1));
   solo.sync = false;
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1, 2], 3) }));
   assert.equal(solo.core.status().lostAcks, true);
@@ -77,18 +77,18 @@ test("Lost acks: the node recovers once it has synced an entry from a later term
 });
 
 test("Lost acks: a leader in a later term is not enough until the node has an entry from a later term", () => {
-  const solo = doubtful([1, 1], at(5, 1));
+  const solo = withLostAcks([1, 1], at(5, 1));
   solo.receive(n2, appendRequest({ term: 3, previous: at(2, 1), entries: entriesOf([1], 3) }));
   assert.equal(solo.core.status().lostAcks, true);
 });
 
-/** A core whose acknowledged position is unknown. n2, the leader of its term, reports a log of `ends` entries. */
-function told(ends: number, terms: readonly number[]): SingleCore {
-  const solo = doubtful(terms, at(Number.MAX_SAFE_INTEGER, 1));
+/** A core whose acknowledged position is unknown. n2, the leader of its term, reports a log of `leaderLastIndex` entries. */
+function told(leaderLastIndex: number, terms: readonly number[]): SingleCore {
+  const solo = withLostAcks(terms, at(Number.MAX_SAFE_INTEGER, 1));
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.step({ type: "read", position: 7 });
-  const answer = { readIndex: logIndex(1), lastIndex: logIndex(ends) };
-  solo.receive(n2, { type: "read-index-response", term: term(1), position: 7, ...answer });
+  const response = { readIndex: logIndex(1), lastIndex: logIndex(leaderLastIndex) };
+  solo.receive(n2, { type: "read-index-response", term: term(1), position: 7, ...response });
   return solo;
 }
 
@@ -101,15 +101,15 @@ test("Lost acks: an unknown acknowledged position is bounded by the last index o
 });
 
 test("Lost acks: a response to an earlier read, or from another term, does not bound an unknown acknowledged position", () => {
-  const answer = { type: "read-index-response", readIndex: logIndex(1), lastIndex: logIndex(2) } as const;
-  const late = doubtful([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
+  const response = { type: "read-index-response", readIndex: logIndex(1), lastIndex: logIndex(2) } as const;
+  const late = withLostAcks([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
   late.receive(n2, heartbeat({ term: 1 }));
-  late.receive(n2, { ...answer, term: term(1), position: 6 });
+  late.receive(n2, { ...response, term: term(1), position: 6 });
   assert.equal(late.core.status().lostAcks, true);
-  const other = doubtful([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
+  const other = withLostAcks([1, 1], at(Number.MAX_SAFE_INTEGER, 1));
   other.receive(n2, heartbeat({ term: 2 }));
   other.step({ type: "read", position: 7 });
-  other.receive(n2, { ...answer, term: term(2), position: 7 });
+  other.receive(n2, { ...response, term: term(2), position: 7 });
   assert.equal(other.core.status().lostAcks, true);
 });
 
@@ -149,12 +149,12 @@ test("Lost acks: two voters with different kinds of damage both recover while th
 });
 
 test("Lost acks: the node still counts towards commits and reads for the entries it has", () => {
-  const solo = doubtful([1, 1], at(5, 1));
-  const some = appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 3 });
-  const { result } = only(messagesOf(solo.receive(n2, some), "append-response"));
+  const solo = withLostAcks([1, 1], at(5, 1));
+  const append = appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1], 3), commit: 3 });
+  const { result } = only(messagesOf(solo.receive(n2, append), "append-response"));
   assert.deepEqual(result, { type: "matched", matchIndex: 4 });
-  const answer = only(messagesOf(solo.receive(n2, heartbeat({ term: 1, round: 4 })), "heartbeat-response"));
-  assert.equal(answer.round, 4);
+  const response = only(messagesOf(solo.receive(n2, heartbeat({ term: 1, round: 4 })), "heartbeat-response"));
+  assert.equal(response.round, 4);
 });
 
 test("Lost acks: an idle leader resends entries that the node acknowledged and then lost", () => {
@@ -172,7 +172,7 @@ test("Lost acks: an idle leader resends entries that the node acknowledged and t
 
 test("Lost acks: older entries that reappear in place of lost ones are not treated as committed", () => {
   // The leader of term 2 had replaced 2@1 to 4@1, and still relies on the acknowledgement of the replacements.
-  const solo = doubtful([1, 1, 1, 1], at(6, 2), { term: 2 });
+  const solo = withLostAcks([1, 1, 1, 1], at(6, 2), { term: 2 });
   const told = solo.receive(n2, heartbeat({ term: 2, commit: 3 }));
   assert.deepEqual([told.committed, solo.core.status().commitIndex], [[], 0]);
   const { result } = only(messagesOf(told, "append-response"));

@@ -88,8 +88,8 @@ test("Raft: an append that starts before the commit index is acknowledged up to 
     lastIndex: logIndex(3),
     term: 1,
   });
-  const answer = solo.receive(n2, appendRequest({ term: 1, previous: at(0, 0), entries: entriesOf([1, 1]) }));
-  assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 3 });
+  const response = solo.receive(n2, appendRequest({ term: 1, previous: at(0, 0), entries: entriesOf([1, 1]) }));
+  assert.deepEqual(only(messagesOf(response, "append-response")).result, { type: "matched", matchIndex: 3 });
 });
 
 test("Raft: a sync of entries that have since been rewritten is ignored", () => {
@@ -179,15 +179,15 @@ test("Raft: a lost append is detected from the next heartbeat response and resen
 
 test("Raft: only the response to a later heartbeat marks an append as possibly lost, and the leader probes before resending", () => {
   const solo = leaderOf([1, 1]);
-  const isAsked = ({ messages }: { readonly messages: readonly unknown[] }) => messages.length > 0;
-  const answer = (round: number) => solo.receive(n2, { type: "heartbeat-response", term: solo.term, round });
+  const hasMessages = ({ messages }: { readonly messages: readonly unknown[] }) => messages.length > 0;
+  const response = (round: number) => solo.receive(n2, { type: "heartbeat-response", term: solo.term, round });
   // Both the probe with the leader's no-op and the heartbeats have a high latency.
   solo.advance(heartbeatMs);
   const [after] = messagesOf(solo.tick(), "heartbeat-request", n2);
   solo.advance(heartbeatMs);
-  assert.equal(isAsked(answer(0)), false, "the response to an earlier heartbeat");
-  const asked = only(messagesOf(answer(after?.round ?? 0), "append-request", n2));
-  assert.deepEqual([asked.previous, asked.entries], [at(2, 1), []]);
+  assert.equal(hasMessages(response(0)), false, "the response to an earlier heartbeat");
+  const requested = only(messagesOf(response(after?.round ?? 0), "append-request", n2));
+  assert.deepEqual([requested.previous, requested.entries], [at(2, 1), []]);
   const again = only(messagesOf(solo.match(n2, 2), "append-request", n2));
   assert.deepEqual([again.previous, again.entries.length], [at(2, 1), 1], "the lost entry is resent");
 });
@@ -227,18 +227,18 @@ test("Raft: a follower that proposes or reads while its disk is behind is notifi
 
 test("Raft: a follower responds to a commit notice only if it lacks the entry", () => {
   const solo = new SingleCore();
-  const tell = (index: number) =>
+  const notify = (index: number) =>
     solo.receive(n2, { type: "commit-notice", term: term(1), commitIndex: logIndex(index), commitTerm: term(1) });
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1]) }));
-  const told = tell(2);
-  assert.deepEqual([told.committed.length, told.messages, told.messagesAfterSync], [2, [], []]);
-  const ahead = tell(3);
+  const notified = notify(2);
+  assert.deepEqual([notified.committed.length, notified.messages, notified.messagesAfterSync], [2, [], []]);
+  const ahead = notify(3);
   const { result } = only(messagesOf(ahead, "append-response", n2));
   assert.deepEqual(result, { type: "rejected", previousIndex: 3, hint: at(2, 1) });
   assert.equal(solo.core.status().commitIndex, 2);
   solo.receive(n2, appendRequest({ term: 1, previous: at(2, 1), entries: entriesOf([1, 1, 1], 3), commit: 5 }));
   solo.step({ type: "trimmed", through: logIndex(5) });
-  const late = tell(3);
+  const late = notify(3);
   assert.deepEqual([late.messages, late.messagesAfterSync], [[], []], "the entry is committed and already trimmed");
 });
 
@@ -266,14 +266,14 @@ test("Raft: entries that a follower needs are loaded from disk, one load at a ti
   });
   const hint = at(1, 1);
   const rejected = { type: "rejected", previousIndex: logIndex(4), hint } as const;
-  const asked = solo.receive(n2, { type: "append-response", term: term(2), result: rejected });
-  assert.deepEqual(only(asked.loads), { to: n2, from: 2, maxBytes: 1 << 16 });
+  const requested = solo.receive(n2, { type: "append-response", term: term(2), result: rejected });
+  assert.deepEqual(only(requested.loads), { to: n2, from: 2, maxBytes: 1 << 16 });
   assert.equal(solo.propose("a").loads.length, 0);
   const stale = solo.step({ type: "entries-loaded", to: n2, entries: entriesOf([1, 1], 3) });
   const foreign = solo.step({ type: "entries-loaded", to: n2, entries: [entry(2, 9)] });
   assert.equal(stale.messages.length + foreign.messages.length, 0);
-  const answered = solo.step({ type: "entries-loaded", to: n2, entries: entriesOf([1, 1, 1], 2) });
-  const request = only(messagesOf(answered, "append-request", n2));
+  const loaded = solo.step({ type: "entries-loaded", to: n2, entries: entriesOf([1, 1, 1], 2) });
+  const request = only(messagesOf(loaded, "append-request", n2));
   assert.deepEqual([request.previous, request.entries.length], [at(1, 1), 3]);
 });
 
@@ -286,11 +286,11 @@ test("Raft: a load from disk that does not finish within an election timeout is 
     term: 1,
   });
   assert.equal(solo.match(n2, 1).loads.length, 1);
-  const answer = () => solo.receive(n2, { type: "heartbeat-response", term: term(2), round: 0 });
+  const response = () => solo.receive(n2, { type: "heartbeat-response", term: term(2), round: 0 });
   solo.advance(electionTimeoutMs - 1);
-  assert.equal(answer().loads.length, 0);
+  assert.equal(response().loads.length, 0);
   solo.advance(1);
-  assert.deepEqual(only(answer().loads), { to: n2, from: 2, maxBytes: 1 << 16 });
+  assert.deepEqual(only(response().loads), { to: n2, from: 2, maxBytes: 1 << 16 });
 });
 
 test("Raft: a node ignores messages from itself and syncs of entries it never appended", () => {
@@ -308,8 +308,8 @@ test("Raft: applied entries beyond maxCachedBytes are evicted, and loaded when n
   solo.match(n2, 11);
   const applied = solo.step({ type: "applied", index: logIndex(11) });
   assert.equal(applied.loads.length, 0);
-  const asked = solo.match(n3, 1);
-  assert.deepEqual(only(asked.loads), { to: n3, from: 2, maxBytes: 1 << 16 });
+  const requested = solo.match(n3, 1);
+  assert.deepEqual(only(requested.loads), { to: n3, from: 2, maxBytes: 1 << 16 });
 });
 
 test("Raft: unapplied entries stay in memory regardless of their size", () => {

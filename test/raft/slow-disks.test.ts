@@ -31,7 +31,7 @@ test("Election: voters elect a leader even if their disk writes take longer than
 });
 
 /** Leaves n1 and n2 running, n1 with the longer log, after a long stall of both disks. */
-function afterStandstill(seed: number): Cluster {
+function afterStall(seed: number): Cluster {
   const cluster = new Cluster({ seed });
   cluster.elect(n3);
   cluster.crash(n2);
@@ -48,7 +48,7 @@ const hasLeader = (cluster: Cluster) => () => cluster.leader !== undefined;
 
 test("Election: a leader is elected promptly once stalled disks resume", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
-    const cluster = afterStandstill(seed);
+    const cluster = afterStall(seed);
     cluster.stalledDisks.clear();
     cluster.runUntil(hasLeader(cluster), 2 * electionTimeoutMs);
   }
@@ -56,7 +56,7 @@ test("Election: a leader is elected promptly once stalled disks resume", () => {
 
 test("Election: a long disk stall does not delay the election after a voter restarts", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
-    const cluster = afterStandstill(seed);
+    const cluster = afterStall(seed);
     cluster.crash(n2);
     cluster.run(20 * electionTimeoutMs);
     cluster.stalledDisks.clear();

@@ -63,8 +63,8 @@ test("Snapshot: a peer that is unreachable, or never installs its snapshot, does
 test("Snapshot: the request is repeated once per election timeout, not with every heartbeat", () => {
   const cluster = behindTheTrimmedLog();
   cluster.run(10 * electionTimeoutMs);
-  const asked = cluster.sent.filter(({ to, message }) => to === n3 && message.type === "install-snapshot-request");
-  assert.ok(asked.length >= 8 && asked.length <= 11, `${asked.length} times`);
+  const requested = cluster.sent.filter(({ to, message }) => to === n3 && message.type === "install-snapshot-request");
+  assert.ok(requested.length >= 8 && requested.length <= 11, `${requested.length} times`);
   assert.equal(cluster.leader?.id, n1, "the follower still gets heartbeats while it pulls");
 });
 
@@ -129,8 +129,8 @@ test("Snapshot: the terms of entries after the trimmed base are still known", ()
   solo.receive(n2, appendRequest({ term: 3, entries: entriesOf([1, 1, 2, 3]), commit: 4 }));
   solo.step({ type: "applied", index: logIndex(4) });
   solo.step({ type: "trimmed", through: logIndex(2) });
-  const answer = solo.receive(n2, appendRequest({ term: 3, previous: at(4, 3), entries: entriesOf([3], 5) }));
-  assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 5 });
+  const response = solo.receive(n2, appendRequest({ term: 3, previous: at(4, 3), entries: entriesOf([3], 5) }));
+  assert.deepEqual(only(messagesOf(response, "append-response")).result, { type: "matched", matchIndex: 5 });
 });
 
 test("Snapshot: trimming to an index before the base changes nothing", () => {
@@ -138,14 +138,14 @@ test("Snapshot: trimming to an index before the base changes nothing", () => {
   solo.receive(n2, appendRequest({ term: 1, entries: entriesOf([1, 1, 1]), commit: 3 }));
   solo.step({ type: "applied", index: logIndex(3) });
   for (const through of [2, 1]) solo.step({ type: "trimmed", through: logIndex(through) });
-  const answer = solo.receive(n2, appendRequest({ term: 1, previous: at(3, 1), entries: entriesOf([1], 4) }));
-  assert.deepEqual(only(messagesOf(answer, "append-response")).result, { type: "matched", matchIndex: 4 });
+  const response = solo.receive(n2, appendRequest({ term: 1, previous: at(3, 1), entries: entriesOf([1], 4) }));
+  assert.deepEqual(only(messagesOf(response, "append-response")).result, { type: "matched", matchIndex: 4 });
 });
 
 test("Snapshot: a rejection's hint is never before the snapshot position", () => {
   const solo = new SingleCore(startedOn(at(5, 3), 3));
-  const answer = solo.receive(n2, appendRequest({ term: 4, previous: at(8, 2) }));
-  const { result } = only(messagesOf(answer, "append-response"));
+  const response = solo.receive(n2, appendRequest({ term: 4, previous: at(8, 2) }));
+  const { result } = only(messagesOf(response, "append-response"));
   assert.deepEqual(result, { type: "rejected", previousIndex: 8, hint: at(5, 3) });
 });
 
@@ -155,16 +155,16 @@ test("Snapshot: a follower with a later leader's snapshot rejects conflicting en
     ...startedOn(at(2, 1), 3),
     configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }),
   });
-  const ofFormer = appendRequest({ term: 2, previous: at(1, 1), entries: entriesOf([2], 2), commit: 1 });
-  const { term: told, result } = only(messagesOf(solo.receive(n2, ofFormer), "append-response"));
-  assert.deepEqual([told, result.type], [3, "rejected"], "n2 learns of the later term");
+  const staleAppend = appendRequest({ term: 2, previous: at(1, 1), entries: entriesOf([2], 2), commit: 1 });
+  const { term: responseTerm, result } = only(messagesOf(solo.receive(n2, staleAppend), "append-response"));
+  assert.deepEqual([responseTerm, result.type], [3, "rejected"], "n2 learns of the later term");
 });
 
 test("Snapshot: a leader steps down if a follower installed a later leader's snapshot that extends beyond its log", () => {
   // n1 asks n4 to pull a snapshot, and n4 pulls it from a follower of the term 3 leader. Entry 9 is from term 1.
   const learner = new SingleCore({ id: n4, ...startedOn(at(9, 1), 2) });
-  const asked = learner.receive(n1, { type: "install-snapshot-request", term: term(2), snapshot: at(3, 1) });
-  const acknowledged = only(messagesOf(asked, "append-response", n1));
+  const requested = learner.receive(n1, { type: "install-snapshot-request", term: term(2), snapshot: at(3, 1) });
+  const acknowledged = only(messagesOf(requested, "append-response", n1));
   const leader = new SingleCore({
     terms: [1, 1, 1],
     configuration: configurationOf({ ...configuration, learners: [n4] }),

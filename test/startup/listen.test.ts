@@ -25,33 +25,33 @@ async function serving(t: TestContext) {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
   t.after(() => agent.destroy());
   const { port } = server.address() as AddressInfo;
-  const ask = async () => {
-    const asked = once(server, "asked");
+  const send = async () => {
+    const received = once(server, "asked");
     const sent = request({ port, host: "127.0.0.1", agent }).end();
-    const answer = once(sent, "response");
-    answer.catch(() => undefined);
-    await asked;
-    return { answer, response: responses.at(-1) as ServerResponse };
+    const responded = once(sent, "response");
+    responded.catch(() => undefined);
+    await received;
+    return { responded, response: responses.at(-1) as ServerResponse };
   };
-  return { server, ask };
+  return { server, send };
 }
 
 test("Closing a server: an in-flight request finishes, and its keep-alive connection does not delay the shutdown", async (t) => {
-  const { server, ask } = await serving(t);
-  const { answer, response } = await ask();
+  const { server, send } = await serving(t);
+  const { responded, response } = await send();
   const closed = closeServer(server, hourMs); // a lingering connection would block this for an hour
   response.end("done");
-  const [reply] = await answer;
+  const [reply] = await responded;
   reply.resume();
   assert.equal(reply.statusCode, 200);
   await closed;
 });
 
 test("Closing a server: a request that does not finish is cut off at the timeout", async (t) => {
-  const { server, ask } = await serving(t);
-  const { answer } = await ask();
+  const { server, send } = await serving(t);
+  const { responded } = await send();
   await closeServer(server, 50);
-  await assert.rejects(answer, { code: "ECONNRESET" });
+  await assert.rejects(responded, { code: "ECONNRESET" });
 });
 
 test("Closing a server: a request with Expect: 100-continue also closes its keep-alive connection", async (t) => {
@@ -120,7 +120,7 @@ test("Listening: a host name that resolves to loopback logs a warning that other
 
 const count = 1000;
 /** The system's limit on the listen backlog, whatever a server requests. */
-const keptConnections = platform === "linux" ? Number(readFileSync("/proc/sys/net/core/somaxconn", "latin1")) : 0;
+const maxBacklog = platform === "linux" ? Number(readFileSync("/proc/sys/net/core/somaxconn", "latin1")) : 0;
 
 const clients = `
   const { connect } = require("node:net");
@@ -134,7 +134,7 @@ const clients = `
 `;
 
 test("Listening: a briefly blocked node loses none of 1,000 connections", {
-  skip: keptConnections < count,
+  skip: maxBacklog < count,
 }, async () => {
   const server = createServer();
   const { logger } = recordingLogger("warn");

@@ -45,15 +45,15 @@ onEachDisk((newLocation) => {
   });
 
   test("data directory: after joining there is no catalog until one is installed, and the log then continues from it", async () => {
-    const place = await newLocation();
-    const first = await openDirectory(place);
+    const location = await newLocation();
+    const first = await openDirectory(location);
     const { incarnation } = await first.claim(newIncarnation());
     await first.join(founding.clusterId);
     assert.deepEqual(first.identity, { nodeId: "n1", incarnation, clusterId: founding.clusterId });
     await first.close();
 
     // A restart before any installation changes nothing.
-    const second = await openDirectory(place);
+    const second = await openDirectory(location);
     const { log, catalog, installCatalog } = await opened(second);
     assert.deepEqual(log.recovered.base, { ...log.recovered.base, index: 0, term: 0 });
     assert.deepEqual([log.recovered.lastIndex, log.recovered.lostAcks, catalog], [0, false, undefined]);
@@ -64,7 +64,7 @@ onEachDisk((newLocation) => {
     await log.reset(position);
     await second.close();
 
-    const third = await openDirectory(place);
+    const third = await openDirectory(location);
     const stores = await opened(third);
     assert.notEqual(stores.catalog, undefined);
     assert.equal(stores.log.recovered.base.index, 40);
@@ -73,20 +73,20 @@ onEachDisk((newLocation) => {
   });
 
   test("data directory: claim and bootstrap survive restarts, and every boot is counted once", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const incarnation = newIncarnation();
-    const first = await openDirectory(place);
+    const first = await openDirectory(location);
     await first.claim(incarnation);
     assert.deepEqual(first.identity, { nodeId: "n1", incarnation, clusterId: undefined });
     assert.equal(first.boots, 1);
     await first.close();
 
-    const second = await openDirectory(place);
+    const second = await openDirectory(location);
     assert.deepEqual(second.identity, { nodeId: "n1", incarnation, clusterId: undefined });
     await second.bootstrap(founding, [appliedRow(base)], base);
     await second.close();
 
-    const third = await openDirectory(place);
+    const third = await openDirectory(location);
     assert.deepEqual(third.identity, { nodeId: "n1", incarnation, clusterId: founding.clusterId });
     assert.equal(third.boots, 3);
     const { log, catalog } = await third.open();
@@ -151,9 +151,9 @@ onEachDisk((newLocation) => {
   });
 
   test("data directory: only one of two concurrent opens succeeds", async () => {
-    const place = await newLocation();
-    await (await openStores(place)).directory.close();
-    const results = await Promise.allSettled([openDirectory(place), openDirectory(place)]);
+    const location = await newLocation();
+    await (await openStores(location)).directory.close();
+    const results = await Promise.allSettled([openDirectory(location), openDirectory(location)]);
     assert.deepEqual(results.map((result) => result.status).sort(), ["fulfilled", "rejected"]);
     for (const result of results) if (result.status === "fulfilled") await result.value.close();
   });
@@ -221,8 +221,8 @@ function child(path: string) {
 
 async function openInChild(path: string): Promise<string> {
   const process = child(path);
-  const [said] = await once(process.stdout, "data");
+  const [output] = await once(process.stdout, "data");
   process.kill("SIGKILL");
   await once(process, "exit");
-  return String(said).trim();
+  return String(output).trim();
 }

@@ -106,13 +106,13 @@ test("full disk: an installation that runs out of space keeps the previous catal
 test("full disk: a catalog installation does not start without enough space, and stops before it fills the disk", async () => {
   const path = await temporaryDirectory();
   const disk = spyDisk();
-  const noRoom = { code: "not-enough-space" };
+  const noSpace = { code: "not-enough-space" };
   await withStores({ path, disk }, async ({ installCatalog, log }) => {
     const installer = await installCatalog();
     disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
-    await assert.rejects(installCatalog(), noRoom);
+    await assert.rejects(installCatalog(), noSpace);
     const rows = Array.from({ length: 9 }, (_, at) => ({ key: Buffer.of(at), value: Buffer.alloc(1 << 20) }));
-    await assert.rejects(installer.write(rows), noRoom);
+    await assert.rejects(installer.write(rows), noSpace);
     await installer.cancel();
     await log.persist({ hardState: undefined, append: [entry(2, 1)] }); // storage has not stopped
   });

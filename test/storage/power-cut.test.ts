@@ -22,25 +22,25 @@ import { lastStepOfGroup, rowsOf, writesOf } from "./workload.ts";
 const seeds = examples(4, 16);
 
 /** Created outside any test, so that it exists until the last test has finished. */
-const ownFolder = await temporaryDirectory();
+const sharedFolder = await temporaryDirectory();
 type When = Parameters<typeof runWorkload>[1];
-const worked = new Map<When, Promise<{ readonly path: string; readonly taken: WorkloadResult }>>();
+const workloadRuns = new Map<When, Promise<{ readonly path: string; readonly taken: WorkloadResult }>>();
 
 /** Returns a copy of what a killed process left after 100 groups of steps. The process runs once for each `when`. */
-async function workedBy(when: When): Promise<{ readonly path: string; readonly taken: WorkloadResult }> {
+async function workloadCopy(when: When): Promise<{ readonly path: string; readonly taken: WorkloadResult }> {
   const take = async () => {
-    const path = `${ownFolder}-${when}`;
+    const path = `${sharedFolder}-${when}`;
     return { path, taken: await runWorkload(path, when, 100) };
   };
-  const first = worked.get(when) ?? take();
-  worked.set(when, first);
+  const first = workloadRuns.get(when) ?? take();
+  workloadRuns.set(when, first);
   const { path, taken } = await first;
   return { path: await copyOf(path), taken };
 }
 
 for (const when of ["one-file", "two-files", "two-synced"] as const) {
   test(`power cut (${when}): whichever pages are lost, the catalog recovers to the last synced write or a later one, and the log has the rest`, async (t) => {
-    const { path, taken } = await workedBy(when);
+    const { path, taken } = await workloadCopy(when);
     const files = await filesOf(layout(path).catalog(1), ".log");
     assert.equal(files.length, when === "one-file" ? 1 : 2);
     let earlier = 0;
@@ -50,12 +50,12 @@ for (const when of ["one-file", "two-files", "two-synced"] as const) {
       await t.test(`seed ${seed}`, async () => {
         const lost = await cutPower(copy, taken, randomFrom(seed));
         await withStores(copy, async (stores) => {
-          const turn = await appliedStepOf(stores);
-          assert.ok(turn >= taken.turn, `recovered step ${turn}, but step ${taken.turn} was synced`);
-          if (lost === 0) assert.equal(turn, taken.taken);
-          if (turn < taken.taken) earlier += 1;
-          ends.add(turn);
-          await replay(stores, taken, turn);
+          const step = await appliedStepOf(stores);
+          assert.ok(step >= taken.turn, `recovered step ${step}, but step ${taken.turn} was synced`);
+          if (lost === 0) assert.equal(step, taken.taken);
+          if (step < taken.taken) earlier += 1;
+          ends.add(step);
+          await replay(stores, taken, step);
         });
         await withStores(copy, async ({ catalog, log }) => {
           const rows = catalog === undefined ? undefined : await rowsOf(catalog);
@@ -72,7 +72,7 @@ for (const when of ["one-file", "two-files", "two-synced"] as const) {
 test("power cut: even if all three nodes have a hole in their catalog, each recovers every acknowledged entry from its log", async () => {
   const nodes = await Promise.all(
     (["one-file", "two-files", "two-files"] as const).map(async (when, at) => {
-      if (!isLongForm) return workedBy(when);
+      if (!isLongForm) return workloadCopy(when);
       const path = await temporaryDirectory();
       return { path, taken: await runWorkload(path, when, 100 + 7 * at) };
     }),
@@ -80,12 +80,12 @@ test("power cut: even if all three nodes have a hole in their catalog, each reco
   for (const { path, taken } of nodes) {
     await loseOnePage(path, taken);
     await withStores(path, async (stores) => {
-      const turn = await appliedStepOf(stores);
+      const step = await appliedStepOf(stores);
       assert.ok(
-        turn >= taken.turn && turn < taken.taken,
-        `recovered step ${turn}, expected ${taken.turn} to ${taken.taken}`,
+        step >= taken.turn && step < taken.taken,
+        `recovered step ${step}, expected ${taken.turn} to ${taken.taken}`,
       );
-      await replay(stores, taken, turn);
+      await replay(stores, taken, step);
     });
   }
 });
@@ -104,7 +104,7 @@ async function loseOnePage(path: string, taken: WorkloadResult): Promise<void> {
 }
 
 test("power cut: a flipped bit, even in synced data, yields an earlier state or no catalog, never a mixed state or one that the log cannot replay from", async (t) => {
-  const { path, taken } = await workedBy("one-file");
+  const { path, taken } = await workloadCopy("one-file");
   const [wal] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(wal !== undefined);
   const count = { none: 0, earlier: 0 };
@@ -115,9 +115,9 @@ test("power cut: a flipped bit, even in synced data, yields an earlier state or 
       assert.equal(stores.log.recovered.lostAcks, false);
       count[stores.catalog === undefined ? "none" : "earlier"] += 1;
       if (stores.catalog === undefined) return;
-      const turn = await appliedStepOf(stores);
-      assert.ok(turn < taken.taken);
-      await replay(stores, taken, turn);
+      const step = await appliedStepOf(stores);
+      assert.ok(step < taken.taken);
+      await replay(stores, taken, step);
     });
     await rm(copy, { recursive: true });
   }
@@ -126,7 +126,7 @@ test("power cut: a flipped bit, even in synced data, yields an earlier state or 
 });
 
 test("power cut: if the older write-ahead log file is empty, the newer one is ignored", async () => {
-  const { path } = await workedBy("two-files");
+  const { path } = await workloadCopy("two-files");
   const [older] = await filesOf(layout(path).catalog(1), ".log");
   await truncate(older?.path ?? assert.fail());
   await withStores(path, async ({ catalog, log }) => {
@@ -137,15 +137,15 @@ test("power cut: if the older write-ahead log file is empty, the newer one is ig
 });
 
 test("power cut: an interrupted write-ahead log repair, with the newer file deleted and the older still damaged, is redone", async () => {
-  const { path, taken } = await workedBy("two-files");
+  const { path, taken } = await workloadCopy("two-files");
   const [older, newer] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(older !== undefined && newer !== undefined);
   await flipBit(older.path, older.sizeBytes - 100, 0);
   const copy = await copyOf(path);
   await rm(newer.path.replace(path, copy));
-  const turns = [];
-  for (const one of [path, copy]) turns.push(await withStores(one, appliedStepOf));
-  assert.ok(turns[0] === turns[1] && (turns[0] ?? 0) >= taken.turn, `${turns.join(", ")} of ${taken.turn}`);
+  const steps = [];
+  for (const directory of [path, copy]) steps.push(await withStores(directory, appliedStepOf));
+  assert.ok(steps[0] === steps[1] && (steps[0] ?? 0) >= taken.turn, `${steps.join(", ")} of ${taken.turn}`);
 });
 
 /**
@@ -154,48 +154,48 @@ test("power cut: an interrupted write-ahead log repair, with the newer file dele
  */
 async function someWrites() {
   const path = await temporaryDirectory();
-  const turns: number[] = [];
+  const steps: number[] = [];
   await withStores(path, async ({ catalog }) => {
-    for (let turn = 1; turn <= 9; turn = (turns.at(-1) ?? 0) + 1) {
-      const last = lastStepOfGroup(turn);
-      const group = Array.from({ length: last - turn + 1 }, (_, offset) => writesOf(turn + offset));
+    for (let step = 1; step <= 9; step = (steps.at(-1) ?? 0) + 1) {
+      const last = lastStepOfGroup(step);
+      const group = Array.from({ length: last - step + 1 }, (_, offset) => writesOf(step + offset));
       await catalog?.write(group.flat(), { sync: false });
-      turns.push(last);
+      steps.push(last);
     }
   });
   const [wal] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(wal !== undefined && wal.sizeBytes < 32_768);
   const file = await readFile(wal.path);
   const { records } = readLevelDbLog(file);
-  assert.equal(records.length, turns.length);
-  return { path, wal: wal.path, file, ends: records.map(({ end }) => end), turns };
+  assert.equal(records.length, steps.length);
+  return { path, wal: wal.path, file, ends: records.map(({ end }) => end), steps };
 }
 
 test("power cut: recovery stops at a missing write, even if all remaining checksums are valid", async () => {
-  const { path, wal, file, ends, turns } = await someWrites();
+  const { path, wal, file, ends, steps } = await someWrites();
   await writeFile(wal, Buffer.concat([file.subarray(0, ends[2]), file.subarray(ends[3])]));
-  assert.equal(await withStores(path, appliedStepOf), turns[2]);
+  assert.equal(await withStores(path, appliedStepOf), steps[2]);
 });
 
 test("power cut: stale batches from a previous file after the last batch are not replayed", async () => {
-  const { path, wal, file, ends, turns } = await someWrites();
+  const { path, wal, file, ends, steps } = await someWrites();
   await appendFile(wal, file.subarray(ends[0], ends[1]));
   assert.match((await repairWal(layout(path).catalog(1)))?.finding ?? "", /expected sequence number/);
-  assert.equal(await withStores(path, appliedStepOf), turns.at(-1));
+  assert.equal(await withStores(path, appliedStepOf), steps.at(-1));
 });
 
 test("power cut: zeros after the last batch lose nothing, and a zeroed batch keeps the batches before it", async () => {
-  const { path, wal, file, ends, turns } = await someWrites();
+  const { path, wal, file, ends, steps } = await someWrites();
   const copy = await copyOf(path);
   await appendFile(wal, Buffer.alloc(100_000));
   assert.equal((await repairWal(layout(path).catalog(1)))?.finding, "zeros");
   assert.deepEqual(await readFile(wal), file);
   await writeFile(wal.replace(path, copy), Buffer.from(file).fill(0, ends[1], ends[2]));
-  assert.equal(await withStores(copy, appliedStepOf), turns[1]);
+  assert.equal(await withStores(copy, appliedStepOf), steps[1]);
 });
 
 test("power cut: an intact write-ahead log is not truncated", async () => {
-  const { path } = await workedBy("two-files");
+  const { path } = await workloadCopy("two-files");
   assert.equal(await repairWal(layout(path).catalog(1)), undefined);
 });
 
@@ -212,19 +212,19 @@ test("catalog: a synced write syncs every live write-ahead log file and the fold
   t.mock.method(fs, "fsync", note(fs.fsync));
   await withStores({ path, tuning: { catalogWriteBufferBytes: 16 << 20 } }, async ({ catalog }) => {
     const walNames = () => readdirSync(layout(path).catalog(1)).filter((name) => name.endsWith(".log"));
-    for (let turn = 1; turn < 1000; turn += 1) {
-      const write = { key: Buffer.from(`k${turn % 30}`), value: Buffer.alloc(1 << 19, turn) };
+    for (let step = 1; step < 1000; step += 1) {
+      const write = { key: Buffer.from(`k${step % 30}`), value: Buffer.alloc(1 << 19, step) };
       await catalog?.write([write], { sync: false });
       if (walNames().length < 2) continue;
       synced.clear();
       await catalog?.write([write], { sync: true });
-      const counting = walNames();
+      const liveFiles = walNames();
       assert.deepEqual(
-        ["catalog-1", ...counting].filter((name) => !synced.has(name)),
+        ["catalog-1", ...liveFiles].filter((name) => !synced.has(name)),
         [],
       );
       // Otherwise the older file was flushed to a table in the meantime.
-      if (counting.length === 2) return;
+      if (liveFiles.length === 2) return;
     }
     assert.fail("there were never two files");
   });

@@ -9,7 +9,7 @@ import { spyDisk, systemError } from "./spy-disk.ts";
 import { flipByte, onEachDisk, putFile } from "./test-disks.ts";
 
 onEachDisk((newLocation) => {
-  async function place() {
+  async function setUp() {
     const { path: dataDir, disk } = await newLocation();
     await disk.makeDirectory(dataDir);
     const options = { dataDir, disk, logger: silentLogger };
@@ -17,7 +17,7 @@ onEachDisk((newLocation) => {
   }
 
   test("Scrub file: the last saved progress is read back", async () => {
-    const { open } = await place();
+    const { open } = await setUp();
     assert.equal((await open()).saved, undefined);
     const first = { roundStartedAt: 5, cursor: undefined, previousRoundStartedAt: undefined };
     const last = { roundStartedAt: 7, cursor: newBlobId(), previousRoundStartedAt: 5 };
@@ -31,7 +31,7 @@ onEachDisk((newLocation) => {
   });
 
   test("Scrub file: a damaged or invalid file is ignored, and the next save replaces it", async () => {
-    const { open, disk, path } = await place();
+    const { open, disk, path } = await setUp();
     const progress = { roundStartedAt: 5, cursor: newBlobId(), previousRoundStartedAt: 3 };
     const file = await open();
     await file.save(progress);

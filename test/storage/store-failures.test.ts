@@ -28,7 +28,7 @@ import { type DiskLocation, onEachDisk, putFile } from "./test-disks.ts";
 
 const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
 const failed = { code: "storage-failed" };
-const noticed = new Error("Corruption: block checksum mismatch");
+const corruption = new Error("Corruption: block checksum mismatch");
 
 /** A reader whose reads all fail with `error`. */
 function failing(error: Error): LevelDbReader {
@@ -43,19 +43,19 @@ function failing(error: Error): LevelDbReader {
   };
 }
 
-interface Disturbed extends DiskLocation {
+interface SpiedLocation extends DiskLocation {
   readonly disk: SpyDisk;
 }
 
 /** Overrides the reads of the first log or catalog generation. */
-function disturb({ path, disk }: Disturbed, what: "log" | "catalog", reads: Partial<LevelDbReader>): void {
+function overrideReads({ path, disk }: SpiedLocation, what: "log" | "catalog", reads: Partial<LevelDbReader>): void {
   disk.reads = (level) => (level === layout(path)[what](1) ? reads : {});
 }
 
 onEachDisk((newLocation) => {
   test("catalog: after a failed batch, every read either fails or returns the latest put", async () => {
-    const { path, disk: bare } = await newLocation();
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    const disk = spyDisk(innerDisk);
     const { catalog, directory } = await openStores({ path, disk });
     const store = requireCatalog(catalog);
     await store.write([put("k1", "old")], { sync: true });
@@ -72,7 +72,7 @@ onEachDisk((newLocation) => {
   });
 
   /** Creates a directory with entries 2 to 20 and some rows, on a disk that allows fault injection. */
-  async function filled(): Promise<Disturbed> {
+  async function filled(): Promise<SpiedLocation> {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ log, catalog }) => {
       await log.persist({ hardState: vote(2), append: entries(2, 20, 2) });
@@ -98,41 +98,41 @@ onEachDisk((newLocation) => {
     });
 
   test("log failure: corruption that LevelDB reports at startup is treated like any other damage", async () => {
-    for (const reads of [failing(noticed), { rows: failing(noticed).rows }]) {
-      const place = await filled();
-      disturb(place, "log", reads);
-      const { log, directory } = await openStores(place);
+    for (const reads of [failing(corruption), { rows: failing(corruption).rows }]) {
+      const location = await filled();
+      overrideReads(location, "log", reads);
+      const { log, directory } = await openStores(location);
       assert.equal(log.recovered.lostAcks, true);
       await directory.close();
     }
   });
 
   test("log failure: an interrupted start is not treated as damage", async () => {
-    const place = await filled();
+    const location = await filled();
     const closed = new LevelDbClosedError("closed");
-    disturb(place, "log", { rows: failing(closed).rows });
-    await assert.rejects(openStores(place), closed);
-    disturb(place, "log", {});
-    await withStores(place, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
+    overrideReads(location, "log", { rows: failing(closed).rows });
+    await assert.rejects(openStores(location), closed);
+    overrideReads(location, "log", {});
+    await withStores(location, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
   });
 
   for (const what of ["log", "catalog"] as const)
     test(`${what} failure: temporarily unreadable rows that LevelDB skips fail the start, and are not treated as lost`, async () => {
-      const place = await filled();
-      await withStores(place, async ({ catalog }) => {
+      const location = await filled();
+      await withStores(location, async ({ catalog }) => {
         for (const value of ["3", "4"]) await requireCatalog(catalog).write([put("k1", value)], { sync: true });
       });
-      place.disk.reads = (path, level) => ({
+      location.disk.reads = (path, level) => ({
         async *rows(range, groupBytes) {
-          const isMeant = path === layout(place.path)[what](1);
+          const isTarget = path === layout(location.path)[what](1);
           for await (const rows of level.rows(range, groupBytes))
-            yield isMeant ? rows.filter((_, at) => at !== 1) : rows;
-          if (isMeant) throw systemError("EMFILE");
+            yield isTarget ? rows.filter((_, at) => at !== 1) : rows;
+          if (isTarget) throw systemError("EMFILE");
         },
       });
-      await assert.rejects(openStores(place), { ...failed, message: /cannot be read now/ });
-      place.disk.reads = () => ({});
-      await withStores(place, async ({ log, catalog }) => {
+      await assert.rejects(openStores(location), { ...failed, message: /cannot be read now/ });
+      location.disk.reads = () => ({});
+      await withStores(location, async ({ log, catalog }) => {
         assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 20]);
         assert.equal(requireCatalog(catalog).get(key("k1"))?.toString(), "4");
       });
@@ -151,10 +151,10 @@ onEachDisk((newLocation) => {
   });
 
   test("log failure: nothing is appended after an entry that is found damaged or missing at run time", async () => {
-    for (const get of [() => Buffer.alloc(60), () => undefined, failing(noticed).get]) {
-      const place = await filled();
-      const { log, directory } = await openStores(place);
-      disturb(place, "log", { get });
+    for (const get of [() => Buffer.alloc(60), () => undefined, failing(corruption).get]) {
+      const location = await filled();
+      const { log, directory } = await openStores(location);
+      overrideReads(location, "log", { get });
       await assert.rejects(log.persist({ hardState: vote(3), append: [entry(10, 3)] }), failed);
       await assert.rejects(log.persist({ hardState: undefined, append: entries(21, 22, 2) }), failed);
       await directory.close();
@@ -164,16 +164,16 @@ onEachDisk((newLocation) => {
   test("log failure: a read that waits for a failing replacement of entries fails too, instead of hanging", async () => {
     const { path, disk } = await filled();
     const { log, directory } = await openStores({ path, disk });
-    const begun = Promise.withResolvers<void>();
+    const writeStarted = Promise.withResolvers<void>();
     const full = Promise.withResolvers<void>();
     disk.before = async ({ operation }) => {
       if (operation !== "level-write") return;
-      begun.resolve();
+      writeStarted.resolve();
       await full.promise;
       throw systemError("ENOSPC");
     };
     const replacing = assert.rejects(log.persist({ hardState: vote(3), append: [entry(10, 3)] }), failed);
-    await begun.promise;
+    await writeStarted.promise;
     await Promise.resolve(); // lets the store register the replacement
     const reading = assert.rejects(log.read(logIndex(5), 1 << 20), failed);
     full.resolve();
@@ -182,9 +182,9 @@ onEachDisk((newLocation) => {
   });
 
   test("log failure: an iteration that ends early is not mistaken for the end of the log", async () => {
-    const place = await filled();
-    const { log, directory } = await openStores(place);
-    disturb(place, "log", { async *rows() {} });
+    const location = await filled();
+    const { log, directory } = await openStores(location);
+    overrideReads(location, "log", { async *rows() {} });
     await assert.rejects(log.read(logIndex(5), 1 << 20), failed);
     await directory.close();
   });
@@ -206,22 +206,22 @@ onEachDisk((newLocation) => {
   });
 
   test("catalog failure: corruption that LevelDB reports is damage, both at startup and at run time", async () => {
-    const place = await filled();
-    const running = await openStores(place);
-    disturb(place, "catalog", failing(noticed));
+    const location = await filled();
+    const running = await openStores(location);
+    overrideReads(location, "catalog", failing(corruption));
     const damaged = { code: "catalog-damaged" };
     assert.throws(() => requireCatalog(running.catalog).get(key("k1")), damaged);
     await assert.rejects(requireCatalog(running.catalog).range(everything), damaged);
     await running.directory.close();
-    await withStores(place, async ({ catalog }) => assert.equal(catalog, undefined));
+    await withStores(location, async ({ catalog }) => assert.equal(catalog, undefined));
   });
 
   test("catalog failure: a start that is interrupted while reading the catalog is not treated as damage", async () => {
-    const place = await filled();
-    disturb(place, "catalog", failing(new LevelDbClosedError("closed")));
-    await assert.rejects(openStores(place), LevelDbClosedError);
-    disturb(place, "catalog", {});
-    await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
+    const location = await filled();
+    overrideReads(location, "catalog", failing(new LevelDbClosedError("closed")));
+    await assert.rejects(openStores(location), LevelDbClosedError);
+    overrideReads(location, "catalog", {});
+    await withStores(location, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
 
   test("catalog failure: an installed catalog that cannot be read back does not replace the previous one", async () => {
@@ -287,8 +287,8 @@ onEachDisk((newLocation) => {
   });
 
   test("data directory: a failed claim is reported, even if the disk throws something other than an Error", async () => {
-    const { path, disk: bare } = await newLocation();
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    const disk = spyDisk(innerDisk);
     const directory = await openDirectory({ path, disk });
     disk.before = ({ operation }) => {
       const anything: unknown = "no error at all";

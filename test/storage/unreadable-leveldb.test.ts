@@ -17,7 +17,7 @@ async function written(): Promise<string> {
   return path;
 }
 
-async function assertWhole(path: string): Promise<void> {
+async function assertIntact(path: string): Promise<void> {
   await withStores(path, async ({ log, catalog }) => {
     assert.deepEqual([log.recovered.lostAcks, log.recovered.lastIndex], [false, 21]);
     assert.equal(requireCatalog(catalog).get(Buffer.from("k2"))?.toString(), "v");
@@ -39,7 +39,7 @@ for (const what of ["log", "catalog"] as const)
     await rename(folder, `${path}-away`);
     await assert.rejects(openStores(path), { code: "storage-failed", message: /ENOENT.*CURRENT/ });
     await rename(`${path}-away`, folder);
-    await assertWhole(path);
+    await assertIntact(path);
   });
 
 for (const what of ["log", "catalog"] as const)
@@ -64,5 +64,5 @@ for (const what of ["log", "catalog"] as const)
         await rmdir(join(folder, name));
         await rename(join(away, name), join(folder, name));
       }
-      await assertWhole(path);
+      await assertIntact(path);
     });

@@ -323,8 +323,8 @@ export class Cluster {
   }
 
   /** An API client for existing credentials. */
-  clientOf(credentials: Credentials, onUnanswered?: (request: TimedOutRequest) => void): ApiClient {
-    return new ApiClient(credentials, (node) => this.node(node).api, this.#dispatcher, onUnanswered);
+  clientOf(credentials: Credentials, onTimeout?: (request: TimedOutRequest) => void): ApiClient {
+    return new ApiClient(credentials, (node) => this.node(node).api, this.#dispatcher, onTimeout);
   }
 
   /** The ids of the nodes that have an intact replica with this digest on disk, in member order. */

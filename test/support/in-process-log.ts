@@ -43,8 +43,8 @@ export class InProcessReplication implements Replication {
   barriers = 0;
   readonly files = new FileWatch();
   readonly proposed: Command[] = [];
-  /** Intercepts each proposal. It may throw before or after calling `order`. */
-  intercept: (command: Command, order: () => Outcome) => Outcome | Promise<Outcome> = (_, order) => order();
+  /** Intercepts each proposal. It may throw before or after calling `propose`. */
+  intercept: (command: Command, propose: () => Outcome) => Outcome | Promise<Outcome> = (_, propose) => propose();
   readonly #self: NodeId;
   readonly #log: InProcessLog;
   readonly #listeners = new Set<(rows: readonly TaskRow[]) => void>();

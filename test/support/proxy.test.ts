@@ -24,13 +24,13 @@ async function echoNetwork(t: TestContext) {
 }
 
 /** The next chunk that arrives. */
-async function heard(socket: Socket): Promise<string> {
+async function nextChunk(socket: Socket): Promise<string> {
   const [chunk] = (await once(socket, "data")) as [Buffer];
   return chunk.toString();
 }
 
 /** Fails if anything arrives within 100 ms. */
-async function silent(socket: Socket): Promise<void> {
+async function assertSilent(socket: Socket): Promise<void> {
   await assert.rejects(once(socket, "data", { signal: AbortSignal.timeout(100) }), { name: "AbortError" });
 }
 
@@ -38,7 +38,7 @@ test("Proxy: bytes pass both ways", async (t) => {
   const { dial } = await echoNetwork(t);
   const socket = await dial();
   socket.write("hello");
-  assert.equal(await heard(socket), "hello");
+  assert.equal(await nextChunk(socket), "hello");
 });
 
 test("Proxy: a cut holds bytes back, and heal delivers them", async (t) => {
@@ -46,22 +46,22 @@ test("Proxy: a cut holds bytes back, and heal delivers them", async (t) => {
   const socket = await dial();
   network.cut("n1", "n2");
   socket.write("held");
-  await silent(socket);
+  await assertSilent(socket);
   network.heal();
-  assert.equal(await heard(socket), "held");
+  assert.equal(await nextChunk(socket), "held");
 });
 
 test("Proxy: a one-way cut lets the other direction pass", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.write("first");
-  assert.equal(await heard(socket), "first");
+  assert.equal(await nextChunk(socket), "first");
   network.cutOneWay("n2", "n1");
   socket.write("second"); // reaches n2, whose echo is held
-  await silent(socket);
+  await assertSilent(socket);
   network.cutOneWay("n1", "n2");
   network.heal();
-  assert.equal(await heard(socket), "second");
+  assert.equal(await nextChunk(socket), "second");
 });
 
 test("Proxy: cuts overlap, and bytes pass once the last of them is healed", async (t) => {
@@ -71,9 +71,9 @@ test("Proxy: cuts overlap, and bytes pass once the last of them is healed", asyn
   socket.write("held");
   first();
   first(); // a second call does nothing
-  await silent(socket);
+  await assertSilent(socket);
   second();
-  assert.equal(await heard(socket), "held");
+  assert.equal(await nextChunk(socket), "held");
 });
 
 test("Proxy: jitter preserves the order, and a delay ends when its fault is healed", async (t) => {
@@ -98,7 +98,7 @@ test("Proxy: jitter preserves the order, and a delay ends when its fault is heal
   heal();
   network.injectFault([["n1", "n2"]], { delayMs: 60_000 })();
   socket.write("at once");
-  assert.equal(await heard(socket), "at once");
+  assert.equal(await nextChunk(socket), "at once");
 });
 
 test("Proxy: a delay applies in each direction", async (t) => {
@@ -107,7 +107,7 @@ test("Proxy: a delay applies in each direction", async (t) => {
   network.delay("n1", "n2", 60);
   const startedAt = performance.now();
   socket.write("slow");
-  assert.equal(await heard(socket), "slow");
+  assert.equal(await nextChunk(socket), "slow");
   assert.ok(performance.now() - startedAt >= 115, "the round trip was too fast");
 });
 
@@ -115,13 +115,13 @@ test("Proxy: reset breaks open connections and accepts new ones", async (t) => {
   const { network, dial } = await echoNetwork(t);
   const socket = await dial();
   socket.write("up");
-  assert.equal(await heard(socket), "up");
+  assert.equal(await nextChunk(socket), "up");
   const closed = once(socket, "error");
   network.reset("n1", "n2");
   await closed;
   const again = await dial();
   again.write("again");
-  assert.equal(await heard(again), "again");
+  assert.equal(await nextChunk(again), "again");
 });
 
 test("Proxy: connections that are reset while closing leak no sockets", async (t) => {
@@ -132,7 +132,7 @@ test("Proxy: connections that are reset while closing leak no sockets", async (t
   socket.write("held, and the end behind it");
   socket.end();
   await once(socket, "finish");
-  await silent(socket);
+  await assertSilent(socket);
   network.heal(); // forwards the data and starts the shutdown
   const closed = new Promise((resolve) => socket.once("close", resolve));
   await network.close();

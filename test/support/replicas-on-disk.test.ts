@@ -12,8 +12,8 @@ import { sha256Of } from "./sha256.ts";
 
 const replicas = 5;
 
-for (const look of [locateReplicas, replicasIn])
-  test(`Replicas on disk: ${look.name} misses none if their segment is rewritten during the scan`, async (t) => {
+for (const scan of [locateReplicas, replicasIn])
+  test(`Replicas on disk: ${scan.name} misses none if their segment is rewritten during the scan`, async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), "replicas-on-disk-"));
     t.after(() => rmSync(dataDir, { recursive: true }));
     const segment = new SegmentWriter(dataDir);
@@ -29,14 +29,14 @@ for (const look of [locateReplicas, replicasIn])
 
     // The rewrite comes later each time, until the scan finishes before it.
     for (let number = 1, isOver = false; !isOver; number++) {
-      const turns = Math.floor(1.3 ** number);
-      const looking = look(dataDir).finally(() => {
+      const ticks = Math.floor(1.3 ** number);
+      const scanning = scan(dataDir).finally(() => {
         isOver = true;
       });
-      for (let iteration = 0; iteration < turns; iteration++) await nextTurn();
+      for (let iteration = 0; iteration < ticks; iteration++) await nextTurn();
       const wasOver: boolean = isOver;
       renameSync(pathOf(number), pathOf(number + 1));
-      assert.equal((await looking).length, replicas, `after ${turns} ticks`);
+      assert.equal((await scanning).length, replicas, `after ${ticks} ticks`);
       isOver = wasOver;
     }
   });

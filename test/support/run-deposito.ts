@@ -6,14 +6,14 @@ import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
 
 /** The result of a command. */
-export interface Ran {
+export interface CommandResult {
   readonly code: number;
   readonly stdout: string;
   readonly stderr: string;
 }
 
 /** Where a command runs. */
-export interface RunIn {
+export interface CommandOptions {
   readonly folder?: string;
   /** Its standard input, which is empty if left out. */
   readonly input?: string;
@@ -34,8 +34,8 @@ export function environmentOf(endpoints: readonly string[], { clientId, secret }
 export function runDeposito(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { folder, input = "" }: RunIn = {},
-): Promise<Ran> {
+  { folder, input = "" }: CommandOptions = {},
+): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const options = { env: { ...process.env, ...environment }, cwd: folder, timeout: hangTimeoutMs };
     const child = execFile(process.execPath, [bundled("main"), ...args], options, (error, stdout, stderr) => {

@@ -40,9 +40,9 @@ import { warnBeforeUnload } from "./warn-before-unload.ts";
 /** The number of concurrent deposits. A browser has only six connections to a node for all its requests. */
 const maxSending = 3;
 /** Files of this size or more are sent in parts, so that an interrupted transfer resumes where it stopped. */
-const multipartThresholdBytes = 8 * 1024 * 1024;
+const resumableThresholdBytes = 8 * 1024 * 1024;
 /** A long retry limit, because giving up would discard the parts that the node has received. */
-const multipartRetryLimitMs = 10 * 60_000;
+const resumableRetryTimeoutMs = 10 * 60_000;
 /**
  * A deposit fails after this many outages, since it may be their cause: a proxy may abort requests that are too large.
  */
@@ -149,7 +149,7 @@ function sendNext(): void {
 async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
   const { id, name, file, replicas, controller, replaces } = deposit;
   const isStopped = () => controller.signal.aborted;
-  const resumable = file.size >= multipartThresholdBytes;
+  const resumable = file.size >= resumableThresholdBytes;
   let sentBytes = 0;
   /** The baseline for the transfer rate, reset after each interruption. */
   let rateStart = { atMs: performance.now(), bytes: 0 };
@@ -158,7 +158,7 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     if (!isStopped()) setStage(id, { type: "sending", sentBytes, bytesPerSecond: 0, retryError: error });
   };
   try {
-    const sender = newTransferClient({ onRetry, timeoutMs: resumable ? multipartRetryLimitMs : undefined }) ?? api;
+    const sender = newTransferClient({ onRetry, timeoutMs: resumable ? resumableRetryTimeoutMs : undefined }) ?? api;
     // A slice has no content type. The browser guesses a file's type from its name alone; the node also inspects the
     // bytes.
     const response = await sender.put(name, file.slice(), {

@@ -7,62 +7,62 @@ import { EventLoopThrottle } from "../../../node/api/admission/event-loop-thrott
 import { startApi } from "../support/running-api.ts";
 
 /** A simulated event loop that the test advances tick by tick. Each tick may accept a connection. */
-function loop(perTurn: number) {
+function loop(perTick: number) {
   let due: (() => void)[] = [];
-  const pace = new EventLoopThrottle({ defer: (task) => void due.push(task) }, perTurn);
+  const throttle = new EventLoopThrottle({ defer: (task) => void due.push(task) }, perTick);
   const server = new EventEmitter();
-  pace.watch(server as Server);
+  throttle.watch(server as Server);
   const done: number[] = [];
-  const come = async (...pieces: number[]): Promise<void> => {
-    for (const piece of pieces) void pace.next().then(() => done.push(piece));
+  const submit = async (...ids: number[]): Promise<void> => {
+    for (const id of ids) void throttle.next().then(() => done.push(id));
     await settled();
   };
-  const turn = async ({ connection = false } = {}): Promise<void> => {
+  const tick = async ({ connection = false } = {}): Promise<void> => {
     if (connection) server.emit("connection");
     const tasks = due;
     due = [];
     for (const task of tasks) task();
     await settled();
   };
-  return { come, turn, done };
+  return { submit, tick, done };
 }
 
 async function settled(): Promise<void> {
-  for (let turns = 0; turns < 5; turns++) await Promise.resolve();
+  for (let ticks = 0; ticks < 5; ticks++) await Promise.resolve();
 }
 
 describe("EventLoopThrottle", async () => {
   const api = await startApi();
 
   test("tasks run at once up to the limit per tick, and the rest run in later ticks in FIFO order", async () => {
-    const { come, turn, done } = loop(2);
-    await come(1, 2, 3, 4, 5);
+    const { submit, tick, done } = loop(2);
+    await submit(1, 2, 3, 4, 5);
     assert.deepEqual(done, [1, 2]);
-    await turn();
-    await come(6);
+    await tick();
+    await submit(6);
     assert.deepEqual(done, [1, 2, 3, 4]);
-    await turn();
+    await tick();
     assert.deepEqual(done, [1, 2, 3, 4, 5, 6]);
-    await turn();
-    await come(7);
+    await tick();
+    await submit(7);
     assert.deepEqual(done, [1, 2, 3, 4, 5, 6, 7]);
   });
 
   test("no task runs while every tick accepts a connection, and tasks resume afterwards", async () => {
-    const { come, turn, done } = loop(2);
-    await turn({ connection: true });
-    await come(1);
-    for (let turns = 0; turns < 20; turns++) await turn({ connection: true });
+    const { submit, tick, done } = loop(2);
+    await tick({ connection: true });
+    await submit(1);
+    for (let ticks = 0; ticks < 20; ticks++) await tick({ connection: true });
     assert.deepEqual(done, []);
-    await turn();
+    await tick();
     assert.deepEqual(done, [1]);
   });
 
   test("tasks are not starved by an endless stream of connections", async () => {
-    const { come, turn, done } = loop(1);
-    await turn({ connection: true });
-    await come(1, 2, 3);
-    for (let turns = 0; turns < 2100; turns++) await turn({ connection: true });
+    const { submit, tick, done } = loop(1);
+    await tick({ connection: true });
+    await submit(1, 2, 3);
+    for (let ticks = 0; ticks < 2100; ticks++) await tick({ connection: true });
     assert.deepEqual(done, [1, 2, 3]);
   });
 

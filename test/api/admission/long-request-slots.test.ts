@@ -9,7 +9,7 @@ test("Admission: a long deposit holds only one slot, even when it is authenticat
   const clock = new ManualClock();
   const api = await startApi({ clock, limits: { requestsInFlight: 2 } });
   const socket = connect(api.port, "127.0.0.1").setEncoding("latin1");
-  const begun = new Promise<void>((resolve) => {
+  const started = new Promise<void>((resolve) => {
     const deposit = api.service.deposit.bind(api.service);
     api.service.deposit = (request) => {
       resolve();
@@ -18,11 +18,11 @@ test("Admission: a long deposit holds only one slot, even when it is authenticat
   });
   const head = `PUT /v1/files/slow HTTP/1.1\r\nHost: n1\r\nAuthorization: ${api.client.basic}\r\nConnection: close`;
   socket.write(`${head}\r\nContent-Length: 10\r\n\r\nhello`);
-  await begun;
+  await started;
   clock.advance(5000);
   socket.write("hello");
-  let answer = "";
-  socket.on("data", (text: string) => (answer += text));
+  let response = "";
+  socket.on("data", (text: string) => (response += text));
   await once(socket, "close");
-  assert.match(answer, /^HTTP\/1.1 201 /);
+  assert.match(response, /^HTTP\/1.1 201 /);
 });

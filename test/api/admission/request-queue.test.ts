@@ -10,14 +10,14 @@ import { newClientId } from "../../../node/base/ids.ts";
 const [ann, ben, eve] = [newClientId(), newClientId(), newClientId()];
 
 /** Creates a queue, and records the outcome of each request that is submitted to it. */
-function lineOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
-  const line = new RequestQueue(options);
-  const ends: string[] = [];
-  const come = (name: string, client = ann): (() => Promise<void>) => {
+function queueOf(options: { readonly concurrency: number; readonly maxQueued: number }) {
+  const queue = new RequestQueue(options);
+  const outcomes: string[] = [];
+  const submit = (name: string, client = ann): (() => Promise<void>) => {
     const response = new ServerResponse(new IncomingMessage(new Socket()));
-    line.acquire(client, response).then(
-      () => ends.push(name),
-      (error: unknown) => ends.push(`${name}: ${hasCode(error, "too-many-requests") ? "refused" : "gone"}`),
+    queue.acquire(client, response).then(
+      () => outcomes.push(name),
+      (error: unknown) => outcomes.push(`${name}: ${hasCode(error, "too-many-requests") ? "refused" : "gone"}`),
     );
     return () => {
       response.destroyed = true;
@@ -25,7 +25,7 @@ function lineOf(options: { readonly concurrency: number; readonly maxQueued: num
       return settled();
     };
   };
-  return { come, ends };
+  return { submit, outcomes };
 }
 
 function settled(): Promise<void> {
@@ -34,62 +34,62 @@ function settled(): Promise<void> {
 
 describe("FairSharePool", () => {
   test("each greedy owner gets half of the free slots, so a slot remains for the next owner", () => {
-    const places = new FairSharePool(16);
+    const pool = new FairSharePool(16);
     const takeAll = (owner: string): number => {
       let taken = 0;
-      while (places.tryAcquire(owner)) taken += 1;
+      while (pool.tryAcquire(owner)) taken += 1;
       return taken;
     };
     assert.deepEqual(["a", "b", "c", "d"].map(takeAll), [8, 4, 2, 1]);
-    places.release("a");
-    places.release("a");
+    pool.release("a");
+    pool.release("a");
     assert.deepEqual(["a", "d", "e"].map(takeAll), [0, 1, 1]);
   });
 });
 
 describe("RequestQueue", () => {
   test("concurrency is limited, and the next request starts when a response closes", async () => {
-    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
-    const first = come("first");
-    const second = come("second");
-    come("third");
+    const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 8 });
+    const first = submit("first");
+    const second = submit("second");
+    submit("third");
     await settled();
-    assert.deepEqual(ends, ["first"]);
+    assert.deepEqual(outcomes, ["first"]);
     await first();
-    assert.deepEqual(ends, ["first", "second"]);
+    assert.deepEqual(outcomes, ["first", "second"]);
     await second();
-    assert.deepEqual(ends, ["first", "second", "third"]);
+    assert.deepEqual(outcomes, ["first", "second", "third"]);
   });
 
   test("a queued request that is aborted is rejected at once, and does not delay the others", async () => {
-    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 8 });
-    const first = come("first");
-    const second = come("second");
-    come("third");
+    const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 8 });
+    const first = submit("first");
+    const second = submit("second");
+    submit("third");
     await second();
     await first();
-    assert.deepEqual(ends, ["first", "second: gone", "third"]);
+    assert.deepEqual(outcomes, ["first", "second: gone", "third"]);
   });
 
   test("a client that has used its share waits, and does not block other clients", async () => {
-    const { come, ends } = lineOf({ concurrency: 4, maxQueued: 8 });
-    const first = come("a1");
-    for (const name of ["a2", "a3", "a4"]) come(name);
-    come("b1", ben);
+    const { submit, outcomes } = queueOf({ concurrency: 4, maxQueued: 8 });
+    const first = submit("a1");
+    for (const name of ["a2", "a3", "a4"]) submit(name);
+    submit("b1", ben);
     await settled();
-    assert.deepEqual(ends, ["a1", "a2", "b1"]);
+    assert.deepEqual(outcomes, ["a1", "a2", "b1"]);
     await first();
-    assert.deepEqual(ends, ["a1", "a2", "b1", "a3"]);
+    assert.deepEqual(outcomes, ["a1", "a2", "b1", "a3"]);
   });
 
   test("one client cannot fill the queue: it is refused while other clients may still queue", async () => {
-    const { come, ends } = lineOf({ concurrency: 1, maxQueued: 4 });
-    for (const name of ["a1", "a2", "a3", "a4"]) come(name);
-    const waiting = come("b1", ben);
-    come("e1", eve);
+    const { submit, outcomes } = queueOf({ concurrency: 1, maxQueued: 4 });
+    for (const name of ["a1", "a2", "a3", "a4"]) submit(name);
+    const waiting = submit("b1", ben);
+    submit("e1", eve);
     await settled();
-    assert.deepEqual(ends, ["a1", "a4: refused"]);
+    assert.deepEqual(outcomes, ["a1", "a4: refused"]);
     await waiting();
-    assert.deepEqual(ends, ["a1", "a4: refused", "b1: gone"]);
+    assert.deepEqual(outcomes, ["a1", "a4: refused", "b1: gone"]);
   });
 });

@@ -8,13 +8,13 @@ const { http, client } = await startApi();
 const hashed = (algorithm: string, text: string) => createHash(algorithm).update(text).digest("base64");
 
 /** Builds each kind of digest header for a text. */
-const stating: Readonly<Record<string, (text: string) => Readonly<Record<string, string>>>> = {
+const digestHeaders: Readonly<Record<string, (text: string) => Readonly<Record<string, string>>>> = {
   "Content-MD5": (text) => ({ "Content-MD5": hashed("md5", text) }),
   "Content-Digest with sha-512": (text) => ({ "Content-Digest": `sha-512=:${hashed("sha512", text)}:` }),
   "Repr-Digest with md5": (text) => ({ "Repr-Digest": `md5=:${hashed("md5", text)}:` }),
   "Digest, as older programs send it": (text) => ({ Digest: `SHA-256=${hashed("sha256", text)}` }),
 };
-for (const [title, fieldsOf] of Object.entries(stating)) {
+for (const [title, fieldsOf] of Object.entries(digestHeaders)) {
   const name = encodeURIComponent(title);
   const put = (stated: string) =>
     http.put(`/v1/files/${name}`).set("Authorization", client.basic).set(fieldsOf(stated)).send("bytes");
@@ -42,8 +42,8 @@ test("API: a digest that would not be verified is refused", async () => {
   assertProblem(await put({ "Content-MD5": "abc" }), "invalid-header");
   assertProblem(await put({ "Repr-Digest": "adler=:AAAA:" }), "invalid-header");
   const upload = { "Tus-Resumable": "1.0.0", "Upload-Length": "5", "Upload-Metadata": "name YQ==" };
-  const begin = http
+  const creation = http
     .post("/v1/uploads")
-    .set({ Authorization: client.basic, ...upload, ...stating["Content-MD5"]?.("") });
-  assert.match(assertProblem(await begin, "invalid-header"), /Upload-Checksum/);
+    .set({ Authorization: client.basic, ...upload, ...digestHeaders["Content-MD5"]?.("") });
+  assert.match(assertProblem(await creation, "invalid-header"), /Upload-Checksum/);
 });

@@ -15,11 +15,11 @@ test("Last-Modified changes with the bytes or the content type, but not with the
   await edit({ contentType: "text/csv" });
   const retypedAt = clock.wallMs();
   await edit({ replicas: 3 });
-  const ask = (method: "get" | "delete", headers: Record<string, string>) =>
+  const send = (method: "get" | "delete", headers: Record<string, string>) =>
     http[method]("/v1/files/a.txt").set({ Authorization: client.basic, ...headers });
-  const { headers } = await ask("get", {});
-  const told = headers["last-modified"] ?? "";
-  assert.equal(told, new Date(retypedAt + 1000).toUTCString());
-  assert.equal((await ask("get", { "If-Modified-Since": told })).status, 304);
-  assert.equal((await ask("delete", { "If-Unmodified-Since": told })).status, 204);
+  const { headers } = await send("get", {});
+  const lastModified = headers["last-modified"] ?? "";
+  assert.equal(lastModified, new Date(retypedAt + 1000).toUTCString());
+  assert.equal((await send("get", { "If-Modified-Since": lastModified })).status, 304);
+  assert.equal((await send("delete", { "If-Unmodified-Since": lastModified })).status, 204);
 });

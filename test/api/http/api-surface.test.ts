@@ -106,11 +106,11 @@ describe("the router", async () => {
       const agent: Record<string, (path: string) => ReturnType<typeof http.get>> = http as never;
       const concrete = path.replace("{name}", "a%00").replace("{code}", "forbidden").replace("{id}", "n9");
       // An event stream never ends, and its headers are enough here.
-      const ask = agent[path.endsWith("/events") ? "head" : method];
+      const send = agent[path.endsWith("/events") ? "head" : method];
       const replies = [
-        await ask?.(concrete),
-        await ask?.(concrete).set("Authorization", (await newClient(service)).basic),
-        await ask?.(concrete).set("Authorization", `Bearer ${adminToken}`),
+        await send?.(concrete),
+        await send?.(concrete).set("Authorization", (await newClient(service)).basic),
+        await send?.(concrete).set("Authorization", `Bearer ${adminToken}`),
       ];
       const expected = {
         none: ["in", "in", "in"],
@@ -197,16 +197,18 @@ describe("/openapi.json", async () => {
     const deposited = await http.put("/v1/files/told").set(auth).set("Prefer", "wait=0").send("bytes");
     const record = await http.get("/v1/records/told").set(auth);
     const range = await http.get("/v1/files/told").set(auth).set("Range", "bytes=0-1");
-    for (const [{ headers }, told] of [
+    for (const [{ headers }, documentedHeaders] of [
       [deposited, fieldsOf("/v1/files/{name}", "put", 201)],
       [record, fieldsOf("/v1/records/{name}", "get", 200)],
       [range, fieldsOf("/v1/files/{name}", "get", 206)],
     ] as const) {
-      assert.ok(told.length > 0);
-      for (const [name, { required }] of told) assert.ok(!required || headers[name.toLowerCase()], name);
-      const own = Object.keys(headers).filter((name) => /^(deposito-|etag|repr-|location|preference-)/.test(name));
+      assert.ok(documentedHeaders.length > 0);
+      for (const [name, { required }] of documentedHeaders) assert.ok(!required || headers[name.toLowerCase()], name);
+      const apiHeaders = Object.keys(headers).filter((name) =>
+        /^(deposito-|etag|repr-|location|preference-)/.test(name),
+      );
       assert.deepEqual(
-        own.filter((name) => !told.some(([each]) => each.toLowerCase() === name)),
+        apiHeaders.filter((name) => !documentedHeaders.some(([each]) => each.toLowerCase() === name)),
         [],
       );
     }
@@ -241,8 +243,8 @@ describe("/openapi.json", async () => {
   test("documents no body for a response to HEAD", () => {
     for (const { method, path, operation } of operations) {
       if (method !== "head") continue;
-      for (const [status, answer] of Object.entries<object>(operation["responses"] ?? {}))
-        assert.ok(!("content" in answer), `${path}: ${status}`);
+      for (const [status, response] of Object.entries<object>(operation["responses"] ?? {}))
+        assert.ok(!("content" in response), `${path}: ${status}`);
     }
   });
 

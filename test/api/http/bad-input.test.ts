@@ -32,11 +32,11 @@ describe("bad credentials", async () => {
   ];
   for (const [title, value] of fields) {
     test(`${title}: 401 with WWW-Authenticate for reads and writes, and nothing is stored`, async () => {
-      const with_ = value === undefined ? {} : { Authorization: value };
+      const headers = value === undefined ? {} : { Authorization: value };
       for (const reply of [
-        await http.get("/v1/files/a").set(with_),
-        await http.put("/v1/files/a").set(with_).send("bytes"),
-        await http.get("/v1/cluster").set(with_),
+        await http.get("/v1/files/a").set(headers),
+        await http.put("/v1/files/a").set(headers).send("bytes"),
+        await http.get("/v1/cluster").set(headers),
       ]) {
         assertProblem(reply, "unauthenticated");
         assert.match(reply.headers["www-authenticate"] ?? "", /Basic realm="deposito"/);
@@ -380,13 +380,13 @@ describe("limits per address", async () => {
 
 /** Sends one raw request. A line `-Field` omits that default header. */
 function request(api: RunningApi, line: string, body = "", ...lines: readonly string[]) {
-  const usual = [
+  const defaults = [
     "Host: x",
     `Authorization: ${api.client.basic}`,
     ...(body === "" ? [] : [`Content-Length: ${body.length}`]),
   ];
   const dropped = lines.filter((each) => each.startsWith("-")).map((each) => `${each.slice(1)}:`);
-  const kept = usual.filter((each) => !dropped.some((prefix) => each.startsWith(prefix)));
+  const kept = defaults.filter((each) => !dropped.some((prefix) => each.startsWith(prefix)));
   const fields = lines.filter((each) => !each.startsWith("-"));
   return rawRequest(
     api.port,

@@ -11,14 +11,14 @@ describe("cross-origin pages", async () => {
   const api = await startApi();
   const { http, client } = api;
   const auth = { Authorization: client.basic };
-  const own = `127.0.0.1:${api.port}`;
+  const nodeHost = `127.0.0.1:${api.port}`;
 
   test("are refused on every route that changes state", async () => {
     const changing = api.routes.filter(({ method }) => !/^(get|head|options)$/.test(method));
     assert.ok(changing.length > 10);
     for (const { method, path } of changing) {
       const at = path.replace(/\{\w+\}/, "x");
-      for (const origin of [evil, "null", `http://${own}.evil.example`])
+      for (const origin of [evil, "null", `http://${nodeHost}.evil.example`])
         assertProblem(await http[method as "put"](at).set({ ...auth, Origin: origin }), "forbidden");
       assertProblem(await http[method as "put"](at).set({ ...auth, "Sec-Fetch-Site": "cross-site" }), "forbidden");
     }
@@ -35,7 +35,7 @@ describe("cross-origin pages", async () => {
   test("are distinguished from the node's own pages, also behind a proxy, and from non-browser clients", async () => {
     const variants: readonly Record<string, string>[] = [
       {},
-      { Origin: `http://${own}` },
+      { Origin: `http://${nodeHost}` },
       { Origin: "https://files.example", "Sec-Fetch-Site": "same-origin" },
       { Origin: "https://files.example", "X-Forwarded-Host": "files.example:443, inner" },
       // Plain HTTP behind a proxy that sets no forwarding headers: only an allowed page can send a custom header.
@@ -117,9 +117,9 @@ describe("pages from any origin, if the configuration allows all origins", async
     const auth = { Authorization: client.basic, Origin: evil };
     const reply = await http.put("/v1/files/a").set(auth).send("a");
     assert.deepEqual([reply.status, reply.headers["access-control-allow-origin"]], [201, "*"]);
-    const kept = await http.get("/v1/files/a").set("Authorization", client.basic);
+    const cacheable = await http.get("/v1/files/a").set("Authorization", client.basic);
     assert.equal(
-      kept.headers["access-control-allow-origin"],
+      cacheable.headers["access-control-allow-origin"],
       "*",
       "a browser may later serve the cached response to a page",
     );

@@ -36,8 +36,8 @@ describe("the status table", async () => {
   const logged: string[] = [];
   const logger = createLogger({}, "silent");
   logger.level = "error";
-  Reflect.set(logger, "error", (facts: { err: Error; requestId: string }) =>
-    logged.push(`${facts.requestId} ${facts.err.stack}`),
+  Reflect.set(logger, "error", (fields: { err: Error; requestId: string }) =>
+    logged.push(`${fields.requestId} ${fields.err.stack}`),
   );
   const api = await startApi({ logger, allowsUndocumented: true });
   const { http, client, service } = api;

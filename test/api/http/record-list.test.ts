@@ -32,24 +32,24 @@ test("Records: a file has the same JSON in a list as in a single record", () => 
       fc.array(anyPlaced, { maxLength: 8 }),
       anyMembers,
       fc.array(fc.option(anyScrub, { nil: undefined }), { minLength: 6, maxLength: 6 }),
-      (some, members, scrubs) => {
+      (generated, members, scrubs) => {
         const nodes = nodesOf(members, scrubs);
-        const standings = healthViewOf(nodes);
-        const files = some.map(([file, blobId, createdAt, place]): FileRecord => {
+        const healthView = healthViewOf(nodes);
+        const files = generated.map(([file, blobId, createdAt, offset]): FileRecord => {
           // Put most holders on members, and many of them on the same members.
           const holders = file.holders.flatMap((holder, at) => {
-            const node = members[at + place]?.id;
+            const node = members[at + offset]?.id;
             return node === undefined ? [] : [{ ...holder, node }];
           });
-          const times = { createdAt, updatedAt: 1e12 + createdAt, modifiedAt: place === 0 ? undefined : createdAt };
+          const times = { createdAt, updatedAt: 1e12 + createdAt, modifiedAt: offset === 0 ? undefined : createdAt };
           return { ...file, blob: { ...file.blob, blobId }, ...times, holders };
         });
         const listed = files.map((file) =>
           listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) }),
         );
-        const service = { health: (file: FileRecord) => standings.of(file) };
+        const service = { health: (file: FileRecord) => healthView.of(file) };
         assert.equal(
-          serializeRecordList(listed, standings, { next: null }).toString(),
+          serializeRecordList(listed, healthView, { next: null }).toString(),
           JSON.stringify({ records: files.map((file) => recordJson(service, file)), next: null }),
         );
       },
@@ -76,9 +76,9 @@ function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): 
 }
 
 test("Records: a locked file reports when its lock expires", () => {
-  const told = ([retentionEnds, isHeld]: readonly [number, boolean]) =>
+  const lockOf = ([retentionEnds, isHeld]: readonly [number, boolean]) =>
     lockJson({ attributes: { retention: { mode: "compliance", until: retentionEnds }, isHeld } });
-  assert.deepEqual(told([1000, false]), { lockedUntil: "1970-01-01T00:00:01.000Z" });
-  assert.deepEqual(told([1000, true]), { lockedUntil: null });
+  assert.deepEqual(lockOf([1000, false]), { lockedUntil: "1970-01-01T00:00:01.000Z" });
+  assert.deepEqual(lockOf([1000, true]), { lockedUntil: null });
   assert.deepEqual(lockJson({ attributes: undefined }), {});
 });

@@ -49,13 +49,13 @@ describe("the startup server", async () => {
   });
 
   test("all other requests get no-quorum with the reasons, with or without credentials", async () => {
-    for (const asked of [
+    for (const pending of [
       http.get("/v1/cluster").set("Authorization", "Bearer whatever"),
       http.put("/v1/files/a").send("bytes"),
       http.post("/v1/clients").send({ label: "me" }),
       http.get("/nowhere"),
     ]) {
-      const reply = await asked;
+      const reply = await pending;
       assertProblem(reply, "no-quorum");
       assert.match(reply.body.detail, /the catalog is damaged; n2 has none either/);
       assert.equal(typeof reply.headers["retry-after"], "string");

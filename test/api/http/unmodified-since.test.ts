@@ -6,8 +6,8 @@ import { startApi } from "../support/running-api.ts";
 
 const clock = new ManualClock();
 const { http, client, service } = await startApi({ clock });
-const file = (verb: "get" | "put" | "delete", name: string) =>
-  http[verb](`/v1/files/${name}`).set("Authorization", client.basic);
+const file = (method: "get" | "put" | "delete", name: string) =>
+  http[method](`/v1/files/${name}`).set("Authorization", client.basic);
 const patch = (name: string) => http.patch(`/v1/records/${name}`).set("Authorization", client.basic);
 
 /** Deposits a file. Returns an `If-Unmodified-Since` header with the date that a reader gets a few seconds later. */
@@ -89,10 +89,10 @@ test("Conditions: a route that cannot evaluate a condition refuses the request i
     ["put", "/v1/public-folders/shown/", { name: "shown" }],
   ] as const;
   const conditions = { "If-Match": '"other"', "If-None-Match": "*", "If-Unmodified-Since": new Date(0).toUTCString() };
-  for (const [verb, path, body] of changes)
+  for (const [method, path, body] of changes)
     for (const [field, value] of Object.entries(conditions))
       assertProblem(
-        await http[verb](path)
+        await http[method](path)
           .set({ Authorization: client.basic, [field]: value })
           .send(body),
         "invalid-header",

@@ -14,9 +14,9 @@ test("S3: a request that the HTTP parser rejects gets an S3 XML error", async ()
   for (const [request, code] of cases) {
     const socket = connect(s3.port, "127.0.0.1");
     socket.write(request);
-    const answer = await text(socket);
-    assert.match(answer, /^HTTP\/1\.1 400 [^]*\r\nContent-Type: application\/xml\r\n/);
-    assert.ok(answer.includes(`<Error><Code>${code}</Code>`), answer);
+    const response = await text(socket);
+    assert.match(response, /^HTTP\/1\.1 400 [^]*\r\nContent-Type: application\/xml\r\n/);
+    assert.ok(response.includes(`<Error><Code>${code}</Code>`), response);
   }
 });
 
@@ -41,7 +41,7 @@ test("S3: an unsupported transfer coding, an ambiguous host and a service worker
   for (const [request, code] of cases) {
     const socket = connect(s3.port, "127.0.0.1");
     socket.write(request.replace("\r\n", "\r\nConnection: close\r\n"));
-    const answer = await text(socket);
-    assert.ok(answer.includes(`<Error><Code>${code}</Code>`), answer);
+    const response = await text(socket);
+    assert.ok(response.includes(`<Error><Code>${code}</Code>`), response);
   }
 });

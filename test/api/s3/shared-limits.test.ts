@@ -9,11 +9,11 @@ import { startS3Nodes } from "./support/start-server.ts";
 const cluster = await startS3Nodes();
 
 test("S3: the limit on in-flight requests is shared with the HTTP API, and health checks are exempt", async () => {
-  const places = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 2 } });
-  const s3 = await S3Client.open(cluster, 0, {}, places);
+  const admission = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 2 } });
+  const s3 = await S3Client.open(cluster, 0, {}, admission);
   for (const [owners, owner] of [
-    [places.addresses, "127.0.0.1"],
-    [places.clients, cluster.client],
+    [admission.addresses, "127.0.0.1"],
+    [admission.clients, cluster.client],
   ] as const) {
     assert.ok(owners.tryAcquire(owner));
     assert.equal((await s3.request("GET", "/")).status, 503);
@@ -24,7 +24,7 @@ test("S3: the limit on in-flight requests is shared with the HTTP API, and healt
 });
 
 /** Records the size of each acquisition. */
-class NotedPlaces extends FairSharePool {
+class RecordingPool extends FairSharePool {
   readonly taken: number[] = [];
 
   override tryAcquire(owner: string, count = 1): boolean {
@@ -34,9 +34,9 @@ class NotedPlaces extends FairSharePool {
 }
 
 test("S3: every large XML document reserves memory from the shared pool", async () => {
-  const memory = new NotedPlaces(64 << 20);
-  const shares = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
-  const s3 = await S3Client.open(cluster, 0, {}, shares);
+  const memory = new RecordingPool(64 << 20);
+  const admission = createAdmissionControl({ clock: systemClock, limits: { requestsInFlight: 8 } }, memory);
+  const s3 = await S3Client.open(cluster, 0, {}, admission);
   const padding = " ".repeat(100_000);
   await s3.request("PUT", "/photos");
   for (const [method, subresource, root] of [

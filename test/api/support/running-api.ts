@@ -96,7 +96,7 @@ interface Script {
 }
 
 /** A real service in which a test may replace any operation. */
-type ScriptedService = { -readonly [Verb in keyof Service]: Service[Verb] } & Script;
+type ScriptedService = { -readonly [Operation in keyof Service]: Service[Operation] } & Script;
 
 /**
  * Starts an API on a free port, and closes it after the calling file or suite. That file or suite fails if the API

@@ -7,13 +7,13 @@ test("API: many concurrent large bodies all succeed, and none hits the idle time
   const body = Buffer.alloc(300_000, "large");
   const statuses = await Promise.all(
     Array.from({ length: 64 }, async (_, at) => {
-      const answer = await fetch(`http://127.0.0.1:${api.port}/v1/files/large/${at}`, {
+      const response = await fetch(`http://127.0.0.1:${api.port}/v1/files/large/${at}`, {
         method: "PUT",
         headers: { authorization: api.client.basic },
         body,
       });
-      await answer.text();
-      return answer.status;
+      await response.text();
+      return response.status;
     }),
   );
   assert.deepEqual(new Set(statuses), new Set([201]));

@@ -25,8 +25,8 @@ test("Move of an S3 version: a slow copy keeps the response alive with white spa
   assert.deepEqual([single.text[0], single.body.name], [" ", "b/c"]);
   slowCopy();
   const changes = [{ name: "b/c", edit: { name: "b/é" } }];
-  const many = await http.post("/v1/changes").set(authorization).send({ changes });
-  assert.deepEqual([many.text[0], many.body.results[0].name], [" ", "b/é"]);
+  const batch = await http.post("/v1/changes").set(authorization).send({ changes });
+  assert.deepEqual([batch.text[0], batch.body.results[0].name], [" ", "b/é"]);
 });
 
 test("Move: if nothing is copied, a late refusal keeps its HTTP status", async (t) => {

@@ -6,18 +6,18 @@ import { ManualClock } from "../../support/manual-clock.ts";
 const never = new AbortController().signal;
 
 /** Creates a throttle whose steps take 4 ms by default, and records which worker started a step at what time. */
-function spareTime() {
+function createThrottle() {
   const clock = new ManualClock();
   const startMs = clock.monotonicMs();
   const clients = { areQuiet: true };
-  const pace = new BackgroundThrottle({ clock, isIdle: () => clients.areQuiet, busyPauseFactor: 10 });
+  const throttle = new BackgroundThrottle({ clock, isIdle: () => clients.areQuiet, busyPauseFactor: 10 });
   const done: string[] = [];
-  const work = async (who: string, signal = never, lastsMs = 4) =>
-    pace.run(signal, async () => {
-      done.push(`${who} ${clock.monotonicMs() - startMs}`);
+  const work = async (worker: string, signal = never, lastsMs = 4) =>
+    throttle.run(signal, async () => {
+      done.push(`${worker} ${clock.monotonicMs() - startMs}`);
       clock.advance(lastsMs);
     });
-  return { clock, clients, pace, done, work };
+  return { clock, clients, throttle, done, work };
 }
 
 /** Advances the clock by `ms`, one millisecond at a time, and lets pending work run in between. */
@@ -30,14 +30,14 @@ async function pass(clock: ManualClock, ms: number): Promise<void> {
 
 describe("Background throttle", () => {
   test("pauses only briefly while the node is idle", async () => {
-    const { clock, done, work } = spareTime();
+    const { clock, done, work } = createThrottle();
     void Promise.all([work("a"), work("a"), work("a")]);
     await pass(clock, 20);
     assert.deepEqual(done, ["a 0", "a 5", "a 10"]);
   });
 
   test("pauses for a multiple of the step's duration while there are requests", async () => {
-    const { clock, clients, done, work } = spareTime();
+    const { clock, clients, done, work } = createThrottle();
     clients.areQuiet = false;
     void Promise.all([work("a"), work("a"), work("a")]);
     await pass(clock, 90);
@@ -45,10 +45,10 @@ describe("Background throttle", () => {
   });
 
   test("alternates between any number of workers", async () => {
-    const { clock, done, work } = spareTime();
-    const twice = async (who: string) => {
-      await work(who);
-      await work(who);
+    const { clock, done, work } = createThrottle();
+    const twice = async (worker: string) => {
+      await work(worker);
+      await work(worker);
     };
     void Promise.all(["a", "b", "c"].map(twice));
     await pass(clock, 50);
@@ -56,7 +56,7 @@ describe("Background throttle", () => {
   });
 
   test("caps a pause at 100 ms, however long the step took", async () => {
-    const { clock, clients, done, work } = spareTime();
+    const { clock, clients, done, work } = createThrottle();
     clients.areQuiet = false;
     void Promise.all([work("a", never, 5000), work("b")]);
     await pass(clock, 100);
@@ -64,7 +64,7 @@ describe("Background throttle", () => {
   });
 
   test("rejects an aborted step immediately, without delaying other steps", async () => {
-    const { clock, clients, done, work } = spareTime();
+    const { clock, clients, done, work } = createThrottle();
     clients.areQuiet = false;
     const stopping = new AbortController();
     const reason = new Error("stopping");
@@ -84,24 +84,24 @@ describe("Background throttle", () => {
   });
 
   test("yields to the event loop between two steps, however fast they are", async () => {
-    const { work } = spareTime();
-    let turns = 0;
+    const { work } = createThrottle();
+    let ticks = 0;
     let areOver = false;
     const pass = () => {
-      turns += 1;
+      ticks += 1;
       if (!areOver) setImmediate(pass);
     };
     setImmediate(pass);
-    for (let piece = 0; piece < 50; piece += 1) await work("a", never, 0);
+    for (let step = 0; step < 50; step += 1) await work("a", never, 0);
     areOver = true;
-    assert.ok(turns >= 49, `${turns} ticks`);
+    assert.ok(ticks >= 49, `${ticks} ticks`);
   });
 
   test("runs the next step after a failed one", async () => {
-    const { pace, done, work } = spareTime();
+    const { throttle, done, work } = createThrottle();
     const failure = new Error("no such page");
     const failed = assert.rejects(
-      pace.run(never, async () => {
+      throttle.run(never, async () => {
         throw failure;
       }),
       failure,
@@ -113,7 +113,7 @@ describe("Background throttle", () => {
   });
 
   test("throttlePages fetches one page per step, on demand, and closes its source at the end", async () => {
-    const { clock, pace } = spareTime();
+    const { clock, throttle } = createThrottle();
     const made: number[] = [];
     let isOver = false;
     async function* pages() {
@@ -129,7 +129,7 @@ describe("Background throttle", () => {
     }
     const taken: number[] = [];
     const taking = (async () => {
-      for await (const page of throttlePages(pace, never, pages())) if (taken.push(page) === 3) break;
+      for await (const page of throttlePages(throttle, never, pages())) if (taken.push(page) === 3) break;
     })();
     await pass(clock, 1);
     assert.deepEqual([made, isOver], [[1, 2], false]);

@@ -4,45 +4,51 @@ import { Semaphore } from "../../../node/base/flow/semaphore.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 async function settled(): Promise<void> {
-  for (let turns = 0; turns < 5; turns++) await Promise.resolve();
+  for (let ticks = 0; ticks < 5; ticks++) await Promise.resolve();
 }
 
 test("Semaphore: callers wait for capacity in FIFO order", async () => {
-  const room = new Semaphore(10, new ManualClock());
-  const inside = new Map<string, () => void>();
-  const come = async (name: string, bytes: number): Promise<void> => {
-    void room.acquire("a client", bytes).then((leave) => inside.set(name, leave));
+  const semaphore = new Semaphore(10, new ManualClock());
+  const held = new Map<string, () => void>();
+  const acquire = async (name: string, bytes: number): Promise<void> => {
+    void semaphore.acquire("a client", bytes).then((release) => held.set(name, release));
     await settled();
   };
-  const leave = async (name: string): Promise<void> => {
-    inside.get(name)?.();
-    inside.delete(name);
+  const release = async (name: string): Promise<void> => {
+    held.get(name)?.();
+    held.delete(name);
     await settled();
   };
-  await come("a", 6);
-  await come("b", 4);
-  await come("large", 20);
-  await come("small", 1);
-  assert.deepEqual([[...inside.keys()], room.hasWaiters], [["a", "b"], true]);
-  await leave("a");
-  assert.deepEqual([...inside.keys()], ["b"]);
-  await leave("b");
-  assert.deepEqual([...inside.keys()], ["large"]);
-  await leave("large");
-  assert.deepEqual([[...inside.keys()], room.hasWaiters], [["small"], false]);
+  await acquire("a", 6);
+  await acquire("b", 4);
+  await acquire("large", 20);
+  await acquire("small", 1);
+  assert.deepEqual([[...held.keys()], semaphore.hasWaiters], [["a", "b"], true]);
+  await release("a");
+  assert.deepEqual([...held.keys()], ["b"]);
+  await release("b");
+  assert.deepEqual([...held.keys()], ["large"]);
+  await release("large");
+  assert.deepEqual([[...held.keys()], semaphore.hasWaiters], [["small"], false]);
 });
 
 test("Semaphore: one owner's waiters are served in ticket order, however often a ticket is used", async () => {
-  const room = new Semaphore(1, new ManualClock());
+  const semaphore = new Semaphore(1, new ManualClock());
   const order: string[] = [];
-  const first = await room.acquire("a client");
-  const come = (name: string, ticket?: number) =>
-    room.acquire("a client", 1, ticket === undefined ? {} : { ticket }).then((leave) => {
+  const first = await semaphore.acquire("a client");
+  const acquire = (name: string, ticket?: number) =>
+    semaphore.acquire("a client", 1, ticket === undefined ? {} : { ticket }).then((release) => {
       order.push(name);
-      leave();
+      release();
     });
-  const [early, later] = [room.newTicket(), room.newTicket()];
-  const all = [come("new"), come("later", later), come("early", early), come("early again", early), come("last")];
+  const [early, later] = [semaphore.newTicket(), semaphore.newTicket()];
+  const all = [
+    acquire("new"),
+    acquire("later", later),
+    acquire("early", early),
+    acquire("early again", early),
+    acquire("last"),
+  ];
   first();
   await Promise.all(all);
   assert.deepEqual(order, ["early", "early again", "later", "new", "last"]);
@@ -50,38 +56,38 @@ test("Semaphore: one owner's waiters are served in ticket order, however often a
 
 test("Semaphore: held permits are released for the waiters if none is released within the stall timeout", async () => {
   const clock = new ManualClock();
-  const room = new Semaphore(2, clock);
-  const [leaveFirst, leaveSecond] = [await room.acquire("a client"), await room.acquire("a client")];
+  const semaphore = new Semaphore(2, clock);
+  const [releaseFirst, releaseSecond] = [await semaphore.acquire("a client"), await semaphore.acquire("a client")];
   const order: string[] = [];
   const others = ["third", "fourth", "fifth", "sixth"].map((name) =>
-    room.acquire("a client").then((leave) => {
+    semaphore.acquire("a client").then((release) => {
       order.push(name);
-      return leave;
+      return release;
     }),
   );
   clock.advance(4000);
-  leaveFirst();
+  releaseFirst();
   clock.advance(4000);
   await settled();
   assert.deepEqual(order, ["third"], "a release restarts the stall timeout");
   clock.advance(1000);
   await settled();
   assert.deepEqual(order, ["third", "fourth", "fifth"]);
-  leaveSecond();
+  releaseSecond();
   await settled();
-  assert.equal(room.hasWaiters, true, "the permit was already released by the timeout");
+  assert.equal(semaphore.hasWaiters, true, "the permit was already released by the timeout");
   (await others[1])?.();
   await others[3];
 });
 
 test("Semaphore: the owner with the lowest usage goes first, and equal owners alternate", async () => {
-  const room = new Semaphore(1, new ManualClock());
+  const semaphore = new Semaphore(1, new ManualClock());
   const order: string[] = [];
-  const first = await room.acquire("a");
+  const first = await semaphore.acquire("a");
   const all = ["a", "a", "a", "b", "b", "c"].map((owner) =>
-    room.acquire(owner).then((leave) => {
+    semaphore.acquire(owner).then((release) => {
       order.push(owner);
-      leave();
+      release();
     }),
   );
   first();
@@ -91,31 +97,31 @@ test("Semaphore: the owner with the lowest usage goes first, and equal owners al
 });
 
 test("Semaphore: a permit of size 0, as for an empty file, does not strand its owner's waiters", async () => {
-  const room = new Semaphore(1, new ManualClock());
-  const leaveEmpty = await room.acquire("a", 0);
-  (await room.acquire("a"))();
-  const leaveOther = await room.acquire("b");
-  const waiting = room.acquire("a");
-  leaveEmpty();
-  leaveOther();
+  const semaphore = new Semaphore(1, new ManualClock());
+  const releaseEmpty = await semaphore.acquire("a", 0);
+  (await semaphore.acquire("a"))();
+  const releaseOther = await semaphore.acquire("b");
+  const waiting = semaphore.acquire("a");
+  releaseEmpty();
+  releaseOther();
   await settled();
-  assert.equal(room.hasWaiters, false);
+  assert.equal(semaphore.hasWaiters, false);
   (await waiting)();
 });
 
 test("Semaphore: an aborted waiter leaves the queue, and does not block others", async () => {
-  const room = new Semaphore(10, new ManualClock());
-  const leave = await room.acquire("a", 8);
-  let leaves = (): void => undefined;
-  const onAbort = (told: () => void) => {
-    leaves = told;
+  const semaphore = new Semaphore(10, new ManualClock());
+  const release = await semaphore.acquire("a", 8);
+  let abort = (): void => undefined;
+  const onAbort = (listener: () => void) => {
+    abort = listener;
     return () => undefined;
   };
-  const large = room.acquire("b", 9, { onAbort });
-  const small = room.acquire("c", 2);
-  leaves();
+  const large = semaphore.acquire("b", 9, { onAbort });
+  const small = semaphore.acquire("c", 2);
+  abort();
   await assert.rejects(large, { code: "upload-aborted" });
   (await small)();
-  leave();
-  assert.equal(room.hasWaiters, false);
+  release();
+  assert.equal(semaphore.hasWaiters, false);
 });

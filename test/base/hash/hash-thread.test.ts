@@ -14,8 +14,8 @@ test("Hash thread: concurrent bodies get the same digests as on the event loop, 
     }
     return await hashing.digest().finally(() => hashing.drop());
   };
-  for (const begin of [hashInWorker, hashInline]) {
-    const digests = await Promise.all(bodies.map((body, at) => cutAndHashed(body, begin(), 1 + at * 20_000)));
+  for (const createHash of [hashInWorker, hashInline]) {
+    const digests = await Promise.all(bodies.map((body, at) => cutAndHashed(body, createHash(), 1 + at * 20_000)));
     assert.deepEqual(
       digests,
       bodies.map((body) => hash("sha256", body)),

@@ -32,11 +32,11 @@ test("Logger: a burst of identical messages is logged a few times and then count
     clock.advance(1000);
     logger.warn("broken off");
     const lines = readFileSync(join(folder, "log"), "utf8").trim().split("\n");
-    const said = lines.map((line) => JSON.parse(line) as { readonly msg: string; readonly more?: number });
-    const count = (message: string) => said.filter(({ msg }) => msg === message).length;
+    const logged = lines.map((line) => JSON.parse(line) as { readonly msg: string; readonly more?: number });
+    const count = (message: string) => logged.filter(({ msg }) => msg === message).length;
     assert.deepEqual(["broken off", "failed", "something else"].map(count), [12, 20, 1]);
     assert.deepEqual(
-      said.flatMap(({ more }) => more ?? []),
+      logged.flatMap(({ more }) => more ?? []),
       [590],
     );
   } finally {

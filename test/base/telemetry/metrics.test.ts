@@ -22,7 +22,7 @@ test("Process metrics: a slow event loop tick raises the maximum lag, and leaves
   const busyMs = 50;
   const startMs = performance.now();
   while (performance.now() - startMs < busyMs);
-  for (let turn = 0; turn < 100; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 100; tick++) await new Promise((resolve) => setImmediate(resolve));
   const shown = await createProcessMetrics().metrics();
   const secondsOf = (what: string) =>
     Number(new RegExp(`^nodejs_eventloop_lag_${what}_seconds (.*)$`, "m").exec(shown)?.[1]);

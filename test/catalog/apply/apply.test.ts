@@ -40,9 +40,9 @@ const retried = id<CommandId>(42);
 const createOnly: Preconditions = { ...noPreconditions, ifNoneMatch: { type: "any" } satisfies Match };
 
 test("Founding: every seed node writes the same catalog, regardless of the order of the members", () => {
-  const [straight, turned] = [founding([n1, n2, n3], [n2]), founding([n1, n2, n3], [n2])];
+  const [straight, reversed] = [founding([n1, n2, n3], [n2]), founding([n1, n2, n3], [n2])];
   const { writes, meta } = foundingWrites(straight);
-  assert.deepEqual(foundingWrites({ ...turned, members: turned.members.toReversed() }).writes, writes);
+  assert.deepEqual(foundingWrites({ ...reversed, members: reversed.members.toReversed() }).writes, writes);
   assert.deepEqual(meta.applied, { index: 1, term: 1 });
   assert.deepEqual(meta.configuration, { voters: [n1, n3], outgoing: [], learners: [n2], learnersNext: [] });
 });
@@ -50,10 +50,10 @@ test("Founding: every seed node writes the same catalog, regardless of the order
 test("Founding: a new catalog returns its meta row and members, and has a correct digest", () => {
   const catalog = new TestCatalog(founding([n1, n2, n3]), []);
   assert.deepEqual(readMeta(catalog), catalog.meta);
-  const standing = { state: "member", away: false, life: 1, collectionFence: 0 };
+  const initialState = { state: "member", away: false, life: 1, collectionFence: 0 };
   assert.deepEqual(
     readMembers(catalog),
-    founding([n1, n2, n3]).members.map((facts) => ({ ...facts, ...standing })),
+    founding([n1, n2, n3]).members.map((info) => ({ ...info, ...initialState })),
   );
   checkCatalog(catalog);
 });
@@ -261,14 +261,14 @@ test("Apply: a change of quota, rule, secret or node between two deposits of one
     { type: "drain-member", node: n2, life: founderEpoch, cancel: false },
     fence(n1, 3000),
   ];
-  const told = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);
+  const summaryOf = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);
   const after = changes.map((change) => {
     const catalog = new TestCatalog();
     const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
     const entries = [plain(1), change, { ...plain(2), provenBy }].map((command, at) => {
       return { ...catalog.entry(command), index: logIndex(catalog.next + at) };
     });
-    return told(catalog.applyEntries(entries).results.at(-1)?.outcome ?? { type: "done" });
+    return summaryOf(catalog.applyEntries(entries).results.at(-1)?.outcome ?? { type: "done" });
   });
   assert.deepEqual(after, ["refused", "n1", "refused", "n1 n2 n3?", "refused"]);
 });

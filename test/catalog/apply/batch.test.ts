@@ -58,13 +58,13 @@ test("Batch: commands are decided independently and in order, and all use the en
 test("Batch: the result equals that of the same commands applied one by one, except for versions", () => {
   fc.assert(
     fc.property(anyFileCommands, (steps) => {
-      const [together, apart] = [1, 2].map(() => new TestCatalog(founding(nodes(5)), [ann, bob]));
-      assert.ok(together && apart);
+      const [batched, oneByOne] = [1, 2].map(() => new TestCatalog(founding(nodes(5)), [ann, bob]));
+      assert.ok(batched && oneByOne);
       for (const commands of steps) {
-        together.apply(batch(commands));
-        for (const command of commands) apart.apply(command);
+        batched.apply(batch(commands));
+        for (const command of commands) oneByOne.apply(command);
       }
-      assert.deepEqual(factsOf(together), factsOf(apart));
+      assert.deepEqual(stateOf(batched), stateOf(oneByOne));
     }),
   );
 });
@@ -103,7 +103,7 @@ test("Batch: the stored response has the result of each file, except for refused
 });
 
 /** Files, replicas, tasks and totals, without versions. */
-function factsOf(catalog: TestCatalog): unknown {
+function stateOf(catalog: TestCatalog): unknown {
   const { files, bytes, wanted, present, missing } = catalog.meta.totals;
   const records = [ann, bob].flatMap((client) => ["a", "b", "b/c"].map((name) => catalog.file(name, client)));
   return {

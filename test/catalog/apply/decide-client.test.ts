@@ -63,18 +63,18 @@ test("Clients: a command is refused if its secret was rotated or its client disa
   const catalog = new TestCatalog();
   const provenBy = secretFingerprint(catalog.client()?.secretHash ?? sha(""));
   const rotate = { type: "rotate-secret", clientId: ann, secretHash: sha("new"), at: 5, provenBy } as const;
-  const asked = [deposit("x", 1, [n1], { provenBy }), edit({ provenBy }), remove({ provenBy }), rotate];
+  const commands = [deposit("x", 1, [n1], { provenBy }), edit({ provenBy }), remove({ provenBy }), rotate];
   const codes = () =>
-    asked.map((command) => {
+    commands.map((command) => {
       const { outcome } = previewDecision(catalog, command);
       return outcome.type === "refused" ? outcome.code : outcome.type;
     });
-  const known = ["deposited", "file-not-found", "file-not-found", "done"];
-  assert.deepEqual(codes(), known);
+  const expectedCodes = ["deposited", "file-not-found", "file-not-found", "done"];
+  assert.deepEqual(codes(), expectedCodes);
   catalog.apply({ type: "edit-client", clientId: ann, isDisabled: true });
   assert.deepEqual(new Set(codes()), new Set(["unauthenticated"]));
   catalog.apply({ type: "edit-client", clientId: ann, isDisabled: false });
-  assert.deepEqual(codes(), known);
+  assert.deepEqual(codes(), expectedCodes);
   catalog.apply({ type: "rotate-secret", clientId: ann, secretHash: sha("other"), at: 6 });
   assert.deepEqual(new Set(codes()), new Set(["unauthenticated"]));
 });
@@ -99,10 +99,10 @@ test("Clients: a quota is enforced to the byte, regardless of how entries are ba
     [single.client()?.bytes, single.client()?.quotaBytes, single.client()?.label],
     [12, undefined, undefined],
   );
-  const whole = new TestCatalog();
-  const first = whole.next;
-  whole.applyEntries(steps.map((command, at) => ({ ...whole.entry(command), index: logIndex(first + at) })));
-  assert.deepEqual(whole.meta.digest, single.meta.digest);
+  const batched = new TestCatalog();
+  const first = batched.next;
+  batched.applyEntries(steps.map((command, at) => ({ ...batched.entry(command), index: logIndex(first + at) })));
+  assert.deepEqual(batched.meta.digest, single.meta.digest);
 });
 
 test("Clients: a client above a lowered quota may redeposit lost bytes and replace a file with a smaller one", () => {
@@ -145,7 +145,7 @@ test("Clients: each client has its own namespace", () => {
 
 test("Clients: a client can be removed once it has no files, even within one batch, and its id is never reused", () => {
   const removal = { type: "remove-client", clientId: ann, at: 9 } as const;
-  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const steps = [
     deposit("12345", 1, [n1]),
     removal,
@@ -153,7 +153,7 @@ test("Clients: a client can be removed once it has no files, even within one bat
     removal,
     removal,
     register(ann),
-    { type: "add-key", keyId: ann, clientId: bob, secretHash: sha("x"), ...terms, at: 1 } as const,
+    { type: "add-key", keyId: ann, clientId: bob, secretHash: sha("x"), ...settings, at: 1 } as const,
     deposit("1", 2, [n1]),
   ];
   const single = new TestCatalog(undefined, [ann, bob]);
@@ -163,8 +163,8 @@ test("Clients: a client can be removed once it has no files, even within one bat
   assert.deepEqual(codes, ["deposited", "precondition-failed", "done", "done", "done", refused, refused, refused]);
   assert.equal(single.client(), undefined);
   checkCatalog(single);
-  const whole = new TestCatalog(undefined, [ann, bob]);
-  const first = whole.next;
-  whole.applyEntries(steps.map((command, at) => ({ ...whole.entry(command), index: logIndex(first + at) })));
-  assert.deepEqual(whole.meta.digest, single.meta.digest);
+  const batched = new TestCatalog(undefined, [ann, bob]);
+  const first = batched.next;
+  batched.applyEntries(steps.map((command, at) => ({ ...batched.entry(command), index: logIndex(first + at) })));
+  assert.deepEqual(batched.meta.digest, single.meta.digest);
 });

@@ -49,8 +49,8 @@ test("Edit: the replica count and content type change, and the bytes stay the sa
 
 test("Edit: an edit that changes nothing keeps the version", () => {
   const catalog = new TestCatalog();
-  const asked = { contentType: "text/plain", replicas: count(2) };
-  const { record } = catalog.deposited(deposit("x", 1, [n1, n2], asked));
+  const metadata = { contentType: "text/plain", replicas: count(2) };
+  const { record } = catalog.deposited(deposit("x", 1, [n1, n2], metadata));
   const edits = [edit({}), edit({ replicas: count(2) }), edit({ contentType: "text/plain" })];
   for (const command of edits) assert.deepEqual(catalog.apply(command), { type: "edited", record });
   assert.deepEqual(catalog.file(), record);
@@ -69,8 +69,8 @@ test("Edit: the modification time changes only with what readers receive, not wi
   assert.equal(modified({ contentType: "text/plain", at: 9000 }), 9000);
   assert.equal(modified({ replicas: count(2), at: 10_000 }), 9000);
   assert.equal(modified({ attributes: { cacheControl: "no-store" }, at: 11_000 }), 11_000);
-  const anew = catalog.deposited(deposit("y", 2, [n1, n2], { at: 12_000 }));
-  assert.deepEqual([modifiedAtOf(anew.record), anew.record.modifiedAt], [12_000, undefined]);
+  const replaced = catalog.deposited(deposit("y", 2, [n1, n2], { at: 12_000 }));
+  assert.deepEqual([modifiedAtOf(replaced.record), replaced.record.modifiedAt], [12_000, undefined]);
 });
 
 test("Edit: given attributes replace the existing values, empty ones are removed, and omitted ones are kept", () => {
@@ -95,15 +95,15 @@ test("Edit: If-Match accepts the record's tag, which changes with the replica co
 });
 
 test("Edit: If-Match also accepts the file's tag, which changes only with the bytes", () => {
-  const [catalog, former] = [new TestCatalog(), new TestCatalog({ ...founding(nodes(3)), level: 2 })];
+  const [catalog, atLevel2] = [new TestCatalog(), new TestCatalog({ ...founding(nodes(3)), level: 2 })];
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2]));
   const preconditions = ifMatch(fileTag(record.blob.sha256));
   for (const replicas of [count(1), count(2)])
     assert.equal(catalog.apply(edit({ replicas, preconditions })).type, "edited");
   catalog.deposited(deposit("y", 2, [n1, n2]));
   assert.equal(refusal(catalog.apply(edit({ preconditions }))), "precondition-failed");
-  former.deposited(deposit("x", 1, [n1, n2]));
-  assert.equal(refusal(former.apply(edit({ preconditions }))), "precondition-failed", "a cluster at level 2");
+  atLevel2.deposited(deposit("x", 1, [n1, n2]));
+  assert.equal(refusal(atLevel2.apply(edit({ preconditions }))), "precondition-failed", "a cluster at level 2");
 });
 
 test("Edit: a repair between the read and the edit does not fail the precondition", () => {

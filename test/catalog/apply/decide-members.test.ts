@@ -31,19 +31,19 @@ import {
 } from "../support/fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";
 
-function facts(node: NodeId, changes: Partial<MemberInfo> = {}): MemberInfo {
+function memberInfo(node: NodeId, changes: Partial<MemberInfo> = {}): MemberInfo {
   const address = { host: "10.0.0.4", port: 4104 };
   const incarnation = id<Incarnation>(204);
   return { id: node, incarnation, role: "voter", zone: "d", api: address, peer: address, ...changes };
 }
 const add = (node: NodeId, changes: Partial<MemberInfo> = {}): Command => ({
   type: "add-member",
-  member: facts(node, changes),
+  member: memberInfo(node, changes),
 });
-const forget = (node: NodeId, life = founderEpoch): Command => ({ type: "forget-member", node, life });
+const forget = (node: NodeId, epoch = founderEpoch): Command => ({ type: "forget-member", node, life: epoch });
 
 /** Brings the Raft configuration in line with the members. Leaving voters become learners. */
-function follow(catalog: TestCatalog): void {
+function syncConfiguration(catalog: TestCatalog): void {
   const members = readMembers(catalog);
   const voters = members.filter(({ role, state }) => role === "voter" && state === "member").map((each) => each.id);
   const learners = members.map((each) => each.id).filter((node) => !voters.includes(node));
@@ -51,7 +51,7 @@ function follow(catalog: TestCatalog): void {
 }
 
 /** A catalog to which `node` was added. The Raft configuration does not include it yet. */
-function grown(node: NodeId, changes: Partial<MemberInfo> = {}): TestCatalog {
+function withAddedNode(node: NodeId, changes: Partial<MemberInfo> = {}): TestCatalog {
   const catalog = new TestCatalog();
   assert.deepEqual(catalog.apply(add(node, changes)), { type: "done" });
   return catalog;
@@ -65,7 +65,7 @@ test("Members: an added node's membership epoch is the index of the entry that a
   const catalog = new TestCatalog(founding([n1, n3]));
   const index = catalog.next;
   catalog.apply(add(n2));
-  const expected = { ...facts(n2), state: "member", away: false, life: index, collectionFence: 0 };
+  const expected = { ...memberInfo(n2), state: "member", away: false, life: index, collectionFence: 0 };
   assert.deepEqual(readMember(catalog, n2), expected);
   assert.deepEqual(
     readMembers(catalog).map((member) => member.id),
@@ -75,7 +75,7 @@ test("Members: an added node's membership epoch is the index of the entry that a
 });
 
 test("Members: a member cannot be added twice, and a new incarnation requires removing the old one first", () => {
-  const catalog = grown(n4);
+  const catalog = withAddedNode(n4);
   const again = catalog.apply(add(n4));
   assert.equal(refusal(again), "already-a-member");
   assert.match(detail(again), /nothing to do/);
@@ -85,32 +85,32 @@ test("Members: a member cannot be added twice, and a new incarnation requires re
 });
 
 test("Members: while a node is being added, other changes are refused until the Raft configuration has caught up", () => {
-  const catalog = grown(n4);
+  const catalog = withAddedNode(n4);
   assert.equal(refusal(catalog.apply(add(n5))), "node-busy");
   assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
   catalog.configure({ voters: [n1, n2, n3], learners: [n4] });
   assert.match(detail(catalog.apply(removeMember(n1))), /node n4 is being added/);
   catalog.configure({ voters: [n1, n2, n3, n4], outgoing: [n1, n2, n3] });
   assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.deepEqual(catalog.apply(removeMember(n1)), { type: "done" });
 });
 
 test("Members: adding a storage node is complete once it is a learner", () => {
-  const catalog = grown(n4, { role: "storage" });
+  const catalog = withAddedNode(n4, { role: "storage" });
   assert.equal(refusal(catalog.apply(add(n5))), "node-busy");
   catalog.configure({ voters: [n1, n2, n3], learners: [n4] });
   assert.deepEqual(catalog.apply(add(n5)), { type: "done" });
 });
 
 test("Members: a node that is being added can be removed immediately, in any Raft configuration", () => {
-  for (const seat of [
+  for (const configuration of [
     { voters: [n1, n2, n3] },
     { voters: [n1, n2, n3], learners: [n4] },
     { voters: [n1, n2, n3, n4], outgoing: [n1, n2, n3] },
   ]) {
-    const catalog = grown(n4);
-    catalog.configure(seat);
+    const catalog = withAddedNode(n4);
+    catalog.configure(configuration);
     assert.deepEqual(catalog.apply(removeMember(n4)), { type: "done" });
     assert.equal(readMember(catalog, n4)?.state, "leaving");
   }
@@ -136,12 +136,12 @@ test("Members: from level 3 on, a node can be added during a removal, and remove
 test("Members: a removal lasts until the node has left both the members and the Raft configuration", () => {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.equal(refusal(catalog.apply(removeMember(n1))), "node-busy");
   catalog.apply(forget(n3));
   assert.deepEqual(nodesInTransition(readMembers(catalog), catalog.meta.configuration), [n3]);
   assert.equal(refusal(catalog.apply(add(n3))), "node-busy", "the old incarnation may still receive the log");
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.deepEqual(catalog.apply(add(n3)), { type: "done" });
 });
 
@@ -173,7 +173,7 @@ test("Members: a node cannot be forgotten while it still votes or is not being r
   assert.equal(refusal(catalog.apply(forget(n3))), "node-busy");
   catalog.configure({ voters: [n1, n2], outgoing: [n1, n2, n3], learnersNext: [n3] });
   assert.equal(refusal(catalog.apply(forget(n3))), "node-busy");
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.deepEqual(catalog.apply(forget(n3)), { type: "done" });
   assert.equal(readMember(catalog, n3), undefined);
 });
@@ -332,10 +332,10 @@ test("Regrowth: unplaced replicas are assigned to a newly added node", () => {
   catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(3) }));
   catalog.apply(removeMember(n3));
   catalog.apply(reassign(1));
-  follow(catalog);
+  syncConfiguration(catalog);
   catalog.apply({ type: "forget-replicas", node: n3, life: founderEpoch, blobIds: [id(1)] });
   catalog.apply(forget(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.equal(catalog.meta.totals.unplaced, 1);
   catalog.apply(add(n4));
   catalog.apply(reassign(1, [n4]));
@@ -344,19 +344,19 @@ test("Regrowth: unplaced replicas are assigned to a newly added node", () => {
 });
 
 /** A catalog in which n3 was removed, forgotten, and added again with an empty data directory. */
-function reborn(): TestCatalog {
+function withRejoinedNode(): TestCatalog {
   const catalog = new TestCatalog();
   catalog.apply(removeMember(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   catalog.apply(forget(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   assert.deepEqual(catalog.apply(add(n3)), { type: "done" });
-  follow(catalog);
+  syncConfiguration(catalog);
   return catalog;
 }
 
 test("New epoch: copies, reports, fences and removals from a node's previous membership are ignored", () => {
-  const catalog = reborn();
+  const catalog = withRejoinedNode();
   assert.equal(refusal(catalog.apply(deposit("x", 1, [n3], { replicas: count(1) }))), "behind-fence");
   catalog.deposited(deposit("x", 2, [n1], { replicas: count(2), ranking: [n3] }));
   catalog.apply(reportMade(n3, 2, 99));
@@ -364,18 +364,18 @@ test("New epoch: copies, reports, fences and removals from a node's previous mem
   catalog.apply(fence(n3, 1000));
   assert.equal(readMember(catalog, n3)?.collectionFence, 0);
   catalog.apply(removeMember(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   catalog.apply(forget(n3));
   assert.notEqual(readMember(catalog, n3), undefined);
 });
 
 test("New epoch: reports and copies from a node's current membership are accepted", () => {
-  const catalog = reborn();
-  const life = readMember(catalog, n3)?.life;
+  const catalog = withRejoinedNode();
+  const epoch = readMember(catalog, n3)?.life;
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n3] }));
-  catalog.apply(reportMade(n3, 1, 1, life));
+  catalog.apply(reportMade(n3, 1, 1, epoch));
   assert.equal(holdersText(catalog.file()), "n1 n3");
-  const copies = [{ node: n3, life: life ?? founderEpoch, staged: 2 as never }];
+  const copies = [{ node: n3, life: epoch ?? founderEpoch, staged: 2 as never }];
   assert.equal(catalog.deposited(deposit("y", 2, [n3], { replicas: count(1), copies })).how, "replaced");
 });
 
@@ -383,13 +383,13 @@ test("Forgotten: reports, fences and copies of a removed node change nothing", (
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   catalog.apply(removeMember(n3));
-  follow(catalog);
+  syncConfiguration(catalog);
   catalog.apply(forget(n3));
   assert.ok(membersOf(catalog.meta.configuration).includes(n3));
-  const digest = catalog.meta.totals;
+  const totalsBefore = catalog.meta.totals;
   for (const command of [reportMade(n3, 1, 9), report(n3, 1, "lost"), fence(n3, 9), forget(n3)])
     assert.deepEqual(catalog.apply(command), { type: "done" });
-  assert.deepEqual(catalog.meta.totals, digest);
+  assert.deepEqual(catalog.meta.totals, totalsBefore);
   assert.equal(holdersText(catalog.file()), "n1 n2");
   checkCatalog(catalog);
 });

@@ -23,18 +23,18 @@ test("Invariants: counters, totals, digest and replica rows always agree with th
       for (const [i, step] of walk.entries()) {
         const outcome = catalog.apply(commandOf(catalog, step, firstSerial + i));
         checkCatalog(catalog);
-        const what =
+        const label =
           outcome.type === "deposited" ? outcome.how : outcome.type === "refused" ? outcome.code : outcome.type;
-        seen.set(what, (seen.get(what) ?? 0) + 1);
+        seen.set(label, (seen.get(label) ?? 0) + 1);
       }
     }),
     { numRuns: examples(40, 150) },
   );
   // The walks must cover every outcome, or they prove nothing about it.
-  for (const what of ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"])
-    assert.ok(seen.has(what), what);
-  for (const what of ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"])
-    assert.ok(seen.has(what), what);
+  for (const label of ["created", "replaced", "replicas-changed", "unchanged", "edited", "done", "bytes-needed"])
+    assert.ok(seen.has(label), label);
+  for (const label of ["precondition-failed", "file-not-found", "replicas-out-of-range", "behind-fence"])
+    assert.ok(seen.has(label), label);
 });
 
 test("Invariants: present replicas never fall below the smaller of the old and new replica count", () => {
@@ -46,11 +46,11 @@ test("Invariants: present replicas never fall below the smaller of the old and n
         const before = allFiles(catalog);
         catalog.apply(commandOf(catalog, step, firstSerial + i));
         for (const file of allFiles(catalog)) {
-          const former = before.find(({ blob }) => blob.blobId === file.blob.blobId);
-          if (former === undefined) continue;
-          const enough = Math.min(former.replicas, file.replicas);
-          assert.ok(countPresent(file.holders) >= Math.min(countPresent(former.holders), enough));
-          if (countPresent(file.holders) < countPresent(former.holders)) lowered++;
+          const previous = before.find(({ blob }) => blob.blobId === file.blob.blobId);
+          if (previous === undefined) continue;
+          const enough = Math.min(previous.replicas, file.replicas);
+          assert.ok(countPresent(file.holders) >= Math.min(countPresent(previous.holders), enough));
+          if (countPresent(file.holders) < countPresent(previous.holders)) lowered++;
         }
       }
     }),

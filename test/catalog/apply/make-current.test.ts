@@ -138,12 +138,12 @@ function isPublic(catalog: TestCatalog, name: string): boolean {
   const access = folder && accessTo(catalog, ann, folder);
   return access !== undefined && mayRead(access, catalog.file(name) ?? assert.fail(name));
 }
-const open = { attributes: { isPublic: true } };
+const publicAcl = { attributes: { isPublic: true } };
 
 test("Visibility: a version keeps its own ACL when it becomes current again by an undelete or a restore", () => {
   for (const [below, above] of [
-    [{}, open],
-    [open, {}],
+    [{}, publicAcl],
+    [publicAcl, {}],
   ] as const) {
     const catalog = setRules(setRules(new TestCatalog(), "", { keepFormerMs: 1e9 }), "b/", { s3Versions: "enabled" });
     for (const [at, name] of ["b/a", "c/a"].entries()) {
@@ -153,14 +153,14 @@ test("Visibility: a version keeps its own ACL when it becomes current again by a
     }
     catalog.apply(removalOf(catalog, "b/a", 0));
     catalog.apply(restore("c/a", 3));
-    assert.deepEqual([isPublic(catalog, "b/a"), isPublic(catalog, "c/a")], [below === open, below === open]);
+    assert.deepEqual([isPublic(catalog, "b/a"), isPublic(catalog, "c/a")], [below === publicAcl, below === publicAcl]);
   }
 });
 
 test("Visibility: an ACL from before an unpublish takes effect again only if it is set again", () => {
   const catalog = setRules(new TestCatalog(), "b/", { s3Versions: "enabled" });
   for (const folder of ["c/", "b/"]) publishAcls(catalog, folder);
-  for (const [at, name] of ["b/stays", "b/moves", "b/again"].entries()) put(catalog, name, "x", at + 1, open);
+  for (const [at, name] of ["b/stays", "b/moves", "b/again"].entries()) put(catalog, name, "x", at + 1, publicAcl);
   catalog.apply({ type: "set-publication", clientId: ann, folder: "b/", name: null });
   publishAcls(catalog, "b/");
   catalog.apply(move("b/moves", "c/moved", copyOf("x", 5)));
@@ -169,7 +169,7 @@ test("Visibility: an ACL from before an unpublish takes effect again only if it 
     ["b/stays", "c/moved", "b/again"].map((name) => isPublic(catalog, name)),
     [false, false, false],
   );
-  catalog.apply(edit({ name: "b/stays", ...open }));
+  catalog.apply(edit({ name: "b/stays", ...publicAcl }));
   catalog.apply(move("b/stays", "c/public", copyOf("x", 6)));
   assert.equal(isPublic(catalog, "c/public"), true);
 });

@@ -22,50 +22,50 @@ class RecordedCatalog extends TestCatalog {
     this.log.push(...entries);
     return super.applyEntries(entries);
   }
-  group() {
+  clusterState() {
     const { applied, configuration } = this.meta;
     return { applied: applied.index, ...readCluster(this), configuration };
   }
 }
 
 test("Pending members: from any position in the log, the members that the remaining entries add are predicted exactly", () => {
-  let foreseen = 0;
+  let predicted = 0;
   fc.assert(
     fc.property(mixedWalk({ withLoss: false }), (walk) => {
       const catalog = new RecordedCatalog(founding(walkMembers), []);
       for (const client of [ann, bob]) catalog.apply(register(client));
-      const stands = [catalog.group()];
+      const states = [catalog.clusterState()];
       for (const [i, step] of walk.entries()) {
         if (isMemberStep(step)) changeMembers(catalog, step, 1000 + i);
         else catalog.apply(commandOf(catalog, step, 1000 + i));
-        stands.push(catalog.group());
+        states.push(catalog.clusterState());
       }
-      const lives = (members: ReturnType<typeof readMembers>) =>
+      const epochsOf = (members: ReturnType<typeof readMembers>) =>
         members.map(({ id, incarnation, life }) => [id, incarnation, life]);
-      for (const from of stands) {
+      for (const from of states) {
         const rest = catalog.log.filter(
           ({ index, kind, data }) =>
             index > from.applied && (kind === "configuration" || (kind === "command" && mayChangeMembers(data))),
         );
         const added = readMembers(catalog).filter(({ life }) => from.members.every((member) => member.life !== life));
-        assert.deepEqual(lives(pendingMembers(from, rest, () => false)), lives(added));
-        foreseen += added.length;
+        assert.deepEqual(epochsOf(pendingMembers(from, rest, () => false)), epochsOf(added));
+        predicted += added.length;
       }
     }),
     { numRuns: examples(12, 100) },
   );
-  assert.ok(foreseen > 0, "no walk added a member");
+  assert.ok(predicted > 0, "no walk added a member");
 });
 
 test("Pending members: a removal that is refused because all other nodes are draining does not block an addition", () => {
   const catalog = new RecordedCatalog(founding(walkMembers), []);
-  const before = catalog.group();
+  const before = catalog.clusterState();
   const [last, ...others] = before.members;
   assert.ok(last);
   for (const { id: node, life } of others) catalog.apply({ type: "drain-member", node, life, cancel: false });
   assert.equal(catalog.apply({ type: "remove-member", node: last.id, acceptLoss: false }).type, "refused");
-  const { id: _, life: __, state: ___, away: ____, collectionFence: _____, ...facts } = last;
-  const member = { ...facts, id: "n9" as NodeId };
+  const { id: _, life: __, state: ___, away: ____, collectionFence: _____, ...info } = last;
+  const member = { ...info, id: "n9" as NodeId };
   assert.equal(catalog.apply({ type: "add-member", member }).type, "done");
   const deciding = catalog.log.filter(({ data }) => mayChangeMembers(data));
   assert.deepEqual(
@@ -82,20 +82,20 @@ test("Pending members: a node too old for its cluster stops at the level raise, 
   const newer: Entry = { ...raise, index: logIndex(raise.index + 1), data };
   const deciding = [raise, newer].filter((entry) => mayChangeMembers(entry.data));
   assert.deepEqual(
-    pendingMembers(catalog.group(), deciding, () => false),
+    pendingMembers(catalog.clusterState(), deciding, () => false),
     [],
   );
 });
 
 test("Pending members: a duplicate command is skipped, even if the original has already been applied", () => {
   const catalog = new RecordedCatalog(founding(walkMembers), []);
-  const facts = { ...(readMembers(catalog)[0] as ReturnType<typeof readMembers>[number]), id: "n9" as NodeId };
-  const add = catalog.entry({ type: "add-member", member: facts });
-  const before = catalog.group();
+  const info = { ...(readMembers(catalog)[0] as ReturnType<typeof readMembers>[number]), id: "n9" as NodeId };
+  const add = catalog.entry({ type: "add-member", member: info });
+  const before = catalog.clusterState();
   const again = (entry: Entry): Entry => ({ ...entry, index: logIndex(entry.index + 1) });
   assert.equal(pendingMembers(before, [add, again(add)], () => false).length, 1);
   catalog.applyEntries([add]);
-  const forgotten = { ...catalog.group(), members: before.members };
+  const forgotten = { ...catalog.clusterState(), members: before.members };
   const isKnown = (id: CommandId) => isRecentCommand(catalog, id);
   assert.deepEqual(pendingMembers(forgotten, [again(add)], isKnown), []);
   assert.equal(pendingMembers(forgotten, [again(add)], () => false).length, 1, "only its id makes it a duplicate");

@@ -240,8 +240,8 @@ test("Codec: any string in any field of a command is either refused or round-tri
   fc.assert(
     fc.property(anyProposal, fc.nat(), anyText, (valid, pick, text) => {
       const proposal = structuredClone(valid);
-      const places = textFieldsOf(proposal.command);
-      const [holder, key] = places[pick % places.length] ?? [];
+      const textFields = textFieldsOf(proposal.command);
+      const [holder, key] = textFields[pick % textFields.length] ?? [];
       if (holder === undefined || key === undefined) return;
       holder[key] = text;
       let bytes: Uint8Array;
@@ -298,8 +298,8 @@ test("Codec: a string keeps a leading byte order mark, with and without msgpackr
     process.stdout.write(String(isDeepStrictEqual(read, all)));`;
   for (const disabled of ["false", "true"]) {
     const env = { ...process.env, MSGPACKR_NATIVE_ACCELERATION_DISABLED: disabled };
-    const said = execFileSync(process.execPath, ["--input-type=module", "--eval", program], { env });
-    assert.equal(said.toString(), "true", `disabled: ${disabled}`);
+    const output = execFileSync(process.execPath, ["--input-type=module", "--eval", program], { env });
+    assert.equal(output.toString(), "true", `disabled: ${disabled}`);
   }
 });
 

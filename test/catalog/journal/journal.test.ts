@@ -25,7 +25,7 @@ import { checkCatalog } from "../support/invariant-checker.ts";
 
 const file = { clientId: ann, name: parseFileName("a") };
 const raise: Command = { type: "raise-level", level: currentLevel };
-const answered = remove({ storesResponse: true });
+const storingRemoval = remove({ storesResponse: true });
 const ringEntries = commandRing.slots * commandRing.blockEntries;
 const newId = () => randomUUID() as CommandId;
 
@@ -53,12 +53,12 @@ test("Journal: a command and its stored response are kept for a whole window, at
   for (const position of [0, 15, 16, 63]) {
     const catalog = new TestCatalog();
     skip(catalog, 64 + position - catalog.next);
-    const { id, index } = decide(catalog, answered);
+    const { id, index } = decide(catalog, storingRemoval);
     skip(catalog, commandWindowEntries - 100);
-    while (catalog.next <= index + commandWindowEntries) decide(catalog, answered);
+    while (catalog.next <= index + commandWindowEntries) decide(catalog, storingRemoval);
     assert.equal(indexOfCommand(catalog, id), index);
     assert.equal(readStoredResponse(catalog, index, file)?.type, "refused");
-    for (let more = 0; more < 64; more++) decide(catalog, answered);
+    for (let more = 0; more < 64; more++) decide(catalog, storingRemoval);
     assert.deepEqual([indexOfCommand(catalog, id), readStoredResponse(catalog, index, file)], [undefined, undefined]);
     checkCatalog(catalog);
   }
@@ -86,7 +86,7 @@ test("Journal: forgetting a command does not delete a newer long response that h
 
 test("Journal: rows and results do not depend on batching, even if ids recur while their blocks are overwritten", () => {
   const ids = Array.from({ length: 60 }, newId);
-  const step = fc.record({ id: fc.constantFrom(...ids), command: fc.constantFrom(answered, remove()) });
+  const step = fc.record({ id: fc.constantFrom(...ids), command: fc.constantFrom(storingRemoval, remove()) });
   const lap = fc.array(step, { minLength: 70, maxLength: 140 });
   fc.assert(
     fc.property(lap, lap, fc.nat(69), fc.integer({ min: 2, max: 140 }), (first, second, raisedAt, batchSize) => {
@@ -116,8 +116,8 @@ test("Journal: rows and results do not depend on batching, even if ids recur whi
 test("Journal: the index finds the same commands as a full scan, also after a rebuild", () => {
   const catalog = new TestCatalog();
   // Few distinct prefixes make the chains long and give a search by 12 bytes several matches.
-  const beginnings = Array.from({ length: 5 }, () => newId().slice(0, -8));
-  const ids = Array.from({ length: 200 }, (_, at) => `${beginnings[at % 5]}${newId().slice(-8)}` as CommandId);
+  const prefixes = Array.from({ length: 5 }, () => newId().slice(0, -8));
+  const ids = Array.from({ length: 200 }, (_, at) => `${prefixes[at % 5]}${newId().slice(-8)}` as CommandId);
   for (const [at, id] of ids.entries()) {
     if (at === 150) skip(catalog, ringEntries - 100);
     decide(catalog, remove(), id);
@@ -126,9 +126,9 @@ test("Journal: the index finds the same commands as a full scan, also after a re
   for (const { key, value } of catalog.rows.values()) rebuilt.onWrite(key, value);
   const withoutIndex = { get: (key: Uint8Array) => catalog.get(key) };
   for (const id of ids.filter((_, at) => at % 7 === 0))
-    for (const firstBytes of [12, 16]) {
-      const found = findCommandByPrefix(withoutIndex, id, firstBytes);
-      assert.deepEqual([catalog.commands.find(id, firstBytes), rebuilt.find(id, firstBytes)], [found, found]);
+    for (const prefixBytes of [12, 16]) {
+      const found = findCommandByPrefix(withoutIndex, id, prefixBytes);
+      assert.deepEqual([catalog.commands.find(id, prefixBytes), rebuilt.find(id, prefixBytes)], [found, found]);
     }
   const known = ids.filter((id) => indexOfCommand(catalog, id) !== undefined);
   assert.deepEqual(known, ids.slice(125), "the first two blocks were replaced");

@@ -28,12 +28,12 @@ test("Stored responses: a command that requests it has its response stored, rega
     remove({ storesResponse }),
     deposit("z", 4, [n1]),
   ];
-  const answers = commands.map((command): [LogIndex, Outcome] => {
+  const outcomes = commands.map((command): [LogIndex, Outcome] => {
     const index = catalog.next;
     return [index, catalog.apply(command)];
   });
-  const [last] = answers.pop() ?? [];
-  const types = answers.map(([, { type }]) => type);
+  const [last] = outcomes.pop() ?? [];
+  const types = outcomes.map(([, { type }]) => type);
   assert.deepEqual(types, [
     "bytes-needed",
     "deposited",
@@ -44,7 +44,7 @@ test("Stored responses: a command that requests it has its response stored, rega
     "done",
     "refused",
   ]);
-  for (const [index, outcome] of answers) {
+  for (const [index, outcome] of outcomes) {
     assert.deepEqual(readStoredResponse(catalog, index, file), outcome.type === "bytes-needed" ? undefined : outcome);
   }
   assert.equal(
@@ -90,9 +90,9 @@ test("Stored responses: every record round-trips with the attributes that a resp
       const value = encodeStoredResponse(logIndex(1), { type: "edited", record }, encodeFile);
       const get = (key: Uint8Array) => (isJournalKey(key) ? undefined : value);
       const { s3Tag, checksum } = record.attributes ?? {};
-      const answer = readStoredResponse({ get }, logIndex(1), record);
-      assert.ok(answer?.type === "edited");
-      const { attributes, ...others } = answer.record;
+      const response = readStoredResponse({ get }, logIndex(1), record);
+      assert.ok(response?.type === "edited");
+      const { attributes, ...others } = response.record;
       assert.deepEqual([attributes?.s3Tag, attributes?.checksum], [s3Tag || undefined, checksum]);
       assert.deepEqual({ ...others, attributes: record.attributes }, { attributes: undefined, ...record });
     }),

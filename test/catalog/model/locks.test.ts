@@ -18,13 +18,13 @@ function put(catalog: TestCatalog, content: string, blob: number, fields: object
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
 /** The only noncurrent version of `name`. */
-function former(catalog: TestCatalog): FileRecord {
+function noncurrent(catalog: TestCatalog): FileRecord {
   const records = catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
   assert.equal(records.length, 1);
   return records[0] as FileRecord;
 }
-function onFormer(catalog: TestCatalog, command: Command): Command {
-  return { ...command, name: former(catalog).name } as Command;
+function onNoncurrent(catalog: TestCatalog, command: Command): Command {
+  return { ...command, name: noncurrent(catalog).name } as Command;
 }
 
 test("Locks at level 3: a move does not destroy a locked file at its target", () => {
@@ -35,7 +35,7 @@ test("Locks at level 3: a move does not destroy a locked file at its target", ()
     const move = (fields: object) => catalog.apply(edit({ name: other, newName: name, ...fields }));
     assert.equal(refusal(move({ replaces: id<BlobId>(1), bypassesGovernance: true })), "forbidden");
     assert.equal(move({}).type, "edited");
-    assert.equal(former(catalog).blob.blobId, id(1));
+    assert.equal(noncurrent(catalog).blob.blobId, id(1));
     checkCatalog(catalog);
   }
 });
@@ -45,8 +45,8 @@ test("Locks at level 3: a noncurrent version can be restored only under its orig
     const catalog = atLevel3();
     put(catalog, "one", 1, { attributes });
     catalog.apply(remove({ name }));
-    assert.equal(refusal(catalog.apply(onFormer(catalog, edit({ newName: other })))), "forbidden");
-    assert.equal(catalog.apply(onFormer(catalog, edit({ newName: name }))).type, "edited");
+    assert.equal(refusal(catalog.apply(onNoncurrent(catalog, edit({ newName: other })))), "forbidden");
+    assert.equal(catalog.apply(onNoncurrent(catalog, edit({ newName: name }))).type, "edited");
     assert.deepEqual(catalog.file(name)?.attributes, attributes);
   }
 });
@@ -57,7 +57,7 @@ test("Locks: a version is kept even if all its replicas were reported lost, beca
     put(catalog, "one", 1, { attributes: { isHeld: true } });
     for (const node of [n1, n2]) catalog.apply(report(node, 1, "lost"));
     catalog.apply(end);
-    assert.equal(former(catalog).blob.blobId, id(1));
+    assert.equal(noncurrent(catalog).blob.blobId, id(1));
     checkCatalog(catalog);
   }
 });
@@ -80,7 +80,7 @@ test("Locks: identical bytes from a client that is unaware of locks keep the exi
     put(catalog, "one", 1, { attributes });
     put(catalog, "one", 2, { isNewVersion: undefined, renews: id<BlobId>(1) });
     assert.deepEqual(catalog.file(name)?.attributes, attributes);
-    assert.deepEqual([former(catalog).blob.blobId, former(catalog).attributes], [id(1), attributes]);
+    assert.deepEqual([noncurrent(catalog).blob.blobId, noncurrent(catalog).attributes], [id(1), attributes]);
   }
 });
 
@@ -98,7 +98,7 @@ test("Locks: expiry is judged by the command's time, even if a clock that runs a
   put(catalog, "one", 1, { attributes: { retention: { mode: "compliance", until } } });
   catalog.apply(edit({ name, attributes: { description: "changed" }, at: until + 1 }));
   put(catalog, "two", 2, { at: 2000 });
-  assert.equal(former(catalog).blob.blobId, id(1));
+  assert.equal(noncurrent(catalog).blob.blobId, id(1));
 });
 
 test("Locks at level 3: a client with a quota cannot accumulate unlimited locked versions", () => {

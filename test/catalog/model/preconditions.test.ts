@@ -36,14 +36,14 @@ const preconditionCases: readonly (readonly [what: string, stands: boolean, give
   ["If-Match with a tag on a missing file", false, ifMatch(fileTag(sha("x"))), false],
   ["two conditions of which one fails", true, { ifMatch: any, ifNoneMatch: any }, false],
 ];
-for (const [what, stands, preconditions, holds] of preconditionCases) {
+for (const [what, exists, preconditions, holds] of preconditionCases) {
   test(`Preconditions: a deposit with ${what} ${holds ? "succeeds" : "is refused"}`, () => {
     const catalog = new TestCatalog();
-    if (stands) catalog.deposited(deposit("x", 1, [n1, n2]));
+    if (exists) catalog.deposited(deposit("x", 1, [n1, n2]));
     const outcome = catalog.apply(deposit("y", 2, [n1, n2], { preconditions }));
     if (holds) assert.equal(outcome.type, "deposited");
     else assert.equal(refusal(outcome), "precondition-failed");
-    assert.equal(catalog.file()?.blob.sha256, holds ? sha("y") : stands ? sha("x") : undefined);
+    assert.equal(catalog.file()?.blob.sha256, holds ? sha("y") : exists ? sha("x") : undefined);
   });
 }
 

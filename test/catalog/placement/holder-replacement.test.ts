@@ -39,14 +39,14 @@ const move = (blob: number, from: NodeId, to: NodeId): Command => {
 };
 
 /** A four-node catalog with the file `a`, whose blob 1 is on n1 and n2. */
-function two(): TestCatalog {
+function withTwoReplicas(): TestCatalog {
   const catalog = new TestCatalog(founding(nodes(4)));
   catalog.deposited(deposit("x", 1, [n1, n2], { replicas: count(2) }));
   return catalog;
 }
 
 test("Away: a replica on a silent node is recreated elsewhere, and dropped once enough others are present", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   const version = catalog.file()?.version;
   catalog.apply(noteAway(n2));
   catalog.apply(reassign(1, [n3]));
@@ -60,7 +60,7 @@ test("Away: a replica on a silent node is recreated elsewhere, and dropped once 
 });
 
 test("Away: a node that returns before its replica is recreated keeps it, and the replacement is cancelled", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(noteAway(n2));
   catalog.apply(reassign(1, [n3]));
   catalog.apply(noteAway(n2, false));
@@ -93,7 +93,7 @@ test("Away: a silent node's missing replica is reassigned, unless there is no ot
 });
 
 test("Away: a silent node counts for the maximum replica count, but receives no new replicas", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(noteAway(n4));
   catalog.apply(edit({ replicas: count(4), ranking: [n4, n3] }));
   assert.equal(holdersText(catalog.file()), "n1 n2 n3?");
@@ -104,7 +104,7 @@ test("Away: a silent node counts for the maximum replica count, but receives no 
 });
 
 test("Away: note-away applies to one membership epoch and is idempotent", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(noteAway(n2, true, catalog.next));
   assert.equal(readMember(catalog, n2)?.away, false);
   for (const away of [true, true, false]) {
@@ -114,7 +114,7 @@ test("Away: note-away applies to one membership epoch and is idempotent", () => 
 });
 
 test("Draining: a replica is recreated elsewhere, in the change lane, before it is dropped", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n2, n3]));
   assert.equal(holdersText(catalog.file()), "n1 n2 n3?");
@@ -126,7 +126,7 @@ test("Draining: a replica is recreated elsewhere, in the change lane, before it 
 });
 
 test("Draining: if another replica becomes unavailable, the work moves to the repair lane", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n3]));
   catalog.apply(noteAway(n1));
@@ -136,7 +136,7 @@ test("Draining: if another replica becomes unavailable, the work moves to the re
 });
 
 test("Draining: after a cancellation the node keeps its remaining replicas", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(drain(n2));
   catalog.apply(reassign(1, [n3]));
   catalog.apply(drain(n2, true));
@@ -178,7 +178,7 @@ test("Draining: neither an unknown node nor the last node that accepts replicas 
 });
 
 test("Moves: the source replica is dropped once the target has made its own", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(move(1, n2, n3));
   assert.equal(holdersText(catalog.file()), "n1 n2- n3?");
   assert.equal(lanesText(catalog.file()), "n3 rebalance");
@@ -189,7 +189,7 @@ test("Moves: the source replica is dropped once the target has made its own", ()
 });
 
 test("Moves: a move is ignored if the file lacks replicas, the source has none, or the target is unsuitable", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   for (const ignored of [move(1, n2, n1), move(1, n3, n4), move(2, n2, n3), move(1, n2, "n9" as NodeId)]) {
     catalog.apply(ignored);
     assert.equal(holdersText(catalog.file()), "n1 n2");
@@ -204,7 +204,7 @@ test("Moves: a move is ignored if the file lacks replicas, the source has none, 
 });
 
 test("Moves: a move that cannot finish is cancelled when the file is reassigned", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(move(1, n2, n3));
   catalog.apply(noteAway(n3));
   catalog.apply(reassign(1, [n4]));
@@ -213,7 +213,7 @@ test("Moves: a move that cannot finish is cancelled when the file is reassigned"
 });
 
 test("Moves: a source replica that is found damaged is repaired like any other", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   catalog.apply(move(1, n2, n3));
   catalog.apply(report(n2, 1, "lost"));
   assert.equal(holdersText(catalog.file()), "n1 n2?");
@@ -222,7 +222,7 @@ test("Moves: a source replica that is found damaged is repaired like any other",
 });
 
 test("Totals: the counts of under-replicated, single-replica and lost files and of each node's rows follow every change", () => {
-  const catalog = two();
+  const catalog = withTwoReplicas();
   const seen = () => {
     const { short, single, none, nodes: rows } = catalog.meta.totals;
     return [short, single, none, ...[n1, n2, n3].map((node) => Object.values(rows.get(node) ?? {}).join(" "))];

@@ -14,8 +14,8 @@ import { recountHolders } from "../../../node/catalog/placement/replica-count.ts
 import { readCluster } from "../../../node/catalog/tables/read-rows.ts";
 import { count, founding, nodes, TestCatalog } from "../support/fixture.ts";
 
-const group = readCluster(new TestCatalog(founding(nodes(6))));
-const { members } = group;
+const cluster = readCluster(new TestCatalog(founding(nodes(6))));
+const { members } = cluster;
 
 function holders(...texts: string[]): Holder[] {
   return texts.map((text) => {
@@ -26,11 +26,11 @@ function holders(...texts: string[]): Holder[] {
 }
 
 test("Holders: while too few replicas are present, trimming drops only surplus missing ones", () => {
-  assert.deepEqual(trimHolders(holders("n1?", "n2", "n3?", "n4?"), 3, group), holders("n1?", "n2", "n3?"));
+  assert.deepEqual(trimHolders(holders("n1?", "n2", "n3?", "n4?"), 3, cluster), holders("n1?", "n2", "n3?"));
 });
 
 test("Holders: once enough replicas are present, trimming keeps the first ones and drops all others", () => {
-  assert.deepEqual(trimHolders(holders("n1?", "n2", "n3", "n4"), 2, group), holders("n2", "n3"));
+  assert.deepEqual(trimHolders(holders("n1?", "n2", "n3", "n4"), 2, cluster), holders("n2", "n3"));
 });
 
 test("Holders: from level 3 on, trimming keeps the replicas that cover the most zones", () => {
@@ -43,10 +43,10 @@ test("Holders: from level 3 on, trimming keeps the replicas that cover the most 
   assert.deepEqual(trimHolders(holders("n1", "n2", "n3", "n4", "n5"), 4, zoned(3)), holders("n1", "n2", "n3", "n5"));
   const recounted = { holders: holders("n3?", "n1", "n2"), replicas: count(3) } as unknown as FileRecord;
   assert.deepEqual(recountHolders(recounted, count(2), [], zoned(3)), holders("n1", "n2"), "present replicas are kept");
-  const whole = { holders: holders("n3", "n1", "n2"), replicas: count(3) } as unknown as FileRecord;
+  const replicated = { holders: holders("n3", "n1", "n2"), replicas: count(3) } as unknown as FileRecord;
   const up = ["n5", "n2", "n1"] as NodeId[];
   assert.deepEqual(
-    recountHolders(whole, count(2), up, zoned(3)),
+    recountHolders(replicated, count(2), up, zoned(3)),
     holders("n1", "n2"),
     "nodes that are up take precedence over zones",
   );
@@ -54,22 +54,22 @@ test("Holders: from level 3 on, trimming keeps the replicas that cover the most 
 
 test("Holders: a lowered replica count keeps a replica on a node that is up, even during a drain or a move", () => {
   const up = ["n4", "n1"] as NodeId[];
-  const whole = { holders: holders("n1", "n2"), replicas: count(2) } as unknown as FileRecord;
+  const replicated = { holders: holders("n1", "n2"), replicas: count(2) } as unknown as FileRecord;
   const draining = members.map((member) => (member.id === "n1" ? { ...member, state: "draining" as const } : member));
-  const emptied = { ...group, members: draining };
-  assert.deepEqual(recountHolders(whole, count(1), up, emptied), whole.holders, "n2 may be down");
-  assert.deepEqual(recountHolders(whole, count(1), ["n2", "n1"] as NodeId[], emptied), holders("n2"));
-  assert.deepEqual(reconcileHolders({ ...whole, replicas: count(1) }, up, emptied), whole.holders);
-  assert.deepEqual(reconcileHolders({ ...whole, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
-  const holdersThen = moveHolder(whole, { from: "n1" as NodeId, to: "n3" as NodeId }, members);
-  const moving = { ...whole, holders: holdersThen } as FileRecord;
-  assert.deepEqual(recountHolders(moving, count(1), up, group), holders("n1"), "the move is cancelled");
+  const emptied = { ...cluster, members: draining };
+  assert.deepEqual(recountHolders(replicated, count(1), up, emptied), replicated.holders, "n2 may be down");
+  assert.deepEqual(recountHolders(replicated, count(1), ["n2", "n1"] as NodeId[], emptied), holders("n2"));
+  assert.deepEqual(reconcileHolders({ ...replicated, replicas: count(1) }, up, emptied), replicated.holders);
+  assert.deepEqual(reconcileHolders({ ...replicated, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
+  const holdersThen = moveHolder(replicated, { from: "n1" as NodeId, to: "n3" as NodeId }, members);
+  const moving = { ...replicated, holders: holdersThen } as FileRecord;
+  assert.deepEqual(recountHolders(moving, count(1), up, cluster), holders("n1"), "the move is cancelled");
 });
 
 test("Holders: reconciling prefers a replica on a node that is up to one on a node that may be down", () => {
   const surplus = { holders: holders("n1", "n2", "n3"), replicas: count(1) };
-  assert.deepEqual(reconcileHolders(surplus, ["n3"] as NodeId[], group), holders("n3"));
-  assert.deepEqual(reconcileHolders(surplus, [], group), holders("n1"));
+  assert.deepEqual(reconcileHolders(surplus, ["n3"] as NodeId[], cluster), holders("n3"));
+  assert.deepEqual(reconcileHolders(surplus, [], cluster), holders("n1"));
 });
 
 const anyHolders = fc
@@ -80,7 +80,7 @@ const anyHolders = fc
 test("Holders: trimming keeps as many present replicas as the count allows, and no more holders than the count", () => {
   fc.assert(
     fc.property(anyHolders, fc.integer({ min: 1, max: 6 }), (before, wanted) => {
-      const after = trimHolders(before, wanted, group);
+      const after = trimHolders(before, wanted, cluster);
       assert.equal(countPresent(after), Math.min(countPresent(before), wanted));
       assert.equal(after.length, Math.min(before.length, wanted));
       assert.deepEqual(
@@ -107,10 +107,10 @@ test("Holders: growing keeps the existing holders and reaches the replica count 
 });
 
 test("Holders: missing replicas are reassigned by the ranking, and stay where they are without a ranking", () => {
-  const settle = (ranking: readonly string[], ...texts: string[]) =>
-    reconcileHolders({ holders: holders(...texts), replicas: count(2) }, ranking as NodeId[], group);
-  assert.deepEqual(settle(["n3"], "n1?", "n2"), holders("n2", "n3?"));
-  assert.deepEqual(settle(["n2", "n1", "n3"], "n1?", "n2"), holders("n2", "n1?"));
-  assert.deepEqual(settle([], "n4?", "n2"), holders("n2", "n4?"));
-  assert.deepEqual(settle(["n3"], "n1", "n2"), holders("n1", "n2"), "present replicas are kept");
+  const reconcile = (ranking: readonly string[], ...texts: string[]) =>
+    reconcileHolders({ holders: holders(...texts), replicas: count(2) }, ranking as NodeId[], cluster);
+  assert.deepEqual(reconcile(["n3"], "n1?", "n2"), holders("n2", "n3?"));
+  assert.deepEqual(reconcile(["n2", "n1", "n3"], "n1?", "n2"), holders("n2", "n1?"));
+  assert.deepEqual(reconcile([], "n4?", "n2"), holders("n2", "n4?"));
+  assert.deepEqual(reconcile(["n3"], "n1", "n2"), holders("n1", "n2"), "present replicas are kept");
 });

@@ -51,9 +51,9 @@ test("Members: rows and records agree through all membership changes, and away o
         for (const { name, holders } of allFiles(catalog)) assert.ok(holders.length > 0, `${name} has no row`);
         const stillClosed = closedNodes(catalog).filter((node) => closed.includes(node));
         // An away or draining node may have just stored a copy for a coordinator, but it is never assigned a replica.
-        const isTold = (row: Replica) => mayHaveMade(catalog, row.node) && row.state !== "missing";
+        const isFreshCopy = (row: Replica) => mayHaveMade(catalog, row.node) && row.state !== "missing";
         for (const row of allReplicas(catalog).filter(({ node }) => stillClosed.includes(node)))
-          assert.ok(before.includes(rowText(row)) || isTold(row), `a new row on ${row.node}`);
+          assert.ok(before.includes(rowText(row)) || isFreshCopy(row), `a new row on ${row.node}`);
       }
     }),
     { numRuns: examples(50, 150) },
@@ -83,13 +83,13 @@ test("Members: present replicas never fall below the smaller of the old and new 
         const members = readMembers(catalog);
         // If too few other nodes remain, a leaving node's replica is dropped without a replacement.
         const isLeaving = members.some(({ state }) => state === "leaving");
-        const most = isLeaving ? Math.max(1, storingMembers(members).length) : Number.POSITIVE_INFINITY;
-        for (const former of before) {
-          const file = readFile(catalog, former.clientId, former.name);
-          if (file === undefined || file.blob.blobId !== former.blob.blobId) continue;
-          const enough = Math.min(former.replicas, file.replicas, most);
+        const maxReplicas = isLeaving ? Math.max(1, storingMembers(members).length) : Number.POSITIVE_INFINITY;
+        for (const previous of before) {
+          const file = readFile(catalog, previous.clientId, previous.name);
+          if (file === undefined || file.blob.blobId !== previous.blob.blobId) continue;
+          const enough = Math.min(previous.replicas, file.replicas, maxReplicas);
           const lost = lostBy(command).includes(file.blob.blobId) ? 1 : 0;
-          const [was, is] = [countPresent(former.holders), countPresent(file.holders)];
+          const [was, is] = [countPresent(previous.holders), countPresent(file.holders)];
           assert.ok(is >= Math.min(was, enough + lost) - lost, `${is} of ${was} are left, ${enough} are wanted`);
           if (is < was - lost) dropped++;
         }
@@ -101,8 +101,8 @@ test("Members: present replicas never fall below the smaller of the old and new 
 });
 
 /** Alternates the leader's reassignments with the nodes' repairs, often enough for all work to finish. */
-function workToTheEnd(catalog: TestCatalog): void {
-  for (let round = 0; round < 4; round++) {
+function converge(catalog: TestCatalog): void {
+  for (let pass = 0; pass < 4; pass++) {
     reassignAll(catalog, []);
     for (const { id: node, life, away, state } of readMembers(catalog)) {
       if (away || state === "lost") continue;
@@ -115,9 +115,9 @@ function workToTheEnd(catalog: TestCatalog): void {
 }
 
 function hasSource(catalog: TestCatalog, file: FileRecord | undefined): boolean {
-  const there = readMembers(catalog).filter(({ away, state }) => !away && state !== "lost");
+  const available = readMembers(catalog).filter(({ away, state }) => !away && state !== "lost");
   return (
-    file?.holders.some(({ node, state }) => state === "present" && there.some((each) => each.id === node)) ?? false
+    file?.holders.some(({ node, state }) => state === "present" && available.some((each) => each.id === node)) ?? false
   );
 }
 
@@ -130,7 +130,7 @@ test("Members: after any sequence of changes, every file converges to its replic
         if (isMemberStep(step)) changeMembers(catalog, step, 1000 + i);
         else catalog.apply(commandOf(catalog, step, 1000 + i));
       }
-      workToTheEnd(catalog);
+      converge(catalog);
       checkCatalog(catalog);
       const members = readMembers(catalog);
       const placement = placementMembers(members).map((member) => member.id);

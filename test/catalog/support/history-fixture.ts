@@ -70,6 +70,6 @@ export function removalOf(catalog: TestCatalog, name: string, index: number): Co
 }
 
 export function restore(name: string, blob: number, fields: Partial<CommandOf<"restore">> = {}): Command {
-  const facts = { clientId: ann, name: parseFileName(name), blobId: id<BlobId>(blob), ranking: [n1, n2, n3] };
-  return { type: "restore", ...facts, defaultReplicas: count(2), at: 8000, ...fields };
+  const common = { clientId: ann, name: parseFileName(name), blobId: id<BlobId>(blob), ranking: [n1, n2, n3] };
+  return { type: "restore", ...common, defaultReplicas: count(2), at: 8000, ...fields };
 }

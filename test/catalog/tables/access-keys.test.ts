@@ -10,11 +10,11 @@ import { ann, bob, deposit, id, n1, refusal, register, remove, sha, TestCatalog 
 import { checkCatalog } from "../support/invariant-checker.ts";
 
 const phone = id<ClientId>(50);
-const mark = (secret: string) => secretFingerprint(sha(secret));
+const fingerprintOf = (secret: string) => secretFingerprint(sha(secret));
 
 function add(more: Partial<Extract<Command, { type: "add-key" }>> = {}) {
-  const terms = { label: "phone", can: "write", folder: "", endsAt: undefined, at: 5 } as const;
-  return { type: "add-key", keyId: phone, clientId: ann, secretHash: sha("phone"), ...terms, ...more } as const;
+  const settings = { label: "phone", can: "write", folder: "", endsAt: undefined, at: 5 } as const;
+  return { type: "add-key", keyId: phone, clientId: ann, secretHash: sha("phone"), ...settings, ...more } as const;
 }
 
 test("Access keys: a key authenticates commands until it is removed, and its removal deletes its rows", () => {
@@ -22,7 +22,7 @@ test("Access keys: a key authenticates commands until it is removed, and its rem
   assert.deepEqual(catalog.apply(add()), { type: "done" });
   const { label, can, folder, createdAt } = readAccessKey(catalog, phone) ?? {};
   assert.deepEqual([label, can, folder, createdAt], ["phone", "write", "", 5]);
-  const proven = { provenBy: mark("phone") };
+  const proven = { provenBy: fingerprintOf("phone") };
   assert.equal(catalog.apply(deposit("a", 1, [n1], proven)).type, "deposited");
   assert.deepEqual(catalog.apply({ type: "remove-key", clientId: ann, keyId: phone }), { type: "done" });
   assert.equal(refusal(catalog.apply({ ...remove(), ...proven })), "unauthenticated");
@@ -42,7 +42,7 @@ test("Access keys: adding a key is idempotent, and an id or secret that is in us
     { type: "register-client", clientId: phone, secretHash: sha("x"), label: undefined, at: 1 } as const,
   ];
   for (const command of taken) assert.equal(refusal(catalog.apply(command)), "unauthenticated");
-  assert.equal(readKeyBySecret(catalog, ann, mark("phone"))?.keyId, phone);
+  assert.equal(readKeyBySecret(catalog, ann, fingerprintOf("phone"))?.keyId, phone);
 });
 
 test("Access keys: a retry after the key's removal does not recreate the key", () => {
@@ -57,7 +57,7 @@ test("Access keys: a retry after the key's removal does not recreate the key", (
 test("Access keys: no key can rotate the client's secret, and a limited key cannot add or remove keys", () => {
   const catalog = new TestCatalog();
   catalog.apply(add({ can: "read" }));
-  const provenBy = mark("phone");
+  const provenBy = fingerprintOf("phone");
   const commands = [
     { type: "rotate-secret", clientId: ann, secretHash: sha("mine"), at: 1, provenBy } as const,
     add({ keyId: id(51), secretHash: sha("another"), provenBy }),
@@ -74,7 +74,7 @@ test("Access keys: the latest use of each key and of the client's own secret is 
   note({ keyId: phone, at: 6 }, { keyId: ann, at: 9 });
   assert.deepEqual([readAccessKey(catalog, phone)?.usedAt, catalog.client()?.usedAt], [7, 9]);
   assert.equal(catalog.client(bob), undefined);
-  assert.equal(readKeyBySecret(catalog, ann, mark("phone"))?.keyId, phone);
+  assert.equal(readKeyBySecret(catalog, ann, fingerprintOf("phone"))?.keyId, phone);
   checkCatalog(catalog);
 });
 

@@ -14,24 +14,24 @@ import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
 test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", () => {
   const states = new Set<string>();
   fc.assert(
-    fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, rowsAtOnce) => {
+    fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, pageRows) => {
       const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
       for (const [at, step] of steps.entries()) {
         const command = commandOf(catalog, step, 1000 + at);
         // The first release had no noncurrent versions.
         if (command.type !== "set-rules") catalog.apply(command);
       }
-      const former = rowsOfFirstFormat([...catalog.rows.values()]);
-      const view = viewOf(former);
+      const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
+      const view = viewOf(oldRows);
       assert.ok(isFirstFormat(view));
-      const change = new FormatUpgrade(view);
+      const upgrade = new FormatUpgrade(view);
       const written: Row[] = [];
-      for (const { from, before } of change.ranges) {
-        const rows = former.filter(({ key }) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0);
-        for (let at = 0; at < rows.length; at += rowsAtOnce)
-          written.push(...(change.convert(rows.slice(at, at + rowsAtOnce)) as Row[]));
+      for (const { from, before } of upgrade.ranges) {
+        const rows = oldRows.filter(({ key }) => Buffer.compare(from, key) <= 0 && Buffer.compare(key, before) < 0);
+        for (let at = 0; at < rows.length; at += pageRows)
+          written.push(...(upgrade.convert(rows.slice(at, at + pageRows)) as Row[]));
       }
-      written.push(change.metaRow as Row);
+      written.push(upgrade.metaRow as Row);
       assert.deepEqual(textsOf(written), textsOf([...catalog.rows.values()]));
       assert.ok(!isFirstFormat(viewOf(written)));
       for (const { key } of written) states.add(String(key[0]));
@@ -44,27 +44,27 @@ test("First format: upgrading a first-release catalog gives the same rows as app
 test("First format: a first-release backup restores to the same cluster as a backup in the current format", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
-  const former = rowsOfFirstFormat([...catalog.rows.values()]);
+  const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
   const restored = (rows: readonly Row[]) => {
     const byKey = new Map(rows.map((row) => [keyText(row.key), row]));
     for (const write of restoredWrites(viewOf(rows), founding([n1, n2]))) byKey.set(keyText(write.key), write as Row);
     return [...byKey.values()];
   };
-  const change = new FormatUpgrade(viewOf(restored(former)));
-  const written = [...change.convert(restored(former)), change.metaRow] as Row[];
+  const upgrade = new FormatUpgrade(viewOf(restored(oldRows)));
+  const written = [...upgrade.convert(restored(oldRows)), upgrade.metaRow] as Row[];
   assert.deepEqual(textsOf(written), textsOf(restored([...catalog.rows.values()])));
 });
 
 test("First format: a catalog that lacks a file or task row is reported as damaged instead of being upgraded", () => {
   const catalog = new TestCatalog();
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
-  const former = rowsOfFirstFormat([...catalog.rows.values()]);
-  const isTold = ({ key, value }: Row) => isFileKey(key) || (isTaskKey(key) && !isPresentReplicaRow(value));
-  assert.equal(former.filter(isTold).length, 2);
-  for (const lost of former.filter(isTold)) {
-    const change = new FormatUpgrade(viewOf(former));
-    change.convert(former.filter((row) => row !== lost));
-    assert.throws(() => change.metaRow, { code: "catalog-damaged" });
+  const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
+  const isCounted = ({ key, value }: Row) => isFileKey(key) || (isTaskKey(key) && !isPresentReplicaRow(value));
+  assert.equal(oldRows.filter(isCounted).length, 2);
+  for (const lost of oldRows.filter(isCounted)) {
+    const upgrade = new FormatUpgrade(viewOf(oldRows));
+    upgrade.convert(oldRows.filter((row) => row !== lost));
+    assert.throws(() => upgrade.metaRow, { code: "catalog-damaged" });
   }
 });
 

@@ -93,14 +93,14 @@ test("Keys: fileRange contains exactly the client's names that have the prefix a
       prefix,
       fc.option(anyName, { nil: undefined }),
       (c, d, name, p, after) => {
-        const whole = `${p}${name}`.slice(0, 60);
-        if (!isName(whole)) return;
-        const bytes = Buffer.from(whole);
+        const fullName = `${p}${name}`.slice(0, 60);
+        if (!isName(fullName)) return;
+        const bytes = Buffer.from(fullName);
         const inRange =
           bytes.subarray(0, Buffer.byteLength(p)).equals(Buffer.from(p)) &&
           (after === undefined || Buffer.compare(bytes, Buffer.from(after)) > 0);
-        assert.equal(contains(fileRange(c, p, after), fileKey(c, parseFileName(whole))), inRange);
-        if (c !== d) assert.equal(contains(fileRange(c, p, after), fileKey(d, parseFileName(whole))), false);
+        assert.equal(contains(fileRange(c, p, after), fileKey(c, parseFileName(fullName))), inRange);
+        if (c !== d) assert.equal(contains(fileRange(c, p, after), fileKey(d, parseFileName(fullName))), false);
       },
     ),
   );

@@ -14,8 +14,8 @@ function allOf(file: FileRecord): unknown {
   const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = file;
   const { modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt } = file;
   const { blobId, sizeBytes, sha256 } = blob;
-  const facts = { blobId, sizeBytes, sha256 };
-  const record = { clientId, name, blob: facts, contentType, replicas, version, createdAt, updatedAt, holders };
+  const blobInfo = { blobId, sizeBytes, sha256 };
+  const record = { clientId, name, blob: blobInfo, contentType, replicas, version, createdAt, updatedAt, holders };
   return { ...record, modifiedAt, attributes, hasDefaultCount, origin, earlier, ended, renewedAt };
 }
 
@@ -51,8 +51,8 @@ test("List: a truncated or extended file row is reported as damaged, never misre
   fc.assert(
     fc.property(anyFile, fc.nat(), fc.boolean(), (file, at, isLonger) => {
       const { clientId, name } = file;
-      const whole = encodeFile(file);
-      const bytes = isLonger ? Buffer.concat([whole, Buffer.of(1)]) : whole.subarray(0, at % whole.length);
+      const encoded = encodeFile(file);
+      const bytes = isLonger ? Buffer.concat([encoded, Buffer.of(1)]) : encoded.subarray(0, at % encoded.length);
       assert.equal(
         outcomeOf(() => allOf(decodeFile(clientId, name, bytes))),
         "damaged",

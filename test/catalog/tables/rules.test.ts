@@ -104,14 +104,14 @@ test("Rules: a deposit uses its folder's replica count unless it specifies one",
 
 test("Rules: new bytes reset a file to the default replica count, but keep an explicit count", () => {
   const catalog = new TestCatalog();
-  const anew = (content: string, blob: number, name: string) =>
+  const replicasAfterDeposit = (content: string, blob: number, name: string) =>
     catalog.deposited(deposit(content, blob, [n1, n2, n3], { name, defaultReplicas: count(3) })).record.replicas;
-  anew("old", 1, "usual");
-  anew("old", 2, "asked");
+  replicasAfterDeposit("old", 1, "usual");
+  replicasAfterDeposit("old", 2, "asked");
   catalog.apply(rules("", { later: { afterMs: 1, replicas: count(1) } }));
   catalog.apply(edit({ name: "usual", replicas: count(1), isByRule: true }));
   catalog.apply(edit({ name: "asked", replicas: count(1) }));
-  assert.deepEqual([anew("new", 3, "usual"), anew("new", 4, "asked")], [3, 1]);
+  assert.deepEqual([replicasAfterDeposit("new", 3, "usual"), replicasAfterDeposit("new", 4, "asked")], [3, 1]);
 });
 
 test("Rules: a rule does not override an explicit replica count, even one set to the value that the file already had", () => {
@@ -129,8 +129,8 @@ test("Rules: the due action depends on when the file last changed for its reader
   const { name, blob } = new TestCatalog().deposited(deposit("x", 1, [n1, n2])).record;
   const due = (days: number, replicas: number, file: Partial<FileRecord> = { hasDefaultCount: true }) => {
     const times = { updatedAt: 5 * dayMs, modifiedAt: dayMs };
-    const facts = { name, blob, replicas: replicas as ReplicaCount, ...times, ...file };
-    return dueRuleAction(all, facts, { nowMs: dayMs + days * dayMs, maxReplicas: 3 });
+    const fields = { name, blob, replicas: replicas as ReplicaCount, ...times, ...file };
+    return dueRuleAction(all, fields, { nowMs: dayMs + days * dayMs, maxReplicas: 3 });
   };
   assert.deepEqual(due(0, 2), { type: "recount", replicas: 3 });
   assert.equal(due(0, 3), undefined);
@@ -154,14 +154,17 @@ test("Rules: redepositing identical bytes resets a file's age, and an expiry pla
   catalog.apply(rules("", { removeAfterMs: dayMs }));
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2], { at: 0 }));
   const now = { nowMs: dayMs, maxReplicas: 3 };
-  const of = (file: FileRecord) => dueRuleAction({ removeAfterMs: dayMs }, file, now);
-  assert.deepEqual(of(record), { type: "remove" });
+  const actionFor = (file: FileRecord) => dueRuleAction({ removeAfterMs: dayMs }, file, now);
+  assert.deepEqual(actionFor(record), { type: "remove" });
   const again = catalog.deposited(deposit("x", undefined, [], { at: dayMs - 1 }));
-  assert.deepEqual([again.how, of(again.record), again.record.version], ["unchanged", undefined, record.version]);
+  assert.deepEqual(
+    [again.how, actionFor(again.record), again.record.version],
+    ["unchanged", undefined, record.version],
+  );
   const late = { at: 3 * dayMs };
   assert.equal(refusal(catalog.apply(remove({ ...late, agesFrom: ageStartOf(record) }))), "precondition-failed");
   const sent = catalog.deposited(deposit("x", 2, [n1, n2], { at: dayMs + 1, renews: record.blob.blobId }));
-  assert.deepEqual([sent.how, of(sent.record), ageStartOf(sent.record)], ["unchanged", undefined, dayMs + 1]);
+  assert.deepEqual([sent.how, actionFor(sent.record), ageStartOf(sent.record)], ["unchanged", undefined, dayMs + 1]);
   assert.deepEqual(catalog.apply(remove({ ...late, agesFrom: ageStartOf(sent.record) })), { type: "done" });
   checkCatalog(catalog);
 });

@@ -21,7 +21,7 @@ const move = (from: string, to: string, fields: object = {}) =>
   edit({ name: from, newName: parseFileName(to), ...fields });
 
 /** The id of the blob that the name had at each time, or "none" or "lost". */
-function pastOf(catalog: TestCatalog, of: string, times: readonly number[]): readonly unknown[] {
+function blobsAt(catalog: TestCatalog, of: string, times: readonly number[]): readonly unknown[] {
   return times.map((at) => {
     const finder = new PointInTimeFinder(at);
     for (const entry of entriesOf(catalog, of)) if (!finder.visit(entry)) break;
@@ -70,8 +70,13 @@ test("History: an undeleted version keeps its id, position, time and metadata", 
   const before = catalog.file(name);
   put(catalog, name, "two", 2);
   catalog.apply(removalOf(catalog, name, 0));
-  const facts = (file: FileRecord = assert.fail()) => [originOf(file), modifiedAtOf(file), file.blob, file.attributes];
-  assert.deepEqual(facts(catalog.file(name)), facts(before));
+  const identityOf = (file: FileRecord = assert.fail()) => [
+    originOf(file),
+    modifiedAtOf(file),
+    file.blob,
+    file.attributes,
+  ];
+  assert.deepEqual(identityOf(catalog.file(name)), identityOf(before));
   assert.notEqual(catalog.file(name)?.version, before?.version, "the record's tag reflects the change");
 });
 
@@ -116,12 +121,12 @@ test("History: while versioning is suspended, a name has one `null` entry, eithe
 });
 
 test("History: a replaced `null` version joins the undo history, and an add-only key never destroys one", () => {
-  const behindNull = (catalog: TestCatalog) => {
+  const withNoncurrentNull = (catalog: TestCatalog) => {
     put(catalog, name, "zero", 1);
     setRules(catalog, "b/", { s3Versions: "enabled" }).apply(s3Delete());
     return setRules(catalog, "b/", { s3Versions: "suspended" });
   };
-  const [undone, spared] = [behindNull(withUndo()), behindNull(new TestCatalog())];
+  const [undone, spared] = [withNoncurrentNull(withUndo()), withNoncurrentNull(new TestCatalog())];
   put(undone, name, "one", 2);
   put(spared, name, "one", 2, byKey(spared, "add"));
   assert.deepEqual([historyOf(undone, name), historyOf(spared, name)], ["2* - (1)", "2* - 1"]);
@@ -136,12 +141,12 @@ test("History: a point-in-time lookup follows moves, and reports content that is
   catalog.apply(remove({ name: "log", at: 50 }));
   catalog.apply(move("log.1", "log.2", { at: 60 }));
   const times = [5, 15, 25, 35, 45, 55];
-  assert.deepEqual(pastOf(catalog, "log", times), ["none", id(1), id(2), "none", id(3), "none"]);
-  assert.deepEqual(pastOf(catalog, "log.1", [25, 35, 65]), ["none", id(2), "none"]);
+  assert.deepEqual(blobsAt(catalog, "log", times), ["none", id(1), id(2), "none", id(3), "none"]);
+  assert.deepEqual(blobsAt(catalog, "log.1", [25, 35, 65]), ["none", id(2), "none"]);
   for (const entry of entriesOf(catalog, "log"))
     if (entry.type === "version")
       catalog.apply({ ...(remove({ isEviction: true }) as FileCommand), name: entry.record.name });
-  assert.deepEqual(pastOf(catalog, "log", times), ["none", "lost", id(2), "none", "lost", "none"]);
+  assert.deepEqual(blobsAt(catalog, "log", times), ["none", "lost", id(2), "none", "lost", "none"]);
   checkCatalog(catalog);
 });
 

@@ -41,7 +41,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   };
 
   /** Creates a folder with these files, and returns helpers that run commands and read files in it. */
-  function at(t: TestContext, files: Readonly<Record<string, string>> = {}) {
+  function inFolder(t: TestContext, files: Readonly<Record<string, string>> = {}) {
     const folder = temporaryFolder(t);
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -54,7 +54,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("if two files would be saved to the same path, the second is refused", async (t) => {
     for (const name of ["a/x", "b/x", "two/a/x", "two/b/x"]) await client.put(name, `bytes of ${name}`);
-    const { folder, run, read } = at(t, { "two/a/x": "bytes of two/a/x" });
+    const { folder, run, read } = inFolder(t, { "two/a/x": "bytes of two/a/x" });
     const { code, stderr } = await run("get", "a/x", "b/x");
     assert.deepEqual(
       [code, readdirSync(folder).includes("x")],
@@ -90,7 +90,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   test("get saves S3 folder markers as folders, and collapses double slashes", async (t) => {
     for (const name of ["s3/", "s3/sub/", "s3/sub/file", "s3//double"])
       await client.put(name, name.endsWith("/") ? "" : name);
-    const { folder, run, read } = at(t);
+    const { folder, run, read } = inFolder(t);
     for (let time = 0; time < 2; time++) {
       const { code, stderr } = await run("get", "s3/");
       assert.deepEqual([code, read("s3/sub/file"), read("s3/double")], [0, "s3/sub/file", "s3//double"], stderr);
@@ -113,15 +113,15 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a conflict between a file and a folder is reported in one sentence", async (t) => {
     for (const name of ["both", "both/1"]) await client.put(name, name);
-    const { run, read } = at(t, { "folder/both/kept": "", "file/both": "mine" });
-    for (const [args, said] of [
+    const { run, read } = inFolder(t, { "folder/both/kept": "", "file/both": "mine" });
+    for (const [args, message] of [
       [["both", "both/", "-o", "new"], /cannot save both as a file: both\/1 needs a folder at that path/],
       [["both/", "-o", "file"], /file\/both\/1: one of its parent folders is a file/],
       [["both", "--range", "0-1", "-o", "folder"], /folder\/both: it is a folder/],
     ] as const) {
       const { code, stderr } = await run("get", ...args);
       assert.notEqual(code, 0);
-      assert.match(stderr, new RegExp(`${said.source}\\nhint: .*--output`));
+      assert.match(stderr, new RegExp(`${message.source}\\nhint: .*--output`));
     }
     assert.equal(read("file/both"), "mine");
   });
@@ -134,7 +134,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a range overwrites a local file only if --output names that file", async (t) => {
     await client.put("parted", "0123456789");
-    const { run, read } = at(t, { parted: "mine, and whole" });
+    const { run, read } = inFolder(t, { parted: "mine, and whole" });
     const { code, stderr } = await run("get", "parted", "--range", "0-2");
     assert.deepEqual([code, read("parted")], [5, "mine, and whole"]);
     assert.match(stderr, /would be overwritten by a partial download\nhint: .*--output/);
@@ -145,7 +145,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("if two files would get the same name, neither is deposited", async (t) => {
-    const { run } = at(t, { "2025/report": "old", "2026/report": "new" });
+    const { run } = inFolder(t, { "2025/report": "old", "2026/report": "new" });
     const { code, stderr } = await run("put", "2025/report", "2026/report");
     assert.equal(code, 2);
     assert.match(stderr, /2025\/report and 2026\/report would both be named report\nhint: /);
@@ -154,7 +154,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("an overwritten file keeps its permissions, and a link or a pipe is written through instead of replaced", async (t) => {
     await client.put("secret", "new");
-    const { folder, run, read } = at(t, { kept: "old" });
+    const { folder, run, read } = inFolder(t, { kept: "old" });
     writeFileSync(join(folder, "private"), "old", { mode: 0o600 });
     symlinkSync("private", join(folder, "link"));
     assert.equal((await run("get", "secret", "-o", "link")).code, 0);
@@ -173,7 +173,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   test("a name of the maximum length works, and a folder at the target path is reported before the transfer", async (t) => {
     const name = "n".repeat(255);
     await client.put(name, "long");
-    const { run, read } = at(t, { "secret/file": "" });
+    const { run, read } = inFolder(t, { "secret/file": "" });
     assert.equal((await run("get", name)).code, 0);
     assert.equal(read(name), "long");
     const { code, stderr } = await run("get", "secret");
@@ -183,7 +183,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a disk that fills up while standard output is written is an error", async (t) => {
     await client.put("large", new Uint8Array(100_000));
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const line = `ulimit -f 64; exec "$0" "$1" cat large > out`;
     const options = { cwd: folder, env: { ...process.env, ...environment } };
     const cut = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
@@ -196,7 +196,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a command completes its work even if its output is not read", async (t) => {
     const names = Array.from({ length: 20 }, (_, index) => `said/${index}`);
-    const { folder, run } = at(t, Object.fromEntries(names.map((name) => [name, name])));
+    const { folder, run } = inFolder(t, Object.fromEntries(names.map((name) => [name, name])));
     const shell = async (line: string) => {
       const options = { cwd: folder, env: { ...process.env, ...environment } };
       return await promisify(execFile)("bash", ["-o", "pipefail", "-c", line, process.execPath, mainFile], options);
@@ -209,7 +209,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("an impossible range and an invalid entity tag are usage errors", async (t) => {
-    const { run } = at(t);
+    const { run } = inFolder(t);
     assert.equal((await run("rm", "large", "--if-match", "“x”")).code, 2);
     for (const range of ["5-3", "99999999999999999999-"])
       assert.equal((await run("cat", "large", "--range", range)).code, 2, range);
@@ -217,7 +217,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("a file that changes during its upload is not deposited, in one request or resumable", async (t) => {
     const sizeBytes = 4 * 1024 * 1024;
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const path = join(folder, "changing");
     for (const inParts of [false, true]) {
       writeFileSync(path, Buffer.alloc(sizeBytes, "old"));
@@ -249,7 +249,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
       yield bytes.subarray(0, 2);
       await new Promise(() => undefined);
     };
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const child = spawn(process.execPath, [mainFile, "get", "slow"], {
       cwd: folder,
       env: { ...process.env, ...environment },
@@ -268,7 +268,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("a second Ctrl-C, which exits immediately, leaves no partial file", async (t) => {
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const source = join(import.meta.dirname, "../../../cli/download/download-writer.ts");
     const script = `
       import { readdirSync } from "node:fs";
@@ -286,7 +286,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("Ctrl-C stops a deposit whose standard input is idle", async (t) => {
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "silent"], {
       cwd: folder,
       env: { ...process.env, ...environment },
@@ -300,7 +300,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   });
 
   test("input that is truncated because Ctrl-C also stopped its producer is not deposited", async (t) => {
-    const { folder } = at(t);
+    const { folder } = inFolder(t);
     const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "cut off"], {
       cwd: folder,
       env: { ...process.env, ...environment },

@@ -10,11 +10,11 @@ const taken = new Date("2019-05-04T03:02:01.250Z");
 test("Retrieving: get restores modification times, and with --preserve also permissions", async (t) => {
   const folder = temporaryFolder(t);
   const { client, run } = await startCliUser();
-  const said = { sourceModifiedAt: taken.toISOString(), sourceMode: "0710" };
-  await client.put("tools/small", "small", said);
-  await client.put("tools/large", Buffer.alloc(100_000), said);
+  const attributes = { sourceModifiedAt: taken.toISOString(), sourceMode: "0710" };
+  await client.put("tools/small", "small", attributes);
+  await client.put("tools/large", Buffer.alloc(100_000), attributes);
   await client.put("tools/untold", "untold");
-  const factsAt = (path: string) => {
+  const attributesAt = (path: string) => {
     const { mtimeMs, mode } = statSync(join(folder, path));
     return [Math.round(mtimeMs) === taken.getTime(), (mode & 0o777).toString(8)];
   };
@@ -25,9 +25,9 @@ test("Retrieving: get restores modification times, and with --preserve also perm
   ] as const) {
     const { code, stderr } = await run(["get", "tools/", "--output", `${to}/`, ...options], { folder });
     assert.equal(code, 0, stderr);
-    for (const name of ["small", "large"]) assert.deepEqual(factsAt(`${to}/tools/${name}`), [true, mode], name);
-    assert.deepEqual(factsAt(`${to}/tools/untold`), [false, usual]);
+    for (const name of ["small", "large"]) assert.deepEqual(attributesAt(`${to}/tools/${name}`), [true, mode], name);
+    assert.deepEqual(attributesAt(`${to}/tools/untold`), [false, usual]);
   }
   const one = await run(["get", "tools/small", "--output", "one"], { folder });
-  assert.deepEqual([one.code, factsAt("one")], [0, [true, usual]]);
+  assert.deepEqual([one.code, attributesAt("one")], [0, [true, usual]]);
 });

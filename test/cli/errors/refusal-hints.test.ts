@@ -4,11 +4,11 @@ import type { ClientId } from "../../../node/base/ids.ts";
 import { setLegalHold, startCliUser } from "../support/cli-user.ts";
 
 test("Command line: a refusal by an object lock does not suggest other credentials", async () => {
-  const person = await startCliUser();
-  await person.client.put("a", "locked", { replicas: 3 });
-  await setLegalHold(person, "a");
+  const user = await startCliUser();
+  await user.client.put("a", "locked", { replicas: 3 });
+  await setLegalHold(user, "a");
   for (const command of ["mv a b", "replicas a 1", "rm --forever a"]) {
-    const { code, stderr } = await person.run(command.split(" "));
+    const { code, stderr } = await user.run(command.split(" "));
     assert.equal(code, 4, stderr);
     assert.doesNotMatch(stderr, /hint:/, command);
   }

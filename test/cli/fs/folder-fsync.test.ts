@@ -26,13 +26,13 @@ test("Concurrent downloads into a new folder share its syncs, and none completes
     syncFile(file, done);
   });
   syncBuiltinESMExports();
-  const places = new DownloadWriter();
+  const writer = new DownloadWriter();
   const names = Array.from({ length: 40 }, (_, at) => join(folder, `${at}`));
-  const told = names.map(async (path) => {
-    await places.write(path, Buffer.from("bytes"));
+  const durableOnReturn = names.map(async (path) => {
+    await writer.write(path, Buffer.from("bytes"));
     return [statSync(path).ino, statSync(folder).ino, statSync(above).ino].every((ino) => synced.includes(ino));
   });
-  assert.deepEqual(new Set(await Promise.all(told)), new Set([true]));
+  assert.deepEqual(new Set(await Promise.all(durableOnReturn)), new Set([true]));
   t.mock.restoreAll();
   syncBuiltinESMExports();
   const countOf = (path: string) => synced.filter((ino) => ino === statSync(path).ino).length;

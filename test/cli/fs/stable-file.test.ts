@@ -12,12 +12,12 @@ import { startCliUser } from "../support/cli-user.ts";
 
 const { signal } = new AbortController();
 
-/** Reads a file as `put` does, and calls `meanwhile` after the first chunk. */
-async function bytesOf(path: string, meanwhile: () => void = () => undefined): Promise<Buffer> {
+/** Reads a file as `put` does, and calls `afterFirstChunk` after the first chunk. */
+async function bytesOf(path: string, afterFirstChunk: () => void = () => undefined): Promise<Buffer> {
   const { source, sizeBytes } = await readStableFile(path, signal);
   const pieces: Uint8Array[] = [];
   for await (const piece of openSource(source, sizeBytes).open()) {
-    if (pieces.push(piece) === 1) meanwhile();
+    if (pieces.push(piece) === 1) afterFirstChunk();
   }
   return Buffer.concat(pieces);
 }

@@ -32,14 +32,14 @@ test("Local files: links are followed inside the folder, never in a loop, and ou
     "photos/nowhere": "missing",
   });
   const found = async (copyLinks: boolean) => {
-    const leftOut: string[] = [];
-    const onSkipped = (error: unknown) => leftOut.push((error as Error).message.replaceAll(`${folder}/`, ""));
+    const skipped: string[] = [];
+    const onSkipped = (error: unknown) => skipped.push((error as Error).message.replaceAll(`${folder}/`, ""));
     const files = await findLocalFiles([join(folder, "photos")], {}, { copyLinks, onSkipped });
-    return { names: files.map(({ name }) => name), leftOut };
+    return { names: files.map(({ name }) => name), skipped };
   };
   const inside = await found(false);
   assert.deepEqual(inside.names, ["photos/a/1", "photos/a/to-b/2", "photos/b/2", "photos/b/to-a/1"]);
-  assert.deepEqual(inside.leftOut, [
+  assert.deepEqual(inside.skipped, [
     "photos/a/to-b/to-a is a link loop: it points to its ancestor photos/a",
     "photos/b/to-a/to-b is a link loop: it points to its ancestor photos/b",
     "photos/here is a link loop: it points to its ancestor photos",

@@ -16,7 +16,7 @@ test("Menu: after a login, Enter continues as the same client, and - registers a
   const ofMenu = `client-${clientId.slice(0, 8)}`;
   const profiles = { mine, [ofMenu]: { ...mine, adminToken: "the operators' own token" } };
   writeFileSync(file, JSON.stringify({ current: "mine", profiles }));
-  for (const [typed, answer] of [
+  for (const [typed, greeting] of [
     ["", `Welcome back, client ${clientId}`],
     ["-", /You are client [0-9a-f-]{36}/],
   ] as const) {
@@ -29,7 +29,7 @@ test("Menu: after a login, Enter continues as the same client, and - registers a
     terminal.press("enter");
     await terminal.waitFor(`(-: a new client) (${clientId})`);
     terminal.enter(typed);
-    await terminal.waitFor(answer);
+    await terminal.waitFor(greeting);
     await terminal.waitFor("? What next?");
     terminal.press("ctrl-c");
     assert.equal(await terminal.exited, 130, terminal.text);

@@ -66,7 +66,7 @@ test("check-config: warns about settings that are valid but rarely intended", (t
   const { warnings, problems } = checkConfig({ config }, {});
   assert.deepEqual(problems, []);
   assert.deepEqual(
-    warnings.map((doubt) => doubt.slice(0, doubt.indexOf(":"))),
+    warnings.map((warning) => warning.slice(0, warning.indexOf(":"))),
     ["nodes", "defaultReplicas", "auditLog", "nodes", config],
   );
   assert.match(warnings.at(-1) ?? "", /chmod 600/);
@@ -94,11 +94,11 @@ test("check-config: exits with 0 for a valid file, and otherwise with 1 and the 
 });
 
 test("check-config: warns if other machines can register clients", (t) => {
-  const doubtsAt = (host: string) =>
+  const warningsAt = (host: string) =>
     checkConfig(
       { config: saved(t, { cluster: "shop", ...secrets, defaultReplicas: 1, nodes: [nodeAt("n1", host)] }) },
       {},
     ).warnings;
-  assert.match(doubtsAt("10.0.0.1").join(), /registration/);
-  assert.deepEqual(doubtsAt("127.0.0.1"), []);
+  assert.match(warningsAt("10.0.0.1").join(), /registration/);
+  assert.deepEqual(warningsAt("127.0.0.1"), []);
 });

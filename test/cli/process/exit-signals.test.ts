@@ -14,10 +14,10 @@ test("Command line: a deposit without a terminal survives SIGHUP, as under `nohu
     env: { ...process.env, ...environment },
   });
   const ended = once(put, "exit");
-  const asked = once(api.server, "request");
+  const requested = once(api.server, "request");
   const line = "a line of a long night\n".repeat(10_000);
   put.stdin.write(line);
-  await asked;
+  await requested;
   put.kill("SIGHUP");
   put.stdin.end(line);
   assert.deepEqual(await ended, [0, null]);

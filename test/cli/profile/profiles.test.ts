@@ -19,14 +19,14 @@ import { Terminal } from "../../support/terminal.ts";
 describe("Profiles: the only copy of a secret is never discarded without confirmation", async () => {
   const { port, cluster } = await startApi();
   const endpoint = `http://127.0.0.1:${port}`;
-  const own = async () => await DepositoClient.register({ endpoints: [endpoint] });
+  const register = async () => await DepositoClient.register({ endpoints: [endpoint] });
 
   test("removing the only profile with access to files needs confirmation, and the recovery command works on any machine", async (t) => {
     const folder = temporaryFolder(t);
     const environment = { DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" };
     const run = (...args: string[]) => runDeposito(args, environment, { folder, input: "precious" });
-    const { stderr: said } = await run("login", endpoint, "--only");
-    assert.match(said, /deposito profile recovery default and store its output somewhere else/);
+    const { stderr: errorOutput } = await run("login", endpoint, "--only");
+    assert.match(errorOutput, /deposito profile recovery default and store its output somewhere else/);
     await run("put", "-", "--name", "precious");
     const refused = await run("profile", "remove", "default");
     assert.equal(refused.code, 2);
@@ -35,10 +35,10 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
       /only this profile has the secret needed to access the file \(8 B\) of client .*\nhint: .*recovery default/,
     );
     const { stdout: line } = await run("profile", "recovery");
-    const asked = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
-    await asked.waitFor("Remove the profile default anyway? (y/N)");
-    asked.press("enter");
-    assert.equal(await asked.exited, 0);
+    const terminal = Terminal.open(t, ["profile", "remove", "default"], { environment, folder });
+    await terminal.waitFor("Remove the profile default anyway? (y/N)");
+    terminal.press("enter");
+    assert.equal(await terminal.exited, 0);
     assert.equal((await run("cat", "precious")).stdout, "precious");
     assert.equal((await run("profile", "remove", "default", "--force")).code, 0);
     assert.equal((await run("cat", "precious")).code, 2);
@@ -52,7 +52,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
   });
 
   test("an operator replaces a client's lost secret, and gets the command to log in with it", async (t) => {
-    const lost = await own();
+    const lost = await register();
     await new DepositoClient({ endpoints: [endpoint], ...lost }).put("file", "bytes");
     const operate = (id: string) =>
       runDeposito(["client", "new-secret", id, "--endpoint", endpoint, "--json"], {
@@ -80,7 +80,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
   test("a profile is removed without confirmation if its client has no files, or if another profile has the same secret", async (t) => {
     const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
     const profiles = new Profiles(environment);
-    const [empty, full] = [await own(), await own()];
+    const [empty, full] = [await register(), await register()];
     await new DepositoClient({ endpoints: [endpoint], ...full }).put("file", "bytes");
     for (const [name, { clientId, secret }] of Object.entries({ empty, one: full, other: full }))
       profiles.save(name, { endpoints: [endpoint], clientId, secret }, false);
@@ -113,21 +113,21 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
 
   test("the hint for refused credentials names their source", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
-    const { clientId, secret } = await own();
+    const { clientId, secret } = await register();
     const profile = { endpoints: [endpoint], clientId, secret, adminToken: "the former token" };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
-    const said = async (command: string, more = {}) => {
+    const errorOutput = async (command: string, more = {}) => {
       const { code, stderr } = await runDeposito([command], { DEPOSITO_PROFILES: file, LC_ALL: "C", ...more });
       assert.equal(code, 4, stderr);
       return stderr;
     };
-    assert.match(await said("status"), /hint: run deposito login --operator to save the new admin token/);
+    assert.match(await errorOutput("status"), /hint: run deposito login --operator to save the new admin token/);
     assert.match(
-      await said("status", { DEPOSITO_ADMIN_TOKEN: "wrong" }),
+      await errorOutput("status", { DEPOSITO_ADMIN_TOKEN: "wrong" }),
       /hint: DEPOSITO_ADMIN_TOKEN is set to a wrong value/,
     );
     assert.match(
-      await said("ls", { DEPOSITO_CLIENT_SECRET: "wrong" }),
+      await errorOutput("ls", { DEPOSITO_CLIENT_SECRET: "wrong" }),
       /hint: DEPOSITO_CLIENT_SECRET is set to a wrong value/,
     );
   });
@@ -136,7 +136,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     const file = join(temporaryFolder(t), "profiles.json");
     const [removed, proxy] = (await freePorts(2)).map((each) => `http://127.0.0.1:${each}`);
     assert.ok(removed !== undefined && proxy !== undefined);
-    const { clientId, secret } = await own();
+    const { clientId, secret } = await register();
     const profile = { endpoints: [removed, proxy, endpoint], members: [removed, endpoint], clientId, secret };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
     const { code, stderr } = await runDeposito(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
@@ -149,7 +149,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     const file = join(temporaryFolder(t), "profiles.json");
     const [down] = (await freePorts(1)).map((each) => `http://localhost:${each}`);
     assert.ok(down !== undefined);
-    const profile = { endpoints: [endpoint, down], ...(await own()) };
+    const profile = { endpoints: [endpoint, down], ...(await register()) };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
     cluster.takeDown(2);
     t.after(() => cluster.bringUp(2));

@@ -22,15 +22,15 @@ describe("Secrets that are saved on this machine", async () => {
 
   test("the client from an earlier start is kept when a node temporarily fails to respond", async (t) => {
     const dataDir = temporaryFolder(t);
-    let answersToLose = 0;
-    const wire = await startFaultyProxy(endpoint, {
-      toClient: () => (bytes) => (answersToLose-- > 0 ? undefined : bytes),
+    let responsesToDrop = 0;
+    const proxy = await startFaultyProxy(endpoint, {
+      toClient: () => (bytes) => (responsesToDrop-- > 0 ? undefined : bytes),
     });
-    const apiPort = () => Number(new URL(wire).port);
+    const apiPort = () => Number(new URL(proxy).port);
     const nodes = localNodes({ count: 1, apiPort, peerPort: () => 1, dataDir: () => dataDir });
     const cluster = new RunningCluster({ configFile: "", dataDir, file: { cluster: "test", nodes } });
     const { credentials } = await cluster.client("first start");
-    answersToLose = 1;
+    responsesToDrop = 1;
     assert.deepEqual(await cluster.client("second start"), { credentials, isNew: false });
     assert.deepEqual(JSON.parse(readFileSync(join(dataDir, "client.json"), "utf8")), credentials);
     const renewed = await new DepositoClient({ endpoints: [endpoint], ...credentials }).rotateSecret();
@@ -109,13 +109,13 @@ describe("Secrets that are saved on this machine", async () => {
     const file = join(temporaryFolder(t), "profiles.json");
     const clientId = randomUUID();
     let secret = "old";
-    const server = createServer(({ url, headers }, answer) => {
+    const server = createServer(({ url, headers }, response) => {
       const isKnown = headers.authorization === basicAuth({ clientId, secret });
       if (url === "/v1/cluster") rotate();
       const problem = { type: "/problems/unauthenticated", title: "Refused", status: 401, detail: "another secret" };
-      answer.setHeader("content-type", isKnown ? "application/json" : "application/problem+json");
-      answer.setHeader("x-request-id", headers["x-request-id"] ?? randomUUID());
-      answer.writeHead(isKnown ? 200 : 401).end(JSON.stringify(isKnown ? { clientId, nodes: [] } : problem));
+      response.setHeader("content-type", isKnown ? "application/json" : "application/problem+json");
+      response.setHeader("x-request-id", headers["x-request-id"] ?? randomUUID());
+      response.writeHead(isKnown ? 200 : 401).end(JSON.stringify(isKnown ? { clientId, nodes: [] } : problem));
     });
     const endpoints = [`http://127.0.0.1:${await listenOnFreePort(server)}`];
     const save = () =>

@@ -3,14 +3,14 @@
 import { DepositoClient } from "../../../client/index.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
-import { environmentOf, type Ran, type RunIn, runDeposito } from "../../support/run-deposito.ts";
+import { type CommandOptions, type CommandResult, environmentOf, runDeposito } from "../../support/run-deposito.ts";
 
 /** A command-line user, with nodes in this process. */
 export interface CliUser {
   readonly api: RunningApi;
   readonly client: DepositoClient;
   readonly environment: Readonly<Record<string, string>>;
-  run(args: readonly string[], options?: RunIn): Promise<Ran>;
+  run(args: readonly string[], options?: CommandOptions): Promise<CommandResult>;
 }
 
 export async function startCliUser(settings: ApiSettings = {}): Promise<CliUser> {

@@ -9,7 +9,7 @@ import { RateLimit } from "../../../cli/transfer/rate-limit.ts";
 const root: PatternRoot = { name: "./here", isNamedBy: (path) => path === "/home/[me]/here/" };
 
 test("Sync: patterns exclude names at any depth, paths from the root, and folders with their contents", async () => {
-  const places = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]", "x1", "a (1)", "!#"];
+  const paths = ["a.tmp", "b/a.tmp", "cache/x", "b/cache/x", "cache", "b/c/d", "b/cc/d", "x[1]", "x1", "a (1)", "!#"];
   for (const [pattern, ...expected] of [
     ["*.tmp", "a.tmp", "b/a.tmp"],
     ["/*.tmp", "a.tmp"],
@@ -28,8 +28,8 @@ test("Sync: patterns exclude names at any depth, paths from the root, and folder
     ["!#", "!#"],
     ["/home/[me]/here/cache", "cache/x", "cache"],
   ] as const)
-    assert.deepEqual(places.filter(await compileExcludes([pattern], root)), expected, pattern);
-  assert.deepEqual(places.filter(await compileExcludes([], root)), []);
+    assert.deepEqual(paths.filter(await compileExcludes([pattern], root)), expected, pattern);
+  assert.deepEqual(paths.filter(await compileExcludes([], root)), []);
   for (const pattern of ["caf\u00e9/", "cafe\u0301/"])
     assert.ok(
       ["caf\u00e9/x", "cafe\u0301/x"].every(await compileExcludes([pattern], root)),
@@ -77,9 +77,9 @@ test("Sync: times are compared at exactly the precision of the file system", () 
 
 test("Sync: names that differ only in Unicode normalization are paired, unless each has an exact match", () => {
   const [mac, linux] = ["e\u0301", "\u00e9"];
-  const placed = (...places: string[]) => places.map((relativePath) => ({ relativePath }));
+  const filesAt = (...paths: string[]) => paths.map((relativePath) => ({ relativePath }));
   const pairsOf = (locals: string[], remotes: string[]) =>
-    pairFiles(placed(...locals), placed(...remotes)).map(({ local, remote }) => [
+    pairFiles(filesAt(...locals), filesAt(...remotes)).map(({ local, remote }) => [
       local?.relativePath,
       remote?.relativePath,
     ]);

@@ -18,14 +18,14 @@ import { startCliUser } from "../support/cli-user.ts";
 import { contentOf, longAgo, write } from "../support/folders.ts";
 
 async function start(t: TestContext) {
-  const person = await startCliUser();
+  const user = await startCliUser();
   const folder = temporaryFolder(t);
   const run = async (...args: string[]) => {
-    const { code, stdout, stderr } = await person.run(["sync", ...args], { folder });
-    return { code, said: stdout.trimEnd().split("\n").filter(Boolean), stderr };
+    const { code, stdout, stderr } = await user.run(["sync", ...args], { folder });
+    return { code, lines: stdout.trimEnd().split("\n").filter(Boolean), stderr };
   };
-  const names = async () => (await Array.fromAsync(person.client.list())).map(({ name }) => name);
-  return { ...person, folder, run, names };
+  const names = async () => (await Array.fromAsync(user.client.list())).map(({ name }) => name);
+  return { ...user, folder, run, names };
 }
 
 test("Sync: a round trip preserves names, bytes, times and permissions, and a repeated sync copies nothing", async (t) => {
@@ -41,7 +41,7 @@ test("Sync: a round trip preserves names, bytes, times and permissions, and a re
   write(join(folder, "photos"), files);
   chmodSync(join(folder, "photos/empty"), 0o640);
   const there = await run("./photos", "photos/");
-  assert.deepEqual([there.code, there.said.length], [0, 6], there.stderr);
+  assert.deepEqual([there.code, there.lines.length], [0, 6], there.stderr);
   assert.equal((await client.stat("photos/empty")).sourceModifiedAt, longAgo.toISOString());
   assert.equal((await run("photos/", "./back")).code, 0);
   assert.deepEqual(contentOf(join(folder, "back")), files);
@@ -52,7 +52,7 @@ test("Sync: a round trip preserves names, bytes, times and permissions, and a re
     ["photos/", "./back"],
     ["./back", "photos"],
   ] as const)
-    assert.deepEqual((await run(...ends)).said, [], "nothing is copied again");
+    assert.deepEqual((await run(...ends)).lines, [], "nothing is copied again");
 });
 
 test("Sync: only files that differ are sent, and a changed time alone sends no bytes", async (t) => {
@@ -63,16 +63,16 @@ test("Sync: only files that differ are sent, and a changed time alone sends no b
   write(here, { changed: "ONE" });
   const later = new Date("2021-01-01T00:00:00.000Z");
   for (const name of ["changed", "touched"]) utimesSync(join(here, name), later, later);
-  const { said, stderr } = await run("./here", "x/");
-  assert.match(said.join("\n"), /^replaced {2}x\/changed {2}3 B .*$/);
+  const { lines, stderr } = await run("./here", "x/");
+  assert.match(lines.join("\n"), /^replaced {2}x\/changed {2}3 B .*$/);
   assert.match(stderr, /1 file copied, 2 unchanged/);
   const { sourceModifiedAt, etag } = await client.stat("x/touched");
   assert.equal(sourceModifiedAt, later.toISOString());
   // Only --checksum detects a different file with the same size and time.
   await client.put("x/same", "eerht", { sourceModifiedAt: longAgo.toISOString() });
   await client.edit("x/same", { sourceMode: (await client.stat("x/touched")).sourceMode });
-  assert.deepEqual((await run("./here", "x/")).said, []);
-  assert.match((await run("./here", "x/", "--checksum")).said.join("\n"), /^replaced {2}x\/same/);
+  assert.deepEqual((await run("./here", "x/")).lines, []);
+  assert.match((await run("./here", "x/", "--checksum")).lines.join("\n"), /^replaced {2}x\/same/);
   assert.equal((await client.stat("x/touched")).etag, etag);
 });
 
@@ -87,7 +87,7 @@ test("Sync: deletes only with --delete and within --max-delete, and never if the
   const tooMany = await run("./here", "x/", "--delete", "--max-delete", "2");
   assert.deepEqual([tooMany.code, await names()], [5, all], tooMany.stderr);
   const planned = await run("./here", "x/", "--delete", "--exclude", "*.tmp", "--dry-run");
-  assert.deepEqual(planned.said, ["would remove  x/old", "would remove  x/older"]);
+  assert.deepEqual(planned.lines, ["would remove  x/old", "would remove  x/older"]);
   assert.deepEqual(await names(), all);
 
   symlinkSync("missing", join(here, "broken"));
@@ -137,7 +137,7 @@ test("Sync: nothing is written through a link that is not followed, and nothing 
   await run("y/", "./there");
   linkSync(join(folder, "there/b/f"), join(folder, "second name"));
   symlinkSync("b", join(folder, "there/a"));
-  assert.deepEqual((await run("y/", "./there", "--delete")).said, []);
+  assert.deepEqual((await run("y/", "./there", "--delete")).lines, []);
   assert.equal(readFileSync(join(folder, "there/b/f"), "utf8"), "kept");
 });
 
@@ -148,7 +148,7 @@ test("Sync: local files that block a download are deleted only after everything 
   const refused = await run("x/", "./here", "--delete");
   assert.notEqual(refused.code, 0);
   assert.match(refused.stderr, /nothing was deleted/);
-  const [one, two] = ["one/mine", "two/mine"].map((place) => existsSync(join(folder, "here", place)));
+  const [one, two] = ["one/mine", "two/mine"].map((path) => existsSync(join(folder, "here", path)));
   assert.deepEqual([one, two], [true, true]);
   await client.remove("x/one");
   const done = await run("x/", "./here", "--delete");
@@ -203,8 +203,8 @@ test("Sync: a failure early in a long run is repeated at the end", async (t) => 
   const { folder, run } = await start(t);
   write(join(folder, "here"), Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`file ${at}`, `${at}`])));
   symlinkSync("missing", join(folder, "here/broken"));
-  const { code, said, stderr } = await run("./here", "x/");
-  assert.deepEqual([code, said.length], [3, 30]);
+  const { code, lines, stderr } = await run("./here", "x/");
+  assert.deepEqual([code, lines.length], [3, 30]);
   assert.match(stderr, /^error: .*broken is a link[^]*\nerror: 1 failure:\n.*broken is a link.*\n$/);
 });
 

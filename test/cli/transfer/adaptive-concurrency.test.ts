@@ -6,12 +6,12 @@ import { inParallel } from "../../../cli/transfer/in-parallel.ts";
 /** Returns the concurrency at which the limit settles. `perMs` is the throughput at a given concurrency. */
 function settled(perMs: (concurrency: number) => number): number {
   let nowMs = 0;
-  const pace = new AdaptiveConcurrency(() => nowMs);
+  const controller = new AdaptiveConcurrency(() => nowMs);
   for (let count = 0; count < 10_000; count++) {
-    nowMs += 1 / perMs(pace.limit);
-    pace.recordCompletion();
+    nowMs += 1 / perMs(controller.limit);
+    controller.recordCompletion();
   }
-  return pace.limit;
+  return controller.limit;
 }
 
 test("Adaptive concurrency: the limit grows only while throughput improves", () => {
@@ -34,9 +34,9 @@ test("Adaptive concurrency: the limit grows only while throughput improves", () 
 test("In parallel: each item runs once, within the concurrency limit, and the first failure stops the rest", async () => {
   const done: number[] = [];
   let inFlight = 0;
-  let most = 0;
+  let maxInFlight = 0;
   const act = async (item: number) => {
-    most = Math.max(most, ++inFlight);
+    maxInFlight = Math.max(maxInFlight, ++inFlight);
     await new Promise(setImmediate);
     inFlight -= 1;
     if (item === 50) throw new Error("fifty");
@@ -47,7 +47,10 @@ test("In parallel: each item runs once, within the concurrency limit, and the fi
     3,
     act,
   );
-  assert.deepEqual([done.toSorted((one, other) => one - other), most], [Array.from({ length: 20 }, (_, i) => i), 3]);
+  assert.deepEqual(
+    [done.toSorted((one, other) => one - other), maxInFlight],
+    [Array.from({ length: 20 }, (_, i) => i), 3],
+  );
   const endless = async function* () {
     for (let item = 49; ; item++) yield item;
   };
@@ -57,21 +60,24 @@ test("In parallel: each item runs once, within the concurrency limit, and the fi
 
 test("In parallel: at most 16 MiB are in memory, and a large file counts as one chunk", async () => {
   let inFlight = 0;
-  let most = 0;
+  let maxInFlight = 0;
   const act = async () => {
-    most = Math.max(most, ++inFlight);
+    maxInFlight = Math.max(maxInFlight, ++inFlight);
     await new Promise(setImmediate);
     inFlight -= 1;
   };
-  const mostOf = async (sizeBytes: number) => {
-    most = 0;
+  const maxInFlightFor = async (sizeBytes: number) => {
+    maxInFlight = 0;
     await inParallel(
       Array.from({ length: 500 }, () => sizeBytes),
       400,
       act,
       (size) => size,
     );
-    return most;
+    return maxInFlight;
   };
-  assert.deepEqual([await mostOf(1000), await mostOf(64 * 1024), await mostOf(1e12)], [400, 256, 64]);
+  assert.deepEqual(
+    [await maxInFlightFor(1000), await maxInFlightFor(64 * 1024), await maxInFlightFor(1e12)],
+    [400, 256, 64],
+  );
 });

@@ -87,7 +87,7 @@ describe("Command line: the same command resumes an interrupted transfer", async
     utimesSync(join(folder, "disk"), hourAgo, hourAgo);
     let passed = 0;
     const half = Promise.withResolvers<void>();
-    const wire = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
+    const proxy = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
       toNode: () => (bytes) => {
         passed += bytes.length;
         if (passed < sizeBytes / 2) return bytes;
@@ -98,7 +98,7 @@ describe("Command line: the same command resumes an interrupted transfer", async
     const profiles = join(folder, "own", "profiles.json");
     const child = spawn(process.execPath, [bundled("main"), "put", "disk"], {
       cwd: folder,
-      env: { ...process.env, ...environment, DEPOSITO_ENDPOINTS: wire, DEPOSITO_PROFILES: profiles },
+      env: { ...process.env, ...environment, DEPOSITO_ENDPOINTS: proxy, DEPOSITO_PROFILES: profiles },
       stdio: ["ignore", "ignore", "pipe"],
     });
     t.after(() => child.kill("SIGKILL"));

@@ -22,8 +22,8 @@ describe("Command line: an original that check or put reports as safe can be del
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "file"), "bytes");
     assert.equal((await run(["put", "file"], { folder })).code, 0);
-    const asked: string[] = [];
-    api.server.on("request", ({ method, url }) => asked.push(`${method} ${url}`));
+    const requests: string[] = [];
+    api.server.on("request", ({ method, url }) => requests.push(`${method} ${url}`));
     const old = await startFaultyProxy(`http://127.0.0.1:${api.port}`, {
       // The replacements have the same length, so that `Content-Length` stays valid.
       toClient: () => (bytes) =>
@@ -35,14 +35,15 @@ describe("Command line: an original that check or put reports as safe can be del
           "latin1",
         ),
     });
-    const ask = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
-    assert.match((await ask("check", "file")).stdout, /^same /);
+    const runOnOldNode = (...args: string[]) =>
+      runDeposito(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
+    assert.match((await runOnOldNode("check", "file")).stdout, /^same /);
     await cluster.loseReplicas(await cluster.record(0, "file"));
-    const { code, stdout } = await ask("check", "file");
+    const { code, stdout } = await runOnOldNode("check", "file");
     assert.deepEqual([code, stdout], [8, "lost  file\n"]);
-    assert.match((await ask("stat", "file")).stdout, /lost: no node has the data/);
-    await ask("put", "file");
-    assert.ok(asked.includes("POST /v1/archive"), "the bytes are sent again");
+    assert.match((await runOnOldNode("stat", "file")).stdout, /lost: no node has the data/);
+    await runOnOldNode("put", "file");
+    assert.ok(requests.includes("POST /v1/archive"), "the bytes are sent again");
   });
 
   test("check --verify counts only replicas that their nodes have just read", async (t) => {

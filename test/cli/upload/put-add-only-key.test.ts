@@ -10,8 +10,8 @@ import { temporaryFolder } from "../../support/serve.ts";
 test("Command line: put with an add-only key deposits new files, even if existing ones have another replica count", async (t) => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const httpClient = await HttpClient.open(cluster, 0);
-  const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await cluster.node(0).service.addKey(cluster.grant, terms);
+  const settings = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await cluster.node(0).service.addKey(cluster.grant, settings);
   const environment = environmentOf([`http://127.0.0.1:${httpClient.port}`], { clientId: key.keyId, secret });
   const folder = temporaryFolder(t);
   mkdirSync(join(folder, "backup"));

@@ -43,8 +43,8 @@ test("Command line: put records times and permissions, even for files whose byte
   ] as const) {
     touch(time, mode);
     assert.deepEqual(await outcomes(), ["unchanged", "unchanged"]);
-    const facts = [time, `0${mode.toString(8)}`];
-    assert.deepEqual(await kept(), [facts, facts]);
+    const attributes = [time, `0${mode.toString(8)}`];
+    assert.deepEqual(await kept(), [attributes, attributes]);
   }
   await client.remove("tools/small.txt");
   assert.deepEqual(new Set(await outcomes()), new Set(["created", "unchanged"]));

@@ -28,8 +28,13 @@ function test(title: string, run: (t: TestContext) => Promise<void>): void {
   });
 }
 
-function clientBy(own: typeof fetch): DepositoClient {
-  return new DepositoClient({ endpoints: [endpoint], clientId: cluster.client, secret: cluster.secret, fetch: own });
+function clientBy(customFetch: typeof fetch): DepositoClient {
+  return new DepositoClient({
+    endpoints: [endpoint],
+    clientId: cluster.client,
+    secret: cluster.secret,
+    fetch: customFetch,
+  });
 }
 
 type Fields = Readonly<Record<string, string>>;
@@ -42,9 +47,9 @@ async function send(body: Uint8Array | ReadableStream, headers: Fields = {}) {
     duplex: "half",
     headers: { authorization, "content-type": "application/x-tar", ...headers },
   };
-  const answer = await fetch(`${endpoint}/v1/archive?prefix=${folder}`, init as RequestInit);
-  const text = await answer.text();
-  return { status: answer.status, text, outcomes: text.match(/(?<="outcome":")\w+/g) ?? [] };
+  const response = await fetch(`${endpoint}/v1/archive?prefix=${folder}`, init as RequestInit);
+  const text = await response.text();
+  return { status: response.status, text, outcomes: text.match(/(?<="outcome":")\w+/g) ?? [] };
 }
 
 function entry(name: string, content: string | Buffer, records: Fields = {}): Buffer {
@@ -118,13 +123,13 @@ describe("Library batches with one byte changed in transit", () => {
 
   function damaging(way: "up" | "down", ...swaps: readonly (readonly [string, string])[]): DepositoClient {
     const damaged = (bytes: Buffer) => swaps.map(([from, to]) => swap(bytes, from, to)).at(-1);
-    const own: typeof fetch = async (url, init) => {
+    const customFetch: typeof fetch = async (url, init) => {
       if (init?.method !== "POST") return await fetch(url, init);
       if (way === "up") return await fetch(url, { ...init, body: damaged(Buffer.from(init.body as string)) ?? null });
-      const answer = await fetch(url, init);
-      return new Response(damaged(Buffer.from(await answer.arrayBuffer())), answer);
+      const response = await fetch(url, init);
+      return new Response(damaged(Buffer.from(await response.arrayBuffer())), response);
     };
-    return clientBy(own);
+    return clientBy(customFetch);
   }
 
   const put = (by: DepositoClient) => by.batch().put(`${folder}é1`, "pay 1000", { description: "signed" });

@@ -8,26 +8,26 @@ import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 /** The client's requests, as method and path. */
-let asked: string[] = [];
+let requests: string[] = [];
 /** Called after the node has handled a request. It may throw to simulate a lost response. */
-let onAnswer: (path: string) => void = () => undefined;
+let onResponse: (path: string) => void = () => undefined;
 let isOld = false;
 const cluster = await InProcessCluster.start({ nodes: 3 });
 const api = await HttpClient.open(cluster, 0);
 
 function client(): DepositoClient {
-  asked = [];
-  onAnswer = () => undefined;
+  requests = [];
+  onResponse = () => undefined;
   isOld = false;
   const fetch: typeof globalThis.fetch = async (input, init) => {
     const url = new URL(input as string);
     const { pathname } = url;
-    asked.push(`${init?.method} ${pathname}`);
+    requests.push(`${init?.method} ${pathname}`);
     const isNew = /^\/v1\/(archive|changes)/.test(pathname);
     if (isOld && isNew) url.pathname = "/v1/none";
-    const answer = await globalThis.fetch(url, init);
-    onAnswer(pathname);
-    return answer;
+    const response = await globalThis.fetch(url, init);
+    onResponse(pathname);
+    return response;
   };
   const { client: clientId, secret } = cluster;
   return new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId, secret, fetch });
@@ -57,36 +57,36 @@ test("Library: many small files are deposited, retrieved, edited and removed in 
     put.map(({ name }) => name),
     [...files("few", 300).map(({ name }) => name), "few/large"],
   );
-  assert.deepEqual(asked.toSorted(), ["POST /v1/archive", "POST /v1/changes", "PUT /v1/files/few/large"]);
+  assert.deepEqual(requests.toSorted(), ["POST /v1/archive", "POST /v1/changes", "PUT /v1/files/few/large"]);
 
   const records = await all(own.list({ prefix: "few/" }));
-  asked = [];
+  requests = [];
   const got = await all(own.getMany(records));
-  assert.equal(asked.length, 1);
+  assert.equal(requests.length, 1);
   for (const file of got) {
     assert.ok("bytes" in file);
     const { name, bytes } = file;
     assert.ok(name === "few/large" ? large.equals(bytes) : Buffer.from(bytes).toString() === name.replace("/", " "));
   }
 
-  asked = [];
+  requests = [];
   const edited = await all(
     own.editMany(records.map(({ name, etag }) => ({ name, ifMatch: etag, change: { replicas: 1 } }))),
   );
   assert.ok(edited.every((result) => "replicas" in result && result.replicas === 1));
   const removed = await all(own.removeMany(records));
   assert.deepEqual(new Set(outcomes(removed)), new Set(["removed"]));
-  assert.deepEqual(asked, ["POST /v1/changes", "POST /v1/changes"]);
+  assert.deepEqual(requests, ["POST /v1/changes", "POST /v1/changes"]);
   assert.deepEqual(await all(own.list({ prefix: "few/" })), []);
 });
 
 test("Library: putMany does not upload files that the cluster already has", async () => {
   const own = client();
   await all(own.putMany(files("known", 20)));
-  asked = [];
+  requests = [];
   const again = await all(own.putMany(files("known", 20)));
   assert.deepEqual(new Set(outcomes(again)), new Set(["unchanged"]));
-  assert.deepEqual(asked, ["POST /v1/changes"]);
+  assert.deepEqual(requests, ["POST /v1/changes"]);
 });
 
 test("Library: in putMany, each file's options and refusal apply to that file only", async () => {
@@ -119,7 +119,7 @@ test("Library: putMany is idempotent when a response is lost", async () => {
   const own = client();
   const other = client();
   let lost = 0;
-  onAnswer = (path) => {
+  onResponse = (path) => {
     if (path !== "/v1/archive" || lost++ > 0) return;
     throw new TypeError("the connection broke");
   };
@@ -159,14 +159,16 @@ test("Library: a batch request waits for a request in flight that changes the sa
 
 test("Library: batched calls for the same file all take effect, even if the node fails partway", async (t) => {
   const { service } = cluster.node(0);
-  const depositMany = service.depositBatch.bind(service);
+  const depositBatch = service.depositBatch.bind(service);
   let calls = 0;
-  t.mock.method(service, "depositBatch", (...asked: Parameters<typeof depositMany>) =>
-    (calls += 1) === 2 ? Promise.reject(new DepositoError("no-quorum", "no majority answered")) : depositMany(...asked),
+  t.mock.method(service, "depositBatch", (...requests: Parameters<typeof depositBatch>) =>
+    (calls += 1) === 2
+      ? Promise.reject(new DepositoError("no-quorum", "no majority answered"))
+      : depositBatch(...requests),
   );
-  const together = client().batch();
-  const answers = await Promise.all(["one", "two"].map((text) => together.put("at-once", text)));
-  assert.deepEqual(new Set(outcomes(answers)), new Set(["created", "replaced"]));
+  const batch = client().batch();
+  const results = await Promise.all(["one", "two"].map((text) => batch.put("at-once", text)));
+  assert.deepEqual(new Set(outcomes(results)), new Set(["created", "replaced"]));
 });
 
 test("Library: with nodes of an earlier release, each file gets its own request", async () => {
@@ -179,10 +181,10 @@ test("Library: with nodes of an earlier release, each file gets its own request"
 });
 
 test("Library: an option that a file leaves undefined takes the common value, for small and large files", async () => {
-  const unsaid = { description: undefined, ifNoneMatch: undefined };
+  const unset = { description: undefined, ifNoneMatch: undefined };
   const both = (text: string) => [
-    { name: "unsaid/small", source: text, ...unsaid },
-    { name: "unsaid/large", source: text.repeat(70_000), ...unsaid },
+    { name: "unsaid/small", source: text, ...unset },
+    { name: "unsaid/large", source: text.repeat(70_000), ...unset },
   ];
   const put = (text: string, options: PutManyOptions) => all(client().putMany(both(text), options));
   for (const description of ["first", "second"])

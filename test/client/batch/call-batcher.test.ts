@@ -5,7 +5,7 @@ import { CallBatcher } from "../../../client/batch/call-batcher.ts";
 test("Library: batched calls fill requests of up to 2 MiB, and a larger call is sent alone", async () => {
   const sent: (readonly number[])[] = [];
   const kib = 1024;
-  const gathered = new CallBatcher(
+  const batcher = new CallBatcher(
     async (calls: readonly { readonly name: string; readonly size: number }[]) => {
       sent.push(calls.map(({ size }) => size));
       return calls;
@@ -13,9 +13,9 @@ test("Library: batched calls fill requests of up to 2 MiB, and a larger call is 
     ({ size }) => size * kib,
   );
   const sizes = [1000, 1000, 48, 1, 3000, 2];
-  const answers = await Promise.all(sizes.map((size, at) => gathered.submit({ name: String(at), size })));
+  const results = await Promise.all(sizes.map((size, at) => batcher.submit({ name: String(at), size })));
   assert.deepEqual(
-    answers.map(({ size }) => size),
+    results.map(({ size }) => size),
     sizes,
   );
   assert.deepEqual(sent, [[1000, 1000, 48], [1], [3000], [2]]);

@@ -7,16 +7,16 @@ import { hangTimeoutMs } from "../../support/cluster-options.ts";
 // An aborted or abandoned call ends at once and leaks no connection. Scripted responses stand in for a node.
 
 type Body = NonNullable<RequestInit["body"]>;
-type Answer = (request: {
+type Responder = (request: {
   readonly method: string;
   readonly path: string;
   readonly signal: AbortSignal;
   readonly body: Body;
 }) => unknown;
 
-function clientOf(answer: Answer, retry: RetryOptions = {}): DepositoClient {
+function clientOf(respond: Responder, retry: RetryOptions = {}): DepositoClient {
   const fetch = async (url: unknown, { method = "GET", signal, body }: RequestInit = {}) =>
-    (await answer({
+    (await respond({
       method,
       path: new URL(String(url)).pathname,
       signal: signal as AbortSignal,
@@ -25,12 +25,12 @@ function clientOf(answer: Answer, retry: RetryOptions = {}): DepositoClient {
   return new DepositoClient({ endpoints: ["http://one"], clientId: "id", secret: "secret", fetch, retry });
 }
 
-/** A body that sends `text` and then stalls. `isLetGo` resolves when the body is cancelled. */
+/** A body that sends `text` and then stalls. `isCancelled` resolves when the body is cancelled. */
 function openBody(text: string) {
-  const { promise: isLetGo, resolve } = Promise.withResolvers<boolean>();
+  const { promise: isCancelled, resolve } = Promise.withResolvers<boolean>();
   const start = (controller: ReadableStreamDefaultController<Uint8Array>) =>
     controller.enqueue(new TextEncoder().encode(text));
-  return { body: new ReadableStream({ start, cancel: () => resolve(true) }), isLetGo };
+  return { body: new ReadableStream({ start, cancel: () => resolve(true) }), isCancelled };
 }
 
 /** Longer than any test, so a wait of this length is a hang. */
@@ -47,34 +47,34 @@ test("Library: an abort from onRetry skips the backoff", async () => {
 });
 
 test("Library: leaving the event stream at its first event releases the connection", async () => {
-  const { body, isLetGo } = openBody("");
+  const { body, isCancelled } = openBody("");
   const headers = { "content-type": "text/event-stream" };
   for await (const { type } of clientOf(() => new Response(body, { headers })).events())
     if (type === "connected") break;
-  assert.ok(await Promise.race([isLetGo, tooLate()]));
+  assert.ok(await Promise.race([isCancelled, tooLate()]));
 });
 
 test("Library: cancelling a download while it is being resumed releases the new response", async () => {
   const ofFile = { "deposito-version": "1", "repr-digest": `sha-256=:${"A".repeat(43)}=:` };
   const headers = { "content-length": "10", ...ofFile };
   const rest = openBody("6789");
-  const { promise: asked, resolve: isAsked } = Promise.withResolvers<void>();
-  const { promise: answered, resolve: answerIt } = Promise.withResolvers<void>();
-  let asks = 0;
+  const { promise: requested, resolve: markRequested } = Promise.withResolvers<void>();
+  const { promise: responded, resolve: sendResponse } = Promise.withResolvers<void>();
+  let requests = 0;
   const client = clientOf(async () => {
-    if (asks++ === 0) return new Response("012345", { headers });
-    isAsked();
-    await answered;
+    if (requests++ === 0) return new Response("012345", { headers });
+    markRequested();
+    await responded;
     return new Response(rest.body, { status: 206, headers: { "content-range": "bytes 6-9/10", ...ofFile } });
   });
   const reader = (await client.get("file")).stream.getReader();
   await reader.read();
   const more = reader.read();
-  await asked;
+  await requested;
   await reader.cancel();
-  answerIt();
+  sendResponse();
   await more;
-  assert.ok(await Promise.race([rest.isLetGo, tooLate()]));
+  assert.ok(await Promise.race([rest.isCancelled, tooLate()]));
 });
 
 test("Library: an aborted resumable upload does not wait for an unresponsive node", async () => {
@@ -96,7 +96,7 @@ test("Library: an aborted resumable upload does not wait for an unresponsive nod
 
 test("Library: a resumable upload that is lost with its node succeeds if the file has the uploaded bytes", async () => {
   const sha256 = "277089d91c0bdf4f2e6862ba7e4a07605119431f5d13f726dd352b06f1b206a9"; // of "bytes"
-  let beginnings = 0;
+  let creations = 0;
   const problem = (status: number, slug: string) =>
     Response.json(
       { type: `/problems/${slug}`, title: slug, detail: "" },
@@ -105,7 +105,7 @@ test("Library: a resumable upload that is lost with its node succeeds if the fil
   const client = clientOf(async ({ method, path, body }) => {
     if (path === "/v1/records/file") return Response.json({ name: "file", sha256, state: "safe" });
     if (path === "/v1/uploads")
-      return beginnings++ === 0
+      return creations++ === 0
         ? new Response(null, { status: 201, headers: { location: "/v1/uploads/1" } })
         : problem(412, "precondition-failed");
     if (method === "PATCH") {
@@ -116,7 +116,7 @@ test("Library: a resumable upload that is lost with its node succeeds if the fil
   });
   const put = (bytes: string) => client.put("file", new Blob([bytes]), { inParts: true, ifNoneMatch: "*" });
   assert.equal((await put("bytes")).outcome, "created");
-  beginnings = 0;
+  creations = 0;
   await assert.rejects(put("others"), { slug: "precondition-failed" });
   await assert.rejects(put("bytes"), { slug: "precondition-failed" }, "no attempt was lost");
 });

@@ -10,22 +10,22 @@ type Script = (endpoint: string) => Response | Error;
 
 /** Returns a client of two nodes that respond according to `script`, and records its requests, keys and retries. */
 function scripted(script: Script) {
-  const asked: string[] = [];
+  const hosts: string[] = [];
   const retries: Retry[] = [];
   const keys = new Set<string | null>();
-  const fetch = async (asking: string | URL | Request, init?: RequestInit) => {
-    const request = new Request(asking, init);
+  const fetch = async (input: string | URL | Request, init?: RequestInit) => {
+    const request = new Request(input, init);
     const { host } = new URL(request.url);
-    asked.push(host);
+    hosts.push(host);
     keys.add(request.headers.get("idempotency-key"));
-    const answer = script(host);
-    if (answer instanceof Error) throw new TypeError("fetch failed", { cause: answer });
-    return answer;
+    const response = script(host);
+    if (response instanceof Error) throw new TypeError("fetch failed", { cause: response });
+    return response;
   };
   const retry = { onRetry: (retry: Retry) => retries.push(retry), limitMs: 5000 };
   const endpoints = ["http://one", "http://two"];
   const client = new DepositoClient({ endpoints, clientId: "id", secret: "secret", fetch, retry });
-  return { client, asked, keys, retries };
+  return { client, hosts, keys, retries };
 }
 
 const account = () => Response.json({ clientId: "id", files: 1 });
@@ -38,34 +38,34 @@ function problem(status: number, slug: string, headers: Record<string, string> =
 }
 
 test("Library: the client fails over to the next node and stays with it", async () => {
-  const { client, asked } = scripted((host) => (host === "one" ? problem(500, "internal-error") : account()));
+  const { client, hosts } = scripted((host) => (host === "one" ? problem(500, "internal-error") : account()));
   await client.account();
   await client.account();
-  assert.deepEqual(asked, ["one", "two", "two"]);
+  assert.deepEqual(hosts, ["one", "two", "two"]);
 });
 
 test("Library: a rate-limited client waits as long as Retry-After says", async () => {
-  let answers = 0;
-  const { client, asked, retries } = scripted(() =>
-    answers++ === 0 ? problem(429, "too-many-requests", { "retry-after": "1" }) : account(),
+  let responses = 0;
+  const { client, hosts, retries } = scripted(() =>
+    responses++ === 0 ? problem(429, "too-many-requests", { "retry-after": "1" }) : account(),
   );
   await client.account();
-  assert.deepEqual([asked.length, retries[0]?.pauseMs], [2, 1000]);
+  assert.deepEqual([hosts.length, retries[0]?.pauseMs], [2, 1000]);
 });
 
 test("Library: a Retry-After beyond the retry timeout fails immediately", async () => {
-  const { client, asked } = scripted(() => problem(429, "too-many-requests", { "retry-after": "60" }));
+  const { client, hosts } = scripted(() => problem(429, "too-many-requests", { "retry-after": "60" }));
   await assert.rejects(client.account(), { slug: "too-many-requests", retryAfterSeconds: 60 });
-  assert.equal(asked.length, 1);
+  assert.equal(hosts.length, 1);
 });
 
 test("Library: a secret rotation whose response is lost is retried with the same key, so only one secret is created", async () => {
-  let answers = 0;
-  const { client, asked, keys } = scripted(() =>
-    answers++ === 0 ? broken() : Response.json({ clientId: "id", secret: "new" }),
+  let responses = 0;
+  const { client, hosts, keys } = scripted(() =>
+    responses++ === 0 ? broken() : Response.json({ clientId: "id", secret: "new" }),
   );
   assert.equal((await client.rotateSecret()).secret, "new");
-  assert.equal(asked.length, 2);
+  assert.equal(hosts.length, 2);
   assert.equal(keys.size, 1);
   assert.match([...keys][0] ?? "", /^"[0-9a-f-]{36}"$/);
 });
@@ -126,9 +126,9 @@ test("Library: files that succeeded in a batch keep their result when the retry 
   const { client } = scripted((host) =>
     host === "one" ? Response.json({ results }) : problem(401, "unauthenticated"),
   );
-  const told = await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }]));
+  const outcomes = await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }]));
   assert.deepEqual(
-    told.map((each) => "error" in each),
+    outcomes.map((each) => "error" in each),
     [false, true],
   );
 });
@@ -136,9 +136,9 @@ test("Library: files that succeeded in a batch keep their result when the retry 
 test("Library: a batch retry that reaches an older node does not fall back to one request per file", async () => {
   const removed = (name: string) => ({ name, outcome: "removed" });
   const later = { type: "/problems/no-quorum", status: 503, title: "", detail: "" };
-  const answers = [[removed("a"), { name: "b", outcome: "refused", problem: later }], [removed("b")]];
+  const responses = [[removed("a"), { name: "b", outcome: "refused", problem: later }], [removed("b")]];
   const { client, keys } = scripted((host) =>
-    host === "one" ? Response.json({ results: answers.shift() }) : problem(404, "no-such-route"),
+    host === "one" ? Response.json({ results: responses.shift() }) : problem(404, "no-such-route"),
   );
   assert.deepEqual(await Array.fromAsync(client.removeMany([{ name: "a" }, { name: "b" }])), ["a", "b"].map(removed));
   assert.equal(keys.size, 1);
@@ -150,28 +150,28 @@ test("Library: files deposited by digest keep their result when the upload of th
     { name: "a", outcome: "created", sha256: "" },
     { name: "b", outcome: "refused", problem: unknown },
   ];
-  const answers = [Response.json({ results })];
-  const { client } = scripted(() => answers.shift() ?? problem(401, "unauthenticated"));
-  const told = await Array.fromAsync(client.putMany(["a", "b"].map((name) => ({ name, source: name }))));
+  const responses = [Response.json({ results })];
+  const { client } = scripted(() => responses.shift() ?? problem(401, "unauthenticated"));
+  const outcomes = await Array.fromAsync(client.putMany(["a", "b"].map((name) => ({ name, source: name }))));
   assert.deepEqual(
-    told.map((each) => "error" in each),
+    outcomes.map((each) => "error" in each),
     [false, true],
   );
 });
 
 test("Library: a queued batch call is aborted by its own signal, and is not sent", async () => {
-  const { client, asked } = scripted(() => problem(403, "forbidden"));
-  const together = client.batch();
+  const { client, hosts } = scripted(() => problem(403, "forbidden"));
+  const batch = client.batch();
   const stop = new AbortController();
   const { signal } = stop;
   const calls = () => [
-    together.put("a", "text", { signal }),
-    together.edit("b", { replicas: 1 }, { signal }),
-    together.remove("c", { signal }),
+    batch.put("a", "text", { signal }),
+    batch.edit("b", { replicas: 1 }, { signal }),
+    batch.remove("c", { signal }),
   ];
   const waiting = calls();
   stop.abort(new Error("enough"));
   await Promise.all([...waiting, ...calls()].map((call) => assert.rejects(call, /enough/)));
-  await assert.rejects(together.remove("d"), { slug: "forbidden" });
-  assert.equal(asked.length, 1);
+  await assert.rejects(batch.remove("d"), { slug: "forbidden" });
+  assert.equal(hosts.length, 1);
 });

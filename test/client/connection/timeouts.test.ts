@@ -44,22 +44,24 @@ describe("Library: hung nodes and slow sources", async () => {
 
   test("a retried removal does not remove a file that was deposited after the first attempt", async () => {
     await client.put("raced", "old");
-    let answers = 0;
-    const wire = await startFaultyProxy(endpoint, { toClient: () => (bytes) => (answers++ === 0 ? undefined : bytes) });
+    let responses = 0;
+    const proxy = await startFaultyProxy(endpoint, {
+      toClient: () => (bytes) => (responses++ === 0 ? undefined : bytes),
+    });
     let newer: Promise<unknown> | undefined;
     // The retry waits for the other program's deposit.
-    const meanwhile = async (...asked: Parameters<typeof fetch>) => {
-      if (answers > 0) await (newer ??= client.put("raced", "newer", { ifNoneMatch: "*" }));
-      return await fetch(...asked);
+    const racingFetch = async (...input: Parameters<typeof fetch>) => {
+      if (responses > 0) await (newer ??= client.put("raced", "newer", { ifNoneMatch: "*" }));
+      return await fetch(...input);
     };
-    await new DepositoClient({ endpoints: [wire], ...api.client, fetch: meanwhile }).remove("raced");
+    await new DepositoClient({ endpoints: [proxy], ...api.client, fetch: racingFetch }).remove("raced");
     assert.equal(await (await client.get("raced")).text(), "newer");
   });
 
   test("after a broken connection, the source is reread before the next request starts", async () => {
     const sizeBytes = 4 * 1024 * 1024;
     let connections = 0;
-    const wire = await startFaultyProxy(endpoint, {
+    const proxy = await startFaultyProxy(endpoint, {
       toNode: () => {
         let left = ++connections === 2 ? sizeBytes / 2 : Number.POSITIVE_INFINITY;
         return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
@@ -70,7 +72,7 @@ describe("Library: hung nodes and slow sources", async () => {
       if (++readings > 1) await delay(2 * uploadIdleMs);
       yield* pseudoBytes(sizeBytes);
     };
-    const through = new DepositoClient({ endpoints: [wire], ...api.client });
+    const through = new DepositoClient({ endpoints: [proxy], ...api.client });
     assert.equal((await through.put("again", source, { inParts: true, size: sizeBytes })).outcome, "created");
     assert.equal(readings, 2);
   });
@@ -95,7 +97,7 @@ describe("Library: hung nodes and slow sources", async () => {
     const pieces = new KeepAliveStream(slow())[Symbol.asyncIterator]();
     const next = async () => {
       const piece = pieces.next();
-      for (let turn = 0; turn < 20; turn++) await Promise.resolve();
+      for (let tick = 0; tick < 20; tick++) await Promise.resolve();
       t.mock.timers.tick(5000);
       return Buffer.from((await piece).value ?? []).toString();
     };
@@ -115,10 +117,10 @@ describe("Library: the result and cleanup of a resumable upload", async () => {
   /** Returns a client whose request for the record is delayed until `act` has finished. */
   function overtakenBy(act: () => Promise<unknown>): DepositoClient {
     let done: Promise<unknown> | undefined;
-    const overtaken = async (asked: string | URL | Request, init?: RequestInit) => {
-      const { pathname } = new URL(asked instanceof Request ? asked.url : asked);
+    const overtaken = async (input: string | URL | Request, init?: RequestInit) => {
+      const { pathname } = new URL(input instanceof Request ? input.url : input);
       if (pathname.startsWith("/v1/records/")) await (done ??= act());
-      return await fetch(asked, init);
+      return await fetch(input, init);
     };
     return new DepositoClient({ endpoints: [endpoint], ...api.client, fetch: overtaken });
   }
@@ -136,11 +138,11 @@ describe("Library: the result and cleanup of a resumable upload", async () => {
   });
 
   test("a refused upload leaves nothing on the node", async () => {
-    const begun: string[] = [];
-    const noting = async (...asked: Parameters<typeof fetch>) => {
-      const answer = await fetch(...asked);
-      begun.push(answer.headers.get("location") ?? "");
-      return answer;
+    const locations: string[] = [];
+    const noting = async (...input: Parameters<typeof fetch>) => {
+      const response = await fetch(...input);
+      locations.push(response.headers.get("location") ?? "");
+      return response;
     };
     const client = new DepositoClient({ endpoints: [endpoint], ...api.client, fetch: noting });
     api.cluster.onCall = () => {
@@ -148,7 +150,7 @@ describe("Library: the result and cleanup of a resumable upload", async () => {
     };
     const refused = client.put("refused", new Blob([Buffer.alloc(1_000_000)]), { inParts: true });
     await assert.rejects(refused, { slug: "not-enough-space" });
-    const [path] = begun.filter((location) => location !== "");
+    const [path] = locations.filter((location) => location !== "");
     const headers = { authorization: api.client.basic, "tus-resumable": "1.0.0" };
     assert.ok(path !== undefined);
     assert.equal((await fetch(`${endpoint}${path}`, { method: "HEAD", headers })).status, 404);

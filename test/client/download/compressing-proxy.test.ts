@@ -13,20 +13,20 @@ describe("Library: behind a proxy that compresses pages, as nginx does", async (
   await direct.put("index.html", page, { contentType: "text/html" });
 
   let compressed = 0;
-  const pass = async ({ url, headers: asked }: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const { authorization = "", range } = asked;
+  const pass = async ({ url, headers: incoming }: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const { authorization = "", range } = incoming;
     const passed = { authorization, "accept-encoding": "identity", ...(range === undefined ? {} : { range }) };
-    const answer = await fetch(`http://127.0.0.1:${api.port}${url}`, { headers: passed });
-    const bytes = Buffer.from(await answer.arrayBuffer());
-    const headers = Object.fromEntries(answer.headers);
-    if (answer.status !== 200 || !/gzip/.test(String(asked["accept-encoding"])))
-      return void response.writeHead(answer.status, headers).end(bytes);
+    const upstream = await fetch(`http://127.0.0.1:${api.port}${url}`, { headers: passed });
+    const bytes = Buffer.from(await upstream.arrayBuffer());
+    const headers = Object.fromEntries(upstream.headers);
+    if (upstream.status !== 200 || !/gzip/.test(String(incoming["accept-encoding"])))
+      return void response.writeHead(upstream.status, headers).end(bytes);
     compressed++;
     const { "content-length": _, ...others } = headers;
     const coded = { ...others, "content-encoding": "gzip", etag: `W/${headers["etag"]}` };
     response.writeHead(200, coded).end(gzipSync(bytes));
   };
-  const proxy = createServer((...asked) => void pass(...asked));
+  const proxy = createServer((...incoming) => void pass(...incoming));
   const endpoints = [`http://127.0.0.1:${await listenOnFreePort(proxy)}`];
 
   test("a page is downloaded intact, with its original size and entity tag", async () => {

@@ -7,13 +7,13 @@ describe("Library: behind a proxy that removes Content-Length", async () => {
   const api = await startApi();
   const endpoints = [`http://127.0.0.1:${api.port}`];
 
-  /** Returns a client behind the proxy. `answers` simulates the responses of older nodes. */
-  function clientBehind(answers?: (request: Headers) => Response | undefined): DepositoClient {
+  /** Returns a client behind the proxy. `intercept` simulates the responses of older nodes. */
+  function clientBehind(intercept?: (request: Headers) => Response | undefined): DepositoClient {
     const withoutLength: typeof fetch = async (input, init) => {
-      const answer = answers?.(new Headers(init?.headers)) ?? (await fetch(input, init));
-      const headers = new Headers(answer.headers);
+      const response = intercept?.(new Headers(init?.headers)) ?? (await fetch(input, init));
+      const headers = new Headers(response.headers);
       headers.delete("content-length");
-      return new Response(answer.body, { status: answer.status, headers });
+      return new Response(response.body, { status: response.status, headers });
     };
     return new DepositoClient({ endpoints, ...api.client, fetch: withoutLength });
   }

@@ -4,14 +4,14 @@ import { DepositoClient } from "../../../client/index.ts";
 
 /** Returns the lifetime of a link that is created with the key `mine`. */
 async function secondsOf(keys: () => Response): Promise<string | null> {
-  const answers: Readonly<Record<string, () => Response>> = {
+  const responses: Readonly<Record<string, () => Response>> = {
     "/v1/records/a": () => Response.json({ name: "a", sha256: "0", placement: [], state: "safe" }),
     "/v1/cluster": () => Response.json({ nodes: [], s3: "http://n1:4201" }),
     "/v1/keys": keys,
   };
-  const fetch: typeof globalThis.fetch = async (asked) => {
-    const { pathname } = new URL(new Request(asked).url);
-    return answers[pathname]?.() ?? assert.fail(pathname);
+  const fetch: typeof globalThis.fetch = async (input) => {
+    const { pathname } = new URL(new Request(input).url);
+    return responses[pathname]?.() ?? assert.fail(pathname);
   };
   const client = new DepositoClient({ endpoints: ["http://n1:4001"], clientId: "mine", secret: "secret", fetch });
   return new URL(await client.share("a", { seconds: 7 * 86_400 })).searchParams.get("X-Amz-Expires");

@@ -112,13 +112,13 @@ test("Tar: a truncated or damaged archive is refused", async () => {
 test("Tar: data after the end of an archive is refused", async () => {
   const one = archiveOf([{ name: "a", bytes: Buffer.from("a"), modifiedMs: 0, mode: 0o600 }]);
   assert.equal((await all(Buffer.concat([one, Buffer.alloc(9000)]), 512)).length, 1);
-  for (const concurrency of [512, 1_000_000])
-    await assert.rejects(all(Buffer.concat([one, one]), concurrency), /data after the end of the archive/);
+  for (const chunkBytes of [512, 1_000_000])
+    await assert.rejects(all(Buffer.concat([one, one]), chunkBytes), /data after the end of the archive/);
 });
 
 test("Tar: a name that ends with / is a file if it has content", async () => {
-  const facts = { modifiedMs: 0, mode: 0o600 };
-  const files = [Buffer.from("x"), Buffer.alloc(0)].map((bytes) => ({ name: "a/", bytes, ...facts }));
+  const attributes = { modifiedMs: 0, mode: 0o600 };
+  const files = [Buffer.from("x"), Buffer.alloc(0)].map((bytes) => ({ name: "a/", bytes, ...attributes }));
   const kinds = (await all(archiveOf(files), 512)).map(({ otherKind }) => otherKind);
   assert.deepEqual(kinds, [undefined, "a folder"]);
 });

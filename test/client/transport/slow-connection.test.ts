@@ -9,29 +9,29 @@ import { platformTransport } from "../../../client/transport/platform.ts";
  */
 async function sendTo(
   status: number,
-  onWrite: (answer: () => void, onTaken: () => void) => void,
+  onWrite: (respond: () => void, onTaken: () => void) => void,
 ): Promise<{ readonly events: readonly string[]; readonly status: number }> {
   const events: string[] = [];
   const response = { statusCode: status, headers: {}, setEncoding: () => response, toArray: async () => ["said"] };
-  let answer: () => void = () => undefined;
+  let respond: () => void = () => undefined;
   const request = {
     on: () => request,
     once: (_: string, listener: (given: typeof response) => void) => {
-      answer = () => listener(response);
+      respond = () => listener(response);
       return request;
     },
     write: (bytes: Uint8Array, onTaken: () => void) => {
       events.push(`${bytes.length} bytes`);
-      onWrite(answer, onTaken);
+      onWrite(respond, onTaken);
       return false;
     },
-    end: () => answer(),
+    end: () => respond(),
     destroy: () => events.push("destroyed"),
   };
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
-  const asked = { method: "POST", url: "", headers: new Headers(), signal, onActivity: () => events.push("moved") };
-  const sent = await sendBytes(http, asked, new Uint8Array(150_000));
+  const outgoing = { method: "POST", url: "", headers: new Headers(), signal, onActivity: () => events.push("moved") };
+  const sent = await sendBytes(http, outgoing, new Uint8Array(150_000));
   assert.equal(await sent.text(), "said");
   return { events, status: sent.status };
 }
@@ -43,7 +43,7 @@ test("Library: each sent chunk of an in-memory body counts as activity", async (
 });
 
 test("Library: the rest of an in-memory body is not sent after the node refuses it", async () => {
-  const { events, status } = await sendTo(413, (answer) => answer());
+  const { events, status } = await sendTo(413, (respond) => respond());
   assert.equal(status, 413);
   assert.deepEqual(events, ["65536 bytes", "destroyed"]);
 });
@@ -52,10 +52,16 @@ test("Library: a `100 Continue` counts as activity, however late it arrives", ()
   const request = new EventEmitter();
   const http = { request: () => request } as unknown as NodeHttp;
   const { signal } = new AbortController();
-  let moves = 0;
-  void new NodeUpload(http, { method: "PUT", url: "", headers: new Headers(), signal, onActivity: () => (moves += 1) });
+  let activityCount = 0;
+  void new NodeUpload(http, {
+    method: "PUT",
+    url: "",
+    headers: new Headers(),
+    signal,
+    onActivity: () => (activityCount += 1),
+  });
   request.emit("continue");
-  assert.equal(moves, 1);
+  assert.equal(activityCount, 1);
 });
 
 test("Library: small in-memory files are sent through a replaced global `fetch`", async (t) => {

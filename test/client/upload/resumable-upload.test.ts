@@ -65,8 +65,8 @@ describe("Library: resumable uploads", async () => {
         return isAway ? undefined : bytes;
       },
     });
-    let begun = 0;
-    api.server.on("request", ({ url }) => (begun += url === "/v1/uploads" ? 1 : 0));
+    let createdUploads = 0;
+    api.server.on("request", ({ url }) => (createdUploads += url === "/v1/uploads" ? 1 : 0));
     let lastPauseMs = 0;
     const onRetry = ({ pauseMs }: Retry) => {
       // The backoff grows until a request times out. The network is back for the next request.
@@ -75,7 +75,7 @@ describe("Library: resumable uploads", async () => {
     };
     const away = new DepositoClient({ endpoints: [breaking], ...api.client, retry: { limitMs: 1000, onRetry } });
     assert.equal((await away.put("away", open, inParts)).outcome, "created");
-    assert.equal(begun, 1);
+    assert.equal(createdUploads, 1);
   });
 
   test("a later call resumes an interrupted upload if the source has the same prefix and the options match", async () => {
@@ -113,15 +113,15 @@ describe("Library: resumable uploads", async () => {
       isRest: true,
     });
     assert.deepEqual(await (await client.get("rest")).bytes(), await new Response(toReadableStream(open())).bytes());
-    const anew = { outcome: "created", isRest: false };
-    assert.deepEqual(await put("other bytes", other, { paused: await interrupted("other bytes") }), anew);
+    const restarted = { outcome: "created", isRest: false };
+    assert.deepEqual(await put("other bytes", other, { paused: await interrupted("other bytes") }), restarted);
     assert.deepEqual(
       await (await client.get("other bytes")).bytes(),
       await new Response(toReadableStream(other())).bytes(),
     );
     const paused = await interrupted("other name");
-    assert.deepEqual(await put("another", open, { paused }), anew);
-    assert.deepEqual(await put("other name", open, { paused, replicas: 2 }), anew);
+    assert.deepEqual(await put("another", open, { paused }), restarted);
+    assert.deepEqual(await put("other name", open, { paused, replicas: 2 }), restarted);
     const early = await interrupted("twice");
     const interruption = new AbortController();
     const kept: PausedUpload[] = [];

@@ -169,14 +169,14 @@ describe("applier", () => {
 
   test("the applier yields to the event loop between two slow batches", async (t) => {
     await bench(t, async (b) => {
-      let turns = 0;
+      let ticks = 0;
       b.hook = () => {
-        setImmediate(() => (turns += 1));
+        setImmediate(() => (ticks += 1));
         for (const endMs = performance.now() + 15; performance.now() < endMs; );
       };
       b.applier.enqueue(commandEntries(2, 16));
       await b.until(12);
-      assert.ok(turns > 0);
+      assert.ok(ticks > 0);
     });
   });
 

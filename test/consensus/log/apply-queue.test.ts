@@ -21,27 +21,27 @@ test("Apply queue: backpressure starts when either limit is reached", () => {
 
 test("Apply queue: waiters resume only once the queue is below its limits", async () => {
   const queue = queueOf(6);
-  let told = 0;
-  const waiting = [queue.backpressure, queue.backpressure].map(async (room) => {
-    await room;
-    told += 1;
+  let resumed = 0;
+  const waiting = [queue.backpressure, queue.backpressure].map(async (backpressure) => {
+    await backpressure;
+    resumed += 1;
   });
   assert.deepEqual(
     queue.take(2).map(({ index }) => index),
     [1, 2],
   );
   await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(told, 0);
+  assert.equal(resumed, 0);
   queue.take(1);
   await Promise.all(waiting);
-  assert.equal(told, 2);
+  assert.equal(resumed, 2);
   assert.equal(queue.first?.index, 4);
 });
 
 test("Apply queue: release() resumes all waiters", async () => {
-  const ended = queueOf(6);
-  const waiting = ended.backpressure;
-  ended.release();
+  const queue = queueOf(6);
+  const waiting = queue.backpressure;
+  queue.release();
   await waiting;
 });
 

@@ -14,11 +14,11 @@ async function metricOf({ metrics }: RunningNode, name: string): Promise<number>
   return metricValue(await metrics.metrics(), name) ?? assert.fail(`no ${name}`);
 }
 
-/** Proposes `count` changes in batches of 50, and calls `look` after each batch. */
-async function load(node: RunningNode, count: number, look: () => Promise<void>): Promise<void> {
+/** Proposes `count` changes in batches of 50, and calls `sample` after each batch. */
+async function load(node: RunningNode, count: number, sample: () => Promise<void>): Promise<void> {
   for (let done = 0; done < count; done += 50) {
     await Promise.all(Array.from({ length: 50 }, () => node.replicated.propose(registerClient())));
-    await look();
+    await sample();
   }
 }
 
@@ -72,18 +72,18 @@ describe("bounded memory under load", () => {
   test("a follower with a slow catalog stops accepting entries, and the other nodes continue", async (t) => {
     const { group, leader, follower } = await leaderAndFollower(t);
     const open = holdCatalogWrites(t, follower);
-    let most = 0;
+    let maxQueued = 0;
     const clientId = newClientId();
     try {
       await load(leader, examples(1000, 3000), async () => {
-        most = Math.max(most, await metricOf(follower, "deposito_apply_queue_entries"));
+        maxQueued = Math.max(maxQueued, await metricOf(follower, "deposito_apply_queue_entries"));
       });
       await leader.replicated.propose(registerClient(clientId));
     } finally {
       open();
     }
-    assert.ok(most >= 128, `only ${most} entries were queued: the catalog was never slow`);
-    assert.ok(most < 600, `${most} entries were queued`);
+    assert.ok(maxQueued >= 128, `only ${maxQueued} entries were queued: the catalog was never slow`);
+    assert.ok(maxQueued < 600, `${maxQueued} entries were queued`);
     await group.until("the follower has caught up", () => follower.replicated.applied >= leader.replicated.applied);
     await follower.replicated.barrier();
     assert.ok(readClient(follower.replicated.catalog, clientId));

@@ -102,8 +102,8 @@ describe("driver: persist, then send", () => {
     assert.ok(fatal[0] instanceof InvariantError);
   });
 
-  for (const turns of [0, 1, 2, 3, 4])
-    test(`entries queued ${turns} microtasks after a sync are written too`, async () => {
+  for (const microtasks of [0, 1, 2, 3, 4])
+    test(`entries queued ${microtasks} microtasks after a sync are written too`, async () => {
       const { core, log, driver, step } = buildDriver();
       core.onStep = (input) => {
         if (input.type !== "log-persisted" || input.last.index !== 2) return;
@@ -114,7 +114,7 @@ describe("driver: persist, then send", () => {
             core.script.push({ append: [entry(3)] });
             driver.step(tick);
           });
-        stepLater(turns);
+        stepLater(microtasks);
       };
       step({ append: [entry(2)] });
       await log.finishNext();
@@ -193,33 +193,33 @@ describe("driver: other effects of a step", () => {
     step({ append: [entry(2)] });
     const trimmed = driver.trim({ index: logIndex(1), term: term(1) });
     step({ append: [entry(3)] });
-    for (const what of ["persist 2@1", "trim 1", "persist 3@1"]) assert.equal(await log.finishNext(), what);
+    for (const label of ["persist 2@1", "trim 1", "persist 3@1"]) assert.equal(await log.finishNext(), label);
     await trimmed;
     assert.ok(core.inputs.some((input) => input.type === "trimmed" && input.through === 1));
   });
 
   test("the recovery of lost acknowledgements is recorded in the log, after the earlier writes", async () => {
-    const heard: string[] = [];
+    const emitted: string[] = [];
     const { core, log, step } = buildDriver({
       lostAcks: true,
-      events: { acksRecovered: () => heard.push("refilled") },
+      events: { acksRecovered: () => emitted.push("refilled") },
     });
     step({ append: [entry(2)] });
     core.lostAcks = false;
-    for (const what of ["persist 2@1", "refilled"]) assert.equal(await log.finishNext(), what);
+    for (const label of ["persist 2@1", "refilled"]) assert.equal(await log.finishNext(), label);
     step({});
-    assert.deepEqual(heard, ["refilled"]);
+    assert.deepEqual(emitted, ["refilled"]);
   });
 
   test("each kind of effect triggers its event", () => {
-    const heard: string[] = [];
+    const emitted: string[] = [];
     const { step } = buildDriver({
       events: {
-        committed: (entries) => heard.push(`committed ${entries.length}`),
-        readsConfirmed: ([read]) => heard.push(`confirmed ${read?.position}`),
-        readsRefused: (positions) => heard.push(`refused ${positions.join()}`),
-        leadership: ({ role }) => heard.push(role),
-        snapshotNeeded: ({ from }) => heard.push(`snapshot of ${from}`),
+        committed: (entries) => emitted.push(`committed ${entries.length}`),
+        readsConfirmed: ([read]) => emitted.push(`confirmed ${read?.position}`),
+        readsRefused: (positions) => emitted.push(`refused ${positions.join()}`),
+        leadership: ({ role }) => emitted.push(role),
+        snapshotNeeded: ({ from }) => emitted.push(`snapshot of ${from}`),
       },
     });
     step({
@@ -229,7 +229,7 @@ describe("driver: other effects of a step", () => {
       leadership: { role: "leader", term: term(1), leader: undefined },
       snapshotNeeded: { from: "n3" as NodeId, position: { index: logIndex(9), term: term(1) } },
     });
-    assert.deepEqual(heard, ["committed 1", "confirmed 7", "snapshot of n3", "leader", "refused 8"]);
+    assert.deepEqual(emitted, ["committed 1", "confirmed 7", "snapshot of n3", "leader", "refused 8"]);
   });
 
   test("the core is ticked at its current deadline, and never after the stop", async () => {
@@ -315,18 +315,18 @@ function driverOfThree() {
 describe("driver with the Raft core", () => {
   test("a leader that was blocked for long processes the received messages before it checks its quorum", async () => {
     const { log, clock, driver } = driverOfThree();
-    const hear = (message: RaftMessage) => driver.step({ type: "message", from: n2, message });
+    const receive = (message: RaftMessage) => driver.step({ type: "message", from: n2, message });
     driver.start();
     clock.advance(2000);
-    hear({ type: "pre-vote-response", term: term(2), granted: true });
+    receive({ type: "pre-vote-response", term: term(2), granted: true });
     await log.finishNext();
-    hear({ type: "vote-response", term: term(2), granted: true });
+    receive({ type: "vote-response", term: term(2), granted: true });
     await log.finishNext();
     await turn();
 
     clock.busyMs += 600;
     clock.advance(50); // a heartbeat is due, and the responses to the last one are still in the socket
-    hear({ type: "heartbeat-response", term: term(2), round: 0 });
+    receive({ type: "heartbeat-response", term: term(2), round: 0 });
     await turn();
     assert.equal(driver.core.status().role, "leader");
 

@@ -30,7 +30,7 @@ function retention(through: number, limits: Partial<RetentionLimits> = {}) {
   return { disk, needs, kept };
 }
 
-const present = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
+const active = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
 const away = (after: number): LogDemand => ({ after: logIndex(after), isActive: false });
 
 test("Log retention: the last entries are kept for slightly lagging followers", async () => {
@@ -46,7 +46,7 @@ test("Log retention: only entries that are durable in the catalog are trimmed, e
 
 test("Log retention: exactly the entries that an active peer needs are kept", async () => {
   const { kept, needs } = retention(100);
-  needs.push(present(70), present(30));
+  needs.push(active(70), active(30));
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(30));
   needs.pop();
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
@@ -54,11 +54,11 @@ test("Log retention: exactly the entries that an active peer needs are kept", as
 
 test("Log retention: for an active peer the log may grow to a multiple of the catalog, or to a fixed size if that is larger", async () => {
   const small = retention(400, { activePeerBytes: 10_000 });
-  small.needs.push(present(0));
+  small.needs.push(active(0));
   assert.deepEqual(await small.kept.trimThrough(logIndex(400)), at(240), "16,000 bytes");
-  const least = retention(400, { activePeerBytes: 30_000 });
-  least.needs.push(present(0));
-  assert.deepEqual(await least.kept.trimThrough(logIndex(400)), at(100));
+  const larger = retention(400, { activePeerBytes: 30_000 });
+  larger.needs.push(active(0));
+  assert.deepEqual(await larger.kept.trimThrough(logIndex(400)), at(100));
 });
 
 test("Log retention: for a peer that is away the log is kept up to a fraction of the catalog, which it could pull instead", async () => {
@@ -72,7 +72,7 @@ test("Log retention: for a peer that is away the log is kept up to a fraction of
 
 test("Log retention: the log never uses more space than it leaves free", async () => {
   const { kept, needs, disk } = retention(100);
-  needs.push(present(0));
+  needs.push(active(0));
   disk.freeBytes = 3000;
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(70));
   disk.freeBytes = 500;
@@ -81,7 +81,7 @@ test("Log retention: the log never uses more space than it leaves free", async (
 
 test("Log retention: nothing is trimmed while the free space cannot be read", async () => {
   const { kept } = retention(100);
-  const blind = new LogRetention({
+  const unreadable = new LogRetention({
     demands: () => [],
     diskUsage: () => Promise.reject(new Error("EIO")),
     keepEntries: 0,
@@ -89,8 +89,8 @@ test("Log retention: nothing is trimmed while the free space cannot be read", as
     activePeerCatalogRatio: 0,
     awayPeerCatalogRatio: 0,
   });
-  blind.applied(at(1), 100);
-  assert.equal(await blind.trimThrough(logIndex(1)), undefined);
+  unreadable.applied(at(1), 100);
+  assert.equal(await unreadable.trimThrough(logIndex(1)), undefined);
   assert.notEqual(await kept.trimThrough(logIndex(100)), undefined);
 });
 
@@ -108,7 +108,7 @@ test("Log retention: when many entries are kept, only some batch boundaries are 
 test("Log retention: gossip shows what each peer needs, also when a snapshot is pulled from another node", () => {
   const [n2, n3, n4, n5, n6] = ["n2", "n3", "n4", "n5", "n6"] as [NodeId, NodeId, NodeId, NodeId, NodeId];
   const nowMs = 1_000_000;
-  const said = (node: NodeId, silentMs: number, serving = 0): ReturnType<Gossip["of"]> => ({
+  const gossipEntry = (node: NodeId, silentMs: number, serving = 0): ReturnType<Gossip["of"]> => ({
     status: nodeStatus(node, {
       applied: logIndex(7),
       consensus: { ...idleFollower, snapshots: { serving, installing: false } },
@@ -116,15 +116,15 @@ test("Log retention: gossip shows what each peer needs, also when a snapshot is 
     lastSeenWallMs: nowMs - silentMs,
     alive: silentMs < 1000,
   });
-  const heard = new Map([
-    [n2, said(n2, 0)],
-    [n3, said(n3, 0, 1)],
-    [n4, said(n4, 59_000)],
-    [n5, said(n5, 61_000, 1)],
+  const gossip = new Map([
+    [n2, gossipEntry(n2, 0)],
+    [n3, gossipEntry(n3, 0, 1)],
+    [n4, gossipEntry(n4, 59_000)],
+    [n5, gossipEntry(n5, 61_000, 1)],
   ]);
   assert.deepEqual(
-    logDemandsOf([n2, n3, n4, n5, n6], (node) => heard.get(node), { wallMs: () => nowMs }),
-    [present(7), present(0), present(7), away(7), away(0)],
+    logDemandsOf([n2, n3, n4, n5, n6], (node) => gossip.get(node), { wallMs: () => nowMs }),
+    [active(7), active(0), active(7), away(7), away(0)],
   );
 });
 
@@ -136,15 +136,15 @@ test("Applied by others: the index that a majority of voters has applied, counti
     [n3, 70],
     [n4, 60],
   ]);
-  const heldAmong = (voters: readonly NodeId[]) =>
+  const appliedAmong = (voters: readonly NodeId[]) =>
     appliedByOthers(n1, { voters, outgoing: [], learners: [], learnersNext: [] }, (node) => {
       const status = nodeStatus(node, { applied: logIndex(applied.get(node) ?? 99) });
       return { status, lastSeenWallMs: 0, alive: node !== n5 };
     });
-  assert.equal(heldAmong([n1, n2, n3]), 50);
-  assert.equal(heldAmong([n1, n2, n3, n4, n5]), 50);
-  assert.equal(heldAmong([n1, n2, n3, n4]), 50);
-  assert.equal(heldAmong([n2, n3, n4]), 60, "a learner");
-  assert.equal(heldAmong([n1, n2]), 0);
-  assert.equal(heldAmong([n1, n2, n5]), 0);
+  assert.equal(appliedAmong([n1, n2, n3]), 50);
+  assert.equal(appliedAmong([n1, n2, n3, n4, n5]), 50);
+  assert.equal(appliedAmong([n1, n2, n3, n4]), 50);
+  assert.equal(appliedAmong([n2, n3, n4]), 60, "a learner");
+  assert.equal(appliedAmong([n1, n2]), 0);
+  assert.equal(appliedAmong([n1, n2, n5]), 0);
 });

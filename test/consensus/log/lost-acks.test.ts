@@ -14,7 +14,7 @@ const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
  * Stops the nodes, copies their catalogs, and restarts them. Call the returned function once they are stopped again: it
  * rolls the catalogs back to the copies, as a power cut would, and destroys the logs that hold the later changes.
  */
-async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
+async function prepareDataLoss(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
   const earlier = temporaryFolder(t);
   const catalogOf = (id: NodeId) => levelDbFolder(group.folderOf(id), "catalog");
   for (const id of ids) {
@@ -35,14 +35,14 @@ async function willForget(t: TestContext, group: ReplicationGroup, ids: readonly
 /** A stopped group whose `lost` nodes have lost all acknowledged entries, including the one that adds `clientId`. */
 async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
   const group = await ReplicationGroup.start(t, 3);
-  const forget = await willForget(t, group, lost);
+  const loseData = await prepareDataLoss(t, group, lost);
   const leader = await group.leader();
   const clientId = newClientId();
   for (let count = 0; count < 30; count++) await leader.replicated.propose(registerClient());
   await leader.replicated.propose(registerClient(clientId));
   await group.caughtUp(leader.id);
   for (const id of group.ids) await group.stop(id);
-  forget();
+  loseData();
   return { group, clientId };
 }
 
@@ -60,7 +60,7 @@ function refusals(group: ReplicationGroup, voter: NodeId, count: number): Promis
   return promise;
 }
 
-async function registers(node: RunningNode): Promise<void> {
+async function assertWritable(node: RunningNode): Promise<void> {
   assert.equal((await node.replicated.propose(registerClient())).type, "done");
 }
 
@@ -69,14 +69,14 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const [damagedId, lackingId] = group.ids.filter((id) => id !== leader.id) as [NodeId, NodeId];
-    const forget = await willForget(t, group, [damagedId]);
+    const loseData = await prepareDataLoss(t, group, [damagedId]);
     await group.caughtUp(leader.id);
     await group.stop(lackingId);
     const clientId = newClientId();
     await leader.replicated.propose(registerClient(clientId));
     await group.caughtUp(leader.id);
     for (const id of [leader.id, damagedId]) await group.stop(id);
-    forget();
+    loseData();
 
     const refused = refusals(group, damagedId, 5);
     const lacking = await group.startNode(lackingId);
@@ -91,7 +91,7 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
     await damaged.replicated.barrier();
     assert.ok(readClient(damaged.replicated.catalog, clientId));
     await group.stop((await group.leader()).id);
-    await registers(await group.leader());
+    await assertWritable(await group.leader());
   });
 
   test("with two such voters, the intact third is elected with their votes and restores both logs", async (t) => {
@@ -101,49 +101,49 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
     await group.until("both logs are recovered", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
     await group.stop(n1);
     const next = await group.leader();
-    await registers(next);
+    await assertWritable(next);
     assert.ok(readClient(next.replicated.catalog, clientId));
   });
 
   test("in an idle group, losing entries that no other node had is harmless once an entry of a later term arrives", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
-    const former = await group.leader();
-    await registers(former);
-    await group.caughtUp(former.id);
-    const others = group.nodes.filter(({ id }) => id !== former.id);
-    group.deliveryDelays = (from, to) => (from === former.id || to === former.id ? [] : [0]);
-    const before = former.replicated.raft().last.index;
-    for (let count = 0; count < 40; count++) former.replicated.propose(registerClient()).catch(() => undefined);
+    const oldLeader = await group.leader();
+    await assertWritable(oldLeader);
+    await group.caughtUp(oldLeader.id);
+    const others = group.nodes.filter(({ id }) => id !== oldLeader.id);
+    group.deliveryDelays = (from, to) => (from === oldLeader.id || to === oldLeader.id ? [] : [0]);
+    const before = oldLeader.replicated.raft().last.index;
+    for (let count = 0; count < 40; count++) oldLeader.replicated.propose(registerClient()).catch(() => undefined);
     await group.until(
       "the old leader has entries that no other node has",
-      () => former.stores.log.size.entries > before + 20,
+      () => oldLeader.stores.log.size.entries > before + 20,
     );
     const leads = ({ replicated }: RunningNode) => replicated.raft().role === "leader";
     await group.until("another node leads", () => others.some(leads));
     const leader = others.find(leads) ?? assert.fail();
-    await group.stop(former.id);
-    writeFileSync(join(levelDbFolder(group.folderOf(former.id), "log"), "CURRENT"), "");
+    await group.stop(oldLeader.id);
+    writeFileSync(join(levelDbFolder(group.folderOf(oldLeader.id), "log"), "CURRENT"), "");
 
     // The node learns of the new term, and is restarted before an entry of that term arrives.
     group.deliveryDelays = (_from, to, frame) =>
-      to === former.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
-    const first = await group.startNode(former.id);
+      to === oldLeader.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
+    const first = await group.startNode(oldLeader.id);
     const { term } = leader.replicated.raft();
     await group.until("the node knows the new leader", () => first.replicated.raft().leader === leader.id);
     assert.equal(first.replicated.raft().lostAcks, true);
-    await group.stop(former.id);
+    await group.stop(oldLeader.id);
     group.deliveryDelays = () => [0];
-    const second = await group.startNode(former.id);
+    const second = await group.startNode(oldLeader.id);
     await group.until("the lost entries are recovered", () => !second.replicated.raft().lostAcks);
     assert.equal(leader.replicated.raft().term, term, "the recovery deposed no leader");
     await group.stop(leader.id);
-    await registers(await group.leader());
+    await assertWritable(await group.leader());
   });
 
   test("with a damaged hard-state slot, the leader stays in office and reports how much the voter may have acknowledged", async (t) => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
-    await registers(leader);
+    await assertWritable(leader);
     const id = leader.id === n3 ? n2 : n3;
     await group.stop(id);
     const { term } = leader.replicated.raft();
@@ -159,11 +159,11 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
     const group = await ReplicationGroup.start(t, 3);
     const leader = await group.leader();
     const id = n3 === leader.id ? n2 : n3;
-    const forget = await willForget(t, group, [id]);
-    for (let count = 0; count < 30; count++) await registers(leader);
+    const loseData = await prepareDataLoss(t, group, [id]);
+    for (let count = 0; count < 30; count++) await assertWritable(leader);
     await group.caughtUp(leader.id);
     await group.stop(id);
-    forget();
+    loseData();
 
     // Only the first of the missing entries arrives.
     const refilling = Promise.withResolvers<void>();
@@ -194,10 +194,10 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
   test("if a majority lost entries and the intact node is down, no leader is elected, and both voters report what to do", async (t) => {
     const { group } = await stoppedGroup(t, [n2, n3]);
     for (const id of [n2, n3]) await group.startNode(id);
-    const says = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
+    const reasonsOf = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
     await group.until("both nodes report the problem", () =>
       group.nodes.every((node) =>
-        /no node can be elected: n2, n3 lost log entries.*docs\/operations\.md/.test(says(node)),
+        /no node can be elected: n2, n3 lost log entries.*docs\/operations\.md/.test(reasonsOf(node)),
       ),
     );
     for (const { replicated } of group.nodes) {

@@ -16,10 +16,10 @@ describe("replicated catalog: the whole cluster stops", () => {
     const gone = others(group, leader.id);
     for (const { id } of gone) group.disconnect(id);
     const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
-    const ends = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
+    const rejections = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
     const handedOver = leader.replicated.handOverLeadership(hourMs);
     for (const { id } of gone) leader.replicated.peerRefused(id);
-    await Promise.all([handedOver, ...ends]);
+    await Promise.all([handedOver, ...rejections]);
     await leader.replicated.handOverLeadership(hourMs);
   });
 

@@ -39,8 +39,8 @@ function rosterOf(
   applied = 1,
 ): Roster {
   const { clusterId, clusterName } = founding;
-  const standing = members.map((each) => ({ state: "member" as const, life: logIndex(1), ...each }));
-  return { clusterId, clusterName, applied: logIndex(applied), members: standing };
+  const records = members.map((each) => ({ state: "member" as const, life: logIndex(1), ...each }));
+  return { clusterId, clusterName, applied: logIndex(applied), members: records };
 }
 
 const [n1, n2, n3] = [member("n1", 1), member("n2", 2), member("n3", 3)] as const;
@@ -53,34 +53,34 @@ function catalogOf(founding: Founding): CatalogView {
 /** Seed nodes that reach each other through `hellos`. */
 class Seeds {
   readonly hellos = new Map<number, Hello>();
-  readonly said: string[] = [];
+  readonly logged: string[] = [];
   readonly reasons = new Set<string>();
   readonly #clock = new AutoAdvancingClock();
   /** How long each seed waits for the others before the test aborts it. */
   timeoutMs = 3_600_000;
   /** The configured cluster name of the seeds that start next. */
   clusterName = "test";
-  #asked = 0;
-  #onAsked: () => void = () => undefined;
+  #helloCount = 0;
+  #onHello: () => void = () => undefined;
 
   /** Resolves when the waiting seeds have polled each other `count` more times. */
   async rounds(count: number): Promise<void> {
-    const enough = this.#asked + 2 * count;
+    const enough = this.#helloCount + 2 * count;
     await new Promise<void>((resolve) => {
-      this.#onAsked = () => {
-        if (this.#asked >= enough) resolve();
+      this.#onHello = () => {
+        if (this.#helloCount >= enough) resolve();
       };
     });
   }
 
   /** Starts `self`, asserts that it founds the cluster, and returns the founding. */
   async found(self: MemberInfo, seeds?: readonly MemberInfo[]): Promise<Founding> {
-    const beginning = await this.begin(self, seeds);
-    assert.equal(beginning.type, "found");
-    return (beginning as Extract<FoundOrJoin, { type: "found" }>).founding;
+    const decision = await this.start(self, seeds);
+    assert.equal(decision.type, "found");
+    return (decision as Extract<FoundOrJoin, { type: "found" }>).founding;
   }
 
-  begin(self: MemberInfo, seeds: readonly MemberInfo[] = [n1, n2, n3], restored?: BackupId): Promise<FoundOrJoin> {
+  start(self: MemberInfo, seeds: readonly MemberInfo[] = [n1, n2, n3], restored?: BackupId): Promise<FoundOrJoin> {
     const enough = new AbortController();
     this.#clock.after(this.timeoutMs, () => enough.abort(new Error("enough")));
     return agreeOnFounding({
@@ -91,16 +91,16 @@ class Seeds {
       setHello: (hello) => this.hellos.set(self.peer.port, hello),
       onWaiting: (reason) => this.reasons.add(reason),
       hello: async ({ port }: Address) => {
-        this.#asked += 1;
-        this.#onAsked();
+        this.#helloCount += 1;
+        this.#onHello();
         const hello = this.hellos.get(port);
         if (hello === undefined) throw new DepositoError("peer-unreachable", `no node at ${port}`);
         return hello;
       },
       clock: this.#clock,
       logger: Object.assign(Object.create(silentLogger), {
-        info: (_: unknown, text: string) => this.said.push(text),
-        warn: (facts: object, text: string) => this.said.push(`${JSON.stringify(facts)} ${text}`),
+        info: (_: unknown, text: string) => this.logged.push(text),
+        warn: (fields: object, text: string) => this.logged.push(`${JSON.stringify(fields)} ${text}`),
       }),
       signal: enough.signal,
     });
@@ -113,9 +113,9 @@ describe("founding from a backup", () => {
   test("seeds restored from the same backup found the same cluster, with a different id than without the backup", async () => {
     const seeds = new Seeds();
     const all = [n1, n2, n3];
-    const beginnings = await Promise.all(all.map((self) => seeds.begin(self, all, backup)));
-    for (const beginning of beginnings)
-      assert.deepEqual(beginning, { type: "found", founding: createFounding("test", all, backup) });
+    const decisions = await Promise.all(all.map((self) => seeds.start(self, all, backup)));
+    for (const decision of decisions)
+      assert.deepEqual(decision, { type: "found", founding: createFounding("test", all, backup) });
     assert.notEqual(createFounding("test", all, backup).clusterId, createFounding("test", all).clusterId);
   });
 
@@ -124,18 +124,18 @@ describe("founding from a backup", () => {
       const seeds = new Seeds();
       seeds.timeoutMs = 60_000;
       const waiting = [
-        seeds.begin(n1, [n1, n2, n3], backup),
-        seeds.begin(n2, [n1, n2, n3], backup),
-        seeds.begin(n3, [n1, n2, n3], other),
+        seeds.start(n1, [n1, n2, n3], backup),
+        seeds.start(n2, [n1, n2, n3], backup),
+        seeds.start(n3, [n1, n2, n3], other),
       ];
-      const ends = waiting.map((each) => assert.rejects(each, /enough/));
-      await Promise.all(ends);
+      const rejections = waiting.map((each) => assert.rejects(each, /enough/));
+      await Promise.all(rejections);
       assert.ok(
-        seeds.said.some(
+        seeds.logged.some(
           (text) => text.startsWith('{"nodes":["n3"]}') && text.includes("were not restored from the same backup"),
         ),
       );
-      assert.ok(seeds.said.some((text) => text.startsWith('{"nodes":["n1","n2"]}')));
+      assert.ok(seeds.logged.some((text) => text.startsWith('{"nodes":["n1","n2"]}')));
       assert.ok([...seeds.reasons].some((reason) => reason.includes("n3 were not restored from the same backup")));
     }
   });
@@ -145,7 +145,7 @@ describe("founding from a backup", () => {
     const founding = createFounding("test", [n1, n2], backup);
     const roster = rosterOf(founding, [n1, n2, { ...n3, state: "lost" }], 900);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await seeds.begin(n2, [n1, n2], backup), { type: "found", founding });
+    assert.deepEqual(await seeds.start(n2, [n1, n2], backup), { type: "found", founding });
   });
 
   test("a seed that starts after a membership change joins the cluster, which has all later changes", async () => {
@@ -158,7 +158,7 @@ describe("founding from a backup", () => {
       const seeds = new Seeds();
       const roster = rosterOf(founding, members, 901);
       seeds.hellos.set(1, { self: n1, roster });
-      assert.deepEqual(await seeds.begin(n3, [n1, n2, n3], backup), { type: "join", roster });
+      assert.deepEqual(await seeds.start(n3, [n1, n2, n3], backup), { type: "join", roster });
     }
   });
 
@@ -166,12 +166,12 @@ describe("founding from a backup", () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
-    const beginning = seeds.begin(n3, [n1, n2, n3], backup);
+    const decision = seeds.start(n3, [n1, n2, n3], backup);
     await seeds.rounds(2);
-    assert.ok(seeds.said.every((text) => text.startsWith("not in the cluster yet: add this node")));
+    assert.ok(seeds.logged.every((text) => text.startsWith("not in the cluster yet: add this node")));
     const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(7) }], 7);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await beginning, { type: "join", roster });
+    assert.deepEqual(await decision, { type: "join", roster });
   });
 
   test("a restored node that a running cluster knows by another directory exits, and warns against restoring that cluster", async () => {
@@ -179,7 +179,7 @@ describe("founding from a backup", () => {
     const founding = createFounding("test", [n1, { ...n2, incarnation: newIncarnation() }, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     await assert.rejects(
-      seeds.begin(n2, [n1, n2, n3], backup),
+      seeds.start(n2, [n1, n2, n3], backup),
       (error) =>
         hasCode(error, "data-directory-foreign") &&
         /Do not restore that cluster again: .* DELETE \/v1\/cluster\/nodes\/n2/.test(error.message),
@@ -223,7 +223,7 @@ describe("founding", () => {
     const newer = rosterOf(createFounding("test", [n1, n2, n3], undefined, currentLevel + 1));
     seeds.hellos.set(1, { self: n1, roster: newer });
     assert.deepEqual(
-      await seeds.begin(n3),
+      await seeds.start(n3),
       { type: "join", roster: newer },
       "it detects the unsupported level on joining",
     );
@@ -243,7 +243,7 @@ describe("founding", () => {
     const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2], 9);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await seeds.begin(n2), { type: "join", roster });
+    assert.deepEqual(await seeds.start(n2), { type: "join", roster });
   });
 
   test("a seed that never started, was removed and was added again joins, because its membership epoch has changed", async () => {
@@ -251,7 +251,7 @@ describe("founding", () => {
     const founding = createFounding("test", [n1, n2, n3]);
     const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(40) }], 700);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await seeds.begin(n3), { type: "join", roster });
+    assert.deepEqual(await seeds.start(n3), { type: "join", roster });
     assert.deepEqual(await seeds.found(n2), founding, "an original member still founds");
   });
 
@@ -261,7 +261,7 @@ describe("founding", () => {
     const newer = rosterOf(founding, [n1, n2, n3], 9);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, [n1, n2], 8) });
     seeds.hellos.set(2, { self: n2, roster: newer });
-    assert.deepEqual(await seeds.begin(n3), { type: "join", roster: newer });
+    assert.deepEqual(await seeds.start(n3), { type: "join", roster: newer });
   });
 
   test("a node whose directory was emptied is refused by the nodes that knew it", async () => {
@@ -275,15 +275,15 @@ describe("founding", () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
-    const beginning = seeds.begin(n3);
+    const decision = seeds.start(n3);
     await seeds.rounds(2);
-    assert.deepEqual(seeds.said, [
+    assert.deepEqual(seeds.logged, [
       'not in the cluster yet: add this node with POST /v1/cluster/nodes {"id":"n3","peer":{"host":"127.0.0.1","port":3}} on any node of the cluster',
     ]);
-    assert.deepEqual([...seeds.reasons], seeds.said, "/readyz reports the same");
+    assert.deepEqual([...seeds.reasons], seeds.logged, "/readyz reports the same");
     const roster = rosterOf(founding, [n1, n2, n3], 7);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await beginning, { type: "join", roster });
+    assert.deepEqual(await decision, { type: "join", roster });
   });
 
   test("a new incarnation of a node waits while the previous one is leaving", async () => {
@@ -291,29 +291,29 @@ describe("founding", () => {
     const founding = createFounding("test", [n1, n2, n3]);
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding, [n1, n2, { ...n3, state: "leaving" }], 7) });
     const emptied = { ...n3, incarnation: newIncarnation() };
-    const beginning = seeds.begin(emptied);
+    const decision = seeds.start(emptied);
     await seeds.rounds(2);
     const roster = rosterOf(founding, [n1, n2, emptied], 12);
     seeds.hellos.set(1, { self: n1, roster });
-    assert.deepEqual(await beginning, { type: "join", roster });
+    assert.deepEqual(await decision, { type: "join", roster });
   });
 
   test("a node does not join the nodes of another cluster", async () => {
     const seeds = new Seeds();
     seeds.hellos.set(1, { self: n1, roster: rosterOf(createFounding("other", [n1, n2, n3])) });
-    await assert.rejects(seeds.begin(n2), (error) => hasCode(error, "config-invalid"));
+    await assert.rejects(seeds.start(n2), (error) => hasCode(error, "config-invalid"));
   });
 
   test("no node founds while one is configured for another cluster, and each names the node that differs", async () => {
     const seeds = new Seeds();
     seeds.timeoutMs = 10_000;
-    const waiting = [seeds.begin(n1), seeds.begin(n2)];
+    const waiting = [seeds.start(n1), seeds.start(n2)];
     seeds.clusterName = "other";
-    waiting.push(seeds.begin(n3));
+    waiting.push(seeds.start(n3));
     await Promise.all(waiting.map((each) => assert.rejects(each, /enough/)));
     for (const reason of ["cluster test, and n3 for other", "cluster other, and n1 for test"]) {
       assert.ok([...seeds.reasons].some((text) => text.includes(reason)));
-      assert.ok(seeds.said.some((text) => text.includes(reason)));
+      assert.ok(seeds.logged.some((text) => text.includes(reason)));
     }
   });
 
@@ -358,7 +358,7 @@ describe("founding", () => {
   });
 
   test("a node that has waited for long reports the missing seeds and their connection errors", async () => {
-    const said: unknown[] = [];
+    const logged: unknown[] = [];
     const reasons = new Set<string>();
     const clock = new ManualClock();
     const stop = new AbortController();
@@ -374,8 +374,8 @@ describe("founding", () => {
       },
       clock,
       logger: Object.assign(Object.create(silentLogger), {
-        info: (facts: unknown) => {
-          said.push(facts);
+        info: (fields: unknown) => {
+          logged.push(fields);
           stop.abort(new Error("enough"));
         },
       }),
@@ -383,7 +383,7 @@ describe("founding", () => {
     });
     await assert.rejects(waiting, /enough/);
     const errors = ["127.0.0.1:2: connect ECONNREFUSED", "127.0.0.1:3: connect ECONNREFUSED"];
-    assert.deepEqual(said, [{ missing: ["n2", "n3"], errors }]);
+    assert.deepEqual(logged, [{ missing: ["n2", "n3"], errors }]);
     assert.match([...reasons].join(), /no response yet from n2, n3 \(127\.0\.0\.1:2: connect ECONNREFUSED; /);
   });
 

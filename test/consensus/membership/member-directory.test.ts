@@ -36,9 +36,9 @@ describe("Member directory", () => {
   });
 
   test("without a catalog the configured nodes are admitted, so that a catalog can be pulled from them", () => {
-    const blind = directory(undefined);
-    assert.equal(blind.isMember(n2, newIncarnation()), true);
-    assert.equal(blind.isMember(n4, newIncarnation()), false);
+    const withoutCatalog = directory(undefined);
+    assert.equal(withoutCatalog.isMember(n2, newIncarnation()), true);
+    assert.equal(withoutCatalog.isMember(n4, newIncarnation()), false);
   });
 
   test("a member's address comes from the configuration, or else from the roster", () => {
@@ -54,17 +54,17 @@ describe("Member directory", () => {
 
   test("a member that is unreachable at one address is tried at the other, since it may have moved or been added again", () => {
     const known = directory([member(n1, 1), member(n2, 2), member(n4, 4)]);
-    const places = () => known.peers().map(({ address }) => address.port);
+    const ports = () => known.peers().map(({ address }) => address.port);
     for (const expected of [
       [101, 4],
       [2, 4],
       [101, 4],
     ]) {
-      assert.deepEqual(places(), expected);
+      assert.deepEqual(ports(), expected);
       for (const { id, address } of known.peers()) known.reportUnreachable(id, address);
     }
     known.reportUnreachable(n2, { host: "127.0.0.1", port: 101 }); // reported by a connection that started earlier
-    assert.deepEqual(places(), [2, 4]);
+    assert.deepEqual(ports(), [2, 4]);
   });
 
   test("if more nodes have moved than fit into a handshake, the most recent ones are announced", () => {
@@ -72,10 +72,10 @@ describe("Member directory", () => {
     const known = directory([member(n1, 1), ...names.map((id) => member(id, 1))]);
     const host = `${"long-name.".repeat(20)}example`;
     for (const id of names) known.learnAddresses(id, [{ id, address: { host, port: 7 } }]);
-    const told = known.announcedAddresses();
-    assert.ok(JSON.stringify(told).length < 7000);
-    assert.deepEqual([told[0]?.id, told[1]?.id], [n1, names.at(-1)]);
-    assert.ok(told.length > 20);
+    const announced = known.announcedAddresses();
+    assert.ok(JSON.stringify(announced).length < 7000);
+    assert.deepEqual([announced[0]?.id, announced[1]?.id], [n1, names.at(-1)]);
+    assert.ok(announced.length > 20);
   });
 
   test("only members at their configured address can be found without a catalog", () => {

@@ -11,21 +11,21 @@ import { foundingOf } from "../support/node-disk.ts";
 const founding = foundingOf("n1", "n2");
 const [n1, n2] = founding.members as [MemberInfo, MemberInfo];
 const members = decodeMembers(foundingWrites(founding).writes[0]?.value ?? new Uint8Array());
-const group = { clusterName: "test", members };
+const cluster = { clusterName: "test", members };
 
 describe("member list", () => {
   test("a node knows its own membership epoch and the last applied members", () => {
-    const roll = new MemberList(n1, group);
-    assert.equal(roll.epoch, 1);
+    const list = new MemberList(n1, cluster);
+    assert.equal(list.epoch, 1);
     const more = members.map((member): MemberRecord => ({ ...member, state: "leaving" }));
-    assert.equal(roll.update(more), true);
-    assert.deepEqual(roll.members, more);
+    assert.equal(list.update(more), true);
+    assert.deepEqual(list.members, more);
   });
 
   test("a node that is missing from the list, or listed with another epoch, was removed", () => {
-    const reborn = members.map((member) => (member.id === n2.id ? { ...member, life: 9 as never } : member));
-    assert.equal(new MemberList(n2, group).update(members.slice(0, 1)), false);
-    assert.equal(new MemberList(n2, group).update(reborn), false);
+    const readded = members.map((member) => (member.id === n2.id ? { ...member, life: 9 as never } : member));
+    assert.equal(new MemberList(n2, cluster).update(members.slice(0, 1)), false);
+    assert.equal(new MemberList(n2, cluster).update(readded), false);
   });
 
   test("a role or zone that was changed in the configuration causes a warning that it is ignored", () => {
@@ -44,7 +44,7 @@ describe("member list", () => {
   test("a node that starts with a catalog from which it was removed gets an error that explains how to add it again", () => {
     const self = { ...n1, incarnation: newIncarnation() };
     assert.throws(
-      () => new MemberList(self, group),
+      () => new MemberList(self, cluster),
       (error: unknown) =>
         hasCode(error, "not-a-member") && /n1 was removed.*POST \/v1\/cluster\/nodes/.test(error.message),
     );

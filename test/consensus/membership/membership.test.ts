@@ -42,16 +42,16 @@ describe("membership: nodes are added", () => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 16, keepEntries: 8 });
     const leader = await group.leader();
     const clients: ClientId[] = [];
-    let goesOn = true;
+    let isRunning = true;
     const load = (async () => {
-      while (goesOn) clients.push(await register(leader));
+      while (isRunning) clients.push(await register(leader));
     })();
     await group.until("the log is long enough for a new node to lag", () => leader.replicated.applied > 100);
     for (const name of ["n4", "n5"]) {
       const added = await group.addNode(leader, name);
       await seated(group, leader, added.id, "voter");
     }
-    goesOn = false;
+    isRunning = false;
     await load;
     await group.caughtUp(leader.id);
     for (const { replicated } of group.nodes)
@@ -161,21 +161,21 @@ describe("membership: nodes are removed", () => {
     await seated(group, leader, dead.id, "learner");
     await group.until("the replica is assigned to another node", () => files.record("f").holders.length === 3);
     assert.equal(readReplica(leader.replicated.catalog, dead.id, blobId)?.state, "present");
-    const asked = files.record("f").holders.find(({ state }) => state === "missing");
-    const taker = alive.find(({ id }) => id === asked?.node);
-    assert.ok(taker, "the replica is assigned to a live node");
+    const missing = files.record("f").holders.find(({ state }) => state === "missing");
+    const newHolder = alive.find(({ id }) => id === missing?.node);
+    assert.ok(newHolder, "the replica is assigned to a live node");
     const report = { type: "made", blobId, staged: staged(99) } as const;
-    const { epoch } = taker.replicated;
-    await taker.replicated.propose({
+    const { epoch } = newHolder.replicated;
+    await newHolder.replicated.propose({
       type: "report-replicas",
-      node: taker.id,
+      node: newHolder.id,
       life: epoch,
       position: nextPosition(),
       reports: [report],
     });
     await files.forgetDoomed(group, dead.id);
     await forgotten(group, leader, dead.id);
-    assert.equal(files.holders("f"), [leader.id, taker.id].sort().join(" "));
+    assert.equal(files.holders("f"), [leader.id, newHolder.id].sort().join(" "));
   });
 
   test("a dead node with the only replica of a file is forgotten only when the operator accepts its loss", async (t) => {
@@ -204,17 +204,17 @@ describe("membership: nodes are removed", () => {
     await files.deposit("f", [leaving.id], 1);
     group.hasSpace = (node) => node !== leader.id;
     assert.deepEqual(await leave(leader, leaving.id), { type: "done" });
-    const taker = () => files.record("f").holders.find(({ state }) => state === "missing")?.node;
-    await group.until("the replica is assigned to a node", () => taker() !== undefined);
-    const dead = taker() as NodeId;
+    const newHolder = () => files.record("f").holders.find(({ state }) => state === "missing")?.node;
+    await group.until("the replica is assigned to a node", () => newHolder() !== undefined);
+    const dead = newHolder() as NodeId;
     await group.stop(dead);
-    await group.until("the replica is assigned to another node", () => taker() !== dead);
+    await group.until("the replica is assigned to another node", () => newHolder() !== dead);
     assert.equal(
       files.holders("f"),
-      [leaving.id, `${taker()}?`].sort().join(" "),
+      [leaving.id, `${newHolder()}?`].sort().join(" "),
       "the old replica stays until the new one exists",
     );
-    const { id, replicated } = group.node(taker() as NodeId);
+    const { id, replicated } = group.node(newHolder() as NodeId);
     const [blobId, life] = [files.record("f").blob.blobId, replicated.epoch];
     const report = { type: "made", blobId, staged: staged(99) } as const;
     await replicated.propose({ type: "report-replicas", node: id, life, position: nextPosition(), reports: [report] });
@@ -260,7 +260,7 @@ describe("membership: a node id is reused", () => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 16, keepEntries: 8 });
     const leader = await group.leader();
     const { id } = group.nodes.find((node) => node.id !== leader.id) as RunningNode;
-    const formerly = group.node(id).directory.identity?.incarnation;
+    const previousIncarnation = group.node(id).directory.identity?.incarnation;
     await leave(leader, id);
     assert.equal(
       refusal(await leader.replicated.propose({ type: "forget-member", node: id, life: 9 as never })),
@@ -269,20 +269,20 @@ describe("membership: a node id is reused", () => {
     await forgotten(group, leader, id);
     await group.stop(id);
     for (let count = 0; count < 60; count++) await register(leader);
-    const reborn = await group.addNode(leader, id);
+    const readded = await group.addNode(leader, id);
     await seated(group, leader, id, "voter");
-    assert.notEqual(reborn.directory.identity?.incarnation, formerly);
-    assert.ok(reborn.replicated.epoch > 60);
+    assert.notEqual(readded.directory.identity?.incarnation, previousIncarnation);
+    assert.ok(readded.replicated.epoch > 60);
     const third = group.nodes.find((node) => node.id !== id && node.id !== leader.id) as RunningNode;
     await group.stop(third.id);
-    await register(reborn);
+    await register(readded);
   });
 
   test("a node whose catalog was rolled back by a power cut admits the new incarnation from its log, before applying it", async (t) => {
     const group = await ReplicationGroup.start(t, 3, { syncEveryEntries: 1 << 20 });
     const leader = await group.leader();
     const [back, returning] = group.nodes.filter(({ id }) => id !== leader.id).map(({ id }) => id) as [NodeId, NodeId];
-    const formerly = group.node(returning).directory.identity?.incarnation as Incarnation;
+    const previousIncarnation = group.node(returning).directory.identity?.incarnation as Incarnation;
     await group.stop(back);
     const catalog = join(group.folderOf(back), "catalog-1");
     cpSync(catalog, `${group.folderOf(back)}.saved`, { recursive: true });
@@ -290,7 +290,7 @@ describe("membership: a node id is reused", () => {
     await leave(leader, returning);
     await forgotten(group, leader, returning);
     await group.stop(returning);
-    const reborn = await group.addNode(leader, returning);
+    const readded = await group.addNode(leader, returning);
     await seated(group, group.node(back), returning, "voter");
     await group.stop(back);
     rmSync(catalog, { recursive: true });
@@ -298,15 +298,15 @@ describe("membership: a node id is reused", () => {
 
     group.disconnect(back);
     const { replicated } = await group.startNode(back);
-    assert.equal(replicated.members().find(({ id }) => id === returning)?.incarnation, formerly);
+    assert.equal(replicated.members().find(({ id }) => id === returning)?.incarnation, previousIncarnation);
     assert.ok(replicated.raft().configuration.voters.includes(returning), "the node is a voter according to the log");
     const directory = new MemberDirectory({
-      self: () => ({ ...reborn.directory.identity, nodeId: back }) as NodeIdentity,
+      self: () => ({ ...readded.directory.identity, nodeId: back }) as NodeIdentity,
       configured: [],
       members: () => replicated.membersByLog(replicated.roster()),
     });
-    assert.equal(directory.isMember(returning, formerly), false);
-    assert.equal(directory.isMember(returning, reborn.directory.identity?.incarnation as Incarnation), true);
+    assert.equal(directory.isMember(returning, previousIncarnation), false);
+    assert.equal(directory.isMember(returning, readded.directory.identity?.incarnation as Incarnation), true);
     group.reconnect(back);
     await group.caughtUp(leader.id);
     assert.equal(replicated.membersByLog(replicated.roster()), replicated.members());

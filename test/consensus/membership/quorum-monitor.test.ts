@@ -11,7 +11,7 @@ const ids = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 const [n1, n2, n3, n4, n5] = ids as [NodeId, NodeId, NodeId, NodeId, NodeId];
 
 /** The quorum monitor of n1. `lost` lists the nodes that lost acknowledged entries; a test can set the leader. */
-function watched(configuration: Partial<Configuration>, lost: readonly NodeId[]) {
+function buildMonitor(configuration: Partial<Configuration>, lost: readonly NodeId[]) {
   const clock = new ManualClock();
   const { logger, messages } = recordingLogger("error");
   const group = {
@@ -46,7 +46,7 @@ function watched(configuration: Partial<Configuration>, lost: readonly NodeId[])
 }
 
 test("Quorum monitor: if a majority lost acknowledged entries, it reports that no node can be elected and what to do", () => {
-  const { clock, said, health } = watched({}, [n1, n3]);
+  const { clock, said, health } = buildMonitor({}, [n1, n3]);
   clock.advance(5000);
   assert.equal(health.operatorAlert, undefined, "a leader may exist that this node has not seen yet");
   clock.advance(1000);
@@ -60,7 +60,7 @@ test("Quorum monitor: if a majority lost acknowledged entries, it reports that n
 });
 
 test("Quorum monitor: a node that all others refuse reports the reason until a leader is known", () => {
-  const { clock, said, group, health } = watched({}, []);
+  const { clock, said, group, health } = buildMonitor({}, []);
   group.refusal = "n2 did not prove to be it (is the cluster secret the same on both nodes?)";
   clock.advance(6000);
   assert.match(health.operatorAlert ?? "", /refuse this node: n2 .*is the cluster secret the same on both nodes/);
@@ -72,22 +72,22 @@ test("Quorum monitor: a node that all others refuse reports the reason until a l
 });
 
 test("Quorum monitor: a voter that was never seen may be intact, and learners do not count", () => {
-  const five = watched({ voters: ids }, [n2, n3]);
+  const five = buildMonitor({ voters: ids }, [n2, n3]);
   five.clock.advance(60_000);
   assert.equal(five.health.operatorAlert, undefined);
-  const learners = watched({ learners: [n4] }, [n2, n4]);
+  const learners = buildMonitor({ learners: [n4] }, [n2, n4]);
   learners.clock.advance(60_000);
   assert.equal(learners.health.operatorAlert, undefined);
 });
 
 test("Quorum monitor: in a joint configuration both majorities must be intact", () => {
-  const { clock, health } = watched({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
+  const { clock, health } = buildMonitor({ voters: [n1, n2, n3, n4, n5], outgoing: [n1, n2, n3] }, [n1, n2]);
   clock.advance(60_000);
   assert.match(health.operatorAlert ?? "", /n1, n2/);
 });
 
 test("Quorum monitor: the alert clears once a leader is known, however many nodes lost entries", () => {
-  const { clock, group, health } = watched({}, [n1, n2, n3]);
+  const { clock, group, health } = buildMonitor({}, [n1, n2, n3]);
   clock.advance(10_000);
   assert.ok(health.operatorAlert !== undefined);
   group.leader = n2;
@@ -96,7 +96,7 @@ test("Quorum monitor: the alert clears once a leader is known, however many node
 });
 
 test("Quorum monitor: a single node that lost acknowledged entries has no peer to recover them from", () => {
-  const { clock, health } = watched({ voters: [n1] }, [n1]);
+  const { clock, health } = buildMonitor({ voters: [n1] }, [n1]);
   clock.advance(10_000);
   assert.match(health.operatorAlert ?? "", /n1 lost log entries/);
 });

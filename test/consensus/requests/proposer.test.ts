@@ -17,9 +17,9 @@ function command(label = "a client"): Command {
   return { type: "register-client", clientId: newClientId(), secretHash: "0".repeat(64) as Sha256, label, at: 1 };
 }
 
-function propose(proposer: Proposer, order: ProposalRequest): Promise<Outcome> {
+function propose(proposer: Proposer, request: ProposalRequest): Promise<Outcome> {
   return new Promise((resolve, reject) =>
-    proposer.propose(order, (result) => (result instanceof Error ? reject(result) : resolve(result))),
+    proposer.propose(request, (result) => (result instanceof Error ? reject(result) : resolve(result))),
   );
 }
 

@@ -8,17 +8,17 @@ import { ManualClock } from "../../support/manual-clock.ts";
 
 function build() {
   const clock = new ManualClock();
-  const asked: number[] = [];
+  const requested: number[] = [];
   const state = { applied: logIndex(0) };
   const reads = new ReadBarrier({
     clock,
     timeoutMs: 1000,
     maxWaiting: 5,
     firstPosition: 70,
-    requestReadIndex: (position) => asked.push(position),
+    requestReadIndex: (position) => requested.push(position),
     applied: () => state.applied,
   });
-  return { clock, asked, reads, state };
+  return { clock, requested, reads, state };
 }
 
 /** Whether the promise has settled after one event loop tick. */
@@ -34,10 +34,10 @@ async function settled(promise: Promise<unknown>): Promise<boolean> {
 
 describe("read barrier", () => {
   test("reads in the same event loop tick share one position", async () => {
-    const { asked, reads } = build();
+    const { requested, reads } = build();
     const barriers = [reads.barrier(), reads.barrier(), reads.barrier()];
     await turn();
-    assert.deepEqual(asked, [70]);
+    assert.deepEqual(requested, [70]);
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
     await Promise.all(barriers);
   });
@@ -56,29 +56,29 @@ describe("read barrier", () => {
   });
 
   test("reads that arrive while a request is in flight share the next request, and ignore the earlier response", async () => {
-    const { asked, reads } = build();
+    const { requested, reads } = build();
     const early = reads.barrier();
     await turn();
     const late = [reads.barrier()];
     await turn();
     late.push(reads.barrier());
     await turn();
-    assert.deepEqual(asked, [70]);
+    assert.deepEqual(requested, [70]);
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
     await early;
     assert.equal(await settled(Promise.race(late)), false);
-    assert.deepEqual(asked, [70, 71]);
+    assert.deepEqual(requested, [70, 71]);
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
     await Promise.all(late);
   });
 
   test("a refused read is retried with a new position as soon as a leader is known", async () => {
-    const { asked, reads } = build();
+    const { requested, reads } = build();
     const barrier = reads.barrier();
     await turn();
     reads.refused([70]);
     reads.retry();
-    assert.deepEqual(asked, [70, 71]);
+    assert.deepEqual(requested, [70, 71]);
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
     assert.equal(await settled(barrier), false, "a response for a refused position is ignored");
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
@@ -86,12 +86,12 @@ describe("read barrier", () => {
   });
 
   test("a refused read is retried automatically after a delay", async () => {
-    const { asked, clock, reads } = build();
+    const { requested, clock, reads } = build();
     const barrier = reads.barrier();
     await turn();
     reads.refused([70]);
     clock.advance(60);
-    assert.deepEqual(asked, [70, 71]);
+    assert.deepEqual(requested, [70, 71]);
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
     await barrier;
   });
@@ -106,7 +106,7 @@ describe("read barrier", () => {
   });
 
   test("all refused reads are retried as one request, and each keeps its own deadline", async () => {
-    const { asked, clock, reads } = build();
+    const { requested, clock, reads } = build();
     const early = reads.barrier();
     await turn();
     clock.advance(500);
@@ -114,7 +114,7 @@ describe("read barrier", () => {
     await turn();
     reads.refused([70]);
     clock.advance(50);
-    assert.deepEqual(asked, [70, 71]);
+    assert.deepEqual(requested, [70, 71]);
     clock.advance(450);
     await assert.rejects(early, (error) => hasCode(error, "no-quorum"));
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
@@ -122,7 +122,7 @@ describe("read barrier", () => {
   });
 
   test("a request that gets no response delays later reads only until its own reads time out", async () => {
-    const { asked, clock, reads } = build();
+    const { requested, clock, reads } = build();
     const early = reads.barrier();
     await turn();
     clock.advance(500);
@@ -130,20 +130,20 @@ describe("read barrier", () => {
     clock.advance(500);
     await assert.rejects(early, (error) => hasCode(error, "no-quorum"));
     await turn();
-    assert.deepEqual(asked, [70, 71]);
+    assert.deepEqual(requested, [70, 71]);
     reads.confirmed([{ position: 71, readIndex: logIndex(0) }]);
     await late;
   });
 
   test("a refused read that has timed out is not retried", async () => {
-    const { asked, clock, reads } = build();
+    const { requested, clock, reads } = build();
     const barrier = reads.barrier();
     await turn();
     clock.advance(990);
     reads.refused([70]);
     clock.advance(100);
     await assert.rejects(barrier, (error) => hasCode(error, "no-quorum"));
-    assert.deepEqual(asked, [70]);
+    assert.deepEqual(requested, [70]);
   });
 
   test("a read whose deadline passes while applying lags behind fails and is removed", async () => {
@@ -173,20 +173,20 @@ describe("read barrier", () => {
   });
 
   test("stopping fails every waiting read, in any state, and every later read", async () => {
-    const { asked, reads } = build();
-    const ends = [reads.barrier()];
+    const { requested, reads } = build();
+    const barriers = [reads.barrier()];
     await turn();
     reads.confirmed([{ position: 70, readIndex: logIndex(5) }]);
-    ends.push(reads.barrier());
+    barriers.push(reads.barrier());
     await turn();
     reads.refused([71]);
-    ends.push(reads.barrier());
+    barriers.push(reads.barrier());
     await turn();
-    const rejected = ends.map((end) => assert.rejects(end, (error) => hasCode(error, "no-quorum")));
+    const rejected = barriers.map((end) => assert.rejects(end, (error) => hasCode(error, "no-quorum")));
     reads.stop();
     await Promise.all(rejected);
     await assert.rejects(reads.barrier(), (error) => hasCode(error, "no-quorum"));
     await turn();
-    assert.deepEqual([reads.waiting, asked], [0, [70, 71]]);
+    assert.deepEqual([reads.waiting, requested], [0, [70, 71]]);
   });
 });

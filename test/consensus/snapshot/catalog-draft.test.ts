@@ -117,11 +117,11 @@ test("Pulling a catalog: a node with an older catalog receives only the changes"
 test("Pulling a catalog: a node whose older catalog is unreadable receives all rows", async () => {
   const wanted = catalogOf(all);
   const { server } = serve(wanted);
-  const present: CatalogReader = {
+  const unreadable: CatalogReader = {
     get: () => undefined,
     range: () => Promise.reject(new DepositoError("storage-unreadable", "a bad sector")),
   };
-  const made = await pulled(new Map([[n2, (at) => server.chunk("n1" as NodeId, at)]]), present);
+  const made = await pulled(new Map([[n2, (at) => server.chunk("n1" as NodeId, at)]]), unreadable);
   assert.deepEqual(await rowsOf(made), await rowsOf(wanted));
 });
 

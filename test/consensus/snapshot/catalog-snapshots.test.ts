@@ -20,12 +20,12 @@ describe("replicated catalog: snapshots", () => {
     group.disconnect(behind.id);
     await registerMany(coordinator, 200);
     for (let count = 0; count < 40; count++) await register(coordinator);
-    const { replicated: former } = behind;
-    const before = former.applied;
-    const waiting = former.barrier();
+    const { replicated: previous } = behind;
+    const before = previous.applied;
+    const waiting = previous.barrier();
     waiting.catch(() => undefined);
     const switches: LogIndex[] = [];
-    group.onSwitch = () => void switches.push(former.applied);
+    group.onSwitch = () => void switches.push(previous.applied);
     group.reconnect(behind.id);
     await group.until("the node has caught up", () => behind.replicated.applied >= coordinator.replicated.applied);
     assert.deepEqual(switches, [before], "the old catalog was in use until the node stopped");
@@ -46,10 +46,10 @@ describe("replicated catalog: snapshots", () => {
   test("the snapshot comes from a follower, and stays usable while the leader's log grows", async (t) => {
     const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
-    const asked = new Set<NodeId>();
+    const requested = new Set<NodeId>();
     const shown = new Set<string>();
     group.onChunk = async (from, at) => {
-      asked.add(from);
+      requested.add(from);
       const { metrics } = group.node(from);
       const serving = metricValue(await metrics.metrics(), "deposito_snapshots_serving");
       const installing = metricValue(await behind.metrics.metrics(), "deposito_snapshot_installing");
@@ -58,7 +58,7 @@ describe("replicated catalog: snapshots", () => {
     };
     group.reconnect(behind.id);
     await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.deepEqual([...asked], [others(group, leader.id).find(({ id }) => id !== behind.id)?.id]);
+    assert.deepEqual([...requested], [others(group, leader.id).find(({ id }) => id !== behind.id)?.id]);
     assert.equal(await snapshotsInstalled(behind), 1);
     assert.deepEqual([...shown], ["first: 0 served, 1 installed", "next: 1 served, 1 installed"]);
   });
@@ -71,24 +71,24 @@ describe("replicated catalog: snapshots", () => {
       slowTimings,
     );
     const { leader, behind } = await leaveOneBehind(group, 400);
-    let begun = 0;
+    let started = 0;
     group.onChunk = async (_from, at) => {
-      if (at === undefined) begun += 1;
-      else if (begun === 1) await registerMany(leader, 200);
+      if (at === undefined) started += 1;
+      else if (started === 1) await registerMany(leader, 200);
     };
     group.reconnect(behind.id);
     await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.equal(begun, 2);
+    assert.equal(started, 2);
     await register(behind);
   });
 
   test("a leader change does not restart a transfer, because every node has retained its log for it", async (t) => {
     const group = await ReplicationGroup.start(t, 5, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 400);
-    let begun = 0;
+    let started = 0;
     group.onChunk = async (from, at) => {
-      if (at === undefined) begun += 1;
-      if (at === undefined || begun > 1 || group.node(from).replicated.raft().leader !== leader.id) return;
+      if (at === undefined) started += 1;
+      if (at === undefined || started > 1 || group.node(from).replicated.raft().leader !== leader.id) return;
       await registerMany(leader, 200);
       const next = group.nodes.find(({ id }) => ![from, leader.id, behind.id].includes(id));
       assert.ok(next);
@@ -97,7 +97,7 @@ describe("replicated catalog: snapshots", () => {
     };
     group.reconnect(behind.id);
     await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.deepEqual([begun, await snapshotsInstalled(behind)], [1, 1]);
+    assert.deepEqual([started, await snapshotsInstalled(behind)], [1, 1]);
   });
 
   test("without space for two catalogs the outdated one is discarded first, but only once a majority of others has its data", async (t) => {
@@ -105,14 +105,14 @@ describe("replicated catalog: snapshots", () => {
     const { leader, behind } = await leaveOneBehind(group, 40);
     const third = others(group, leader.id).find(({ id }) => id !== behind.id);
     assert.ok(third);
-    const [before, former] = [behind.replicated.applied, behind.replicated];
+    const [before, previous] = [behind.replicated.applied, behind.replicated];
     group.hasSpaceForSnapshot = () => false;
-    let begun = 0;
-    group.onChunk = (_from, at) => void (at === undefined && (begun += 1));
+    let started = 0;
+    group.onChunk = (_from, at) => void (at === undefined && (started += 1));
     await group.stop(third.id);
     group.reconnect(behind.id);
-    await group.until("the node has tried three times", () => begun >= 3);
-    assert.equal(behind.replicated, former, "it may hold the only other copy of the leader's data");
+    await group.until("the node has tried three times", () => started >= 3);
+    assert.equal(behind.replicated, previous, "it may hold the only other copy of the leader's data");
     assert.equal(readMeta(behind.replicated.catalog).applied.index, before);
     group.isAtConfiguredAddress = () => false;
     await group.startNode(third.id);
@@ -120,14 +120,14 @@ describe("replicated catalog: snapshots", () => {
       "the other nodes have caught up",
       () => group.node(third.id).replicated.applied >= leader.replicated.applied,
     );
-    const tried = begun;
+    const tried = started;
     let ended = 0;
     group.onSwitch = () => void (ended += 1);
-    await group.until("the node has tried again", () => begun >= tried + 2);
+    await group.until("the node has tried again", () => started >= tried + 2);
     assert.equal(ended, 0, "without a catalog it could not find its peers");
     group.isAtConfiguredAddress = () => true;
     await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.notEqual(behind.replicated, former);
+    assert.notEqual(behind.replicated, previous);
     await register(behind);
   });
 
@@ -135,14 +135,14 @@ describe("replicated catalog: snapshots", () => {
     const group = await ReplicationGroup.start(t, 3, short, slowTimings);
     const { leader, behind } = await leaveOneBehind(group, 40);
     const { fatal } = behind;
-    let asked = 0;
+    let requested = 0;
     group.hasSpaceForSnapshot = () => {
-      if (asked++ === 0) throw new DepositoError("storage-unreadable", "the room cannot be read now");
+      if (requested++ === 0) throw new DepositoError("storage-unreadable", "the room cannot be read now");
       return true;
     };
     group.reconnect(behind.id);
     await group.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
-    assert.deepEqual([asked, fatal], [2, []]);
+    assert.deepEqual([requested, fatal], [2, []]);
   });
 
   test("two lagging nodes both catch up under load", async (t) => {
@@ -200,13 +200,13 @@ describe("replicated catalog: snapshots", () => {
     assert.ok(behind && coordinator);
     group.disconnect(behind.id);
     for (let count = 0; count < 60; count++) await register(coordinator);
-    const asked = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<void>();
     group.onChunk = () => {
-      asked.resolve();
+      requested.resolve();
       return new Promise(() => undefined);
     };
     group.reconnect(behind.id);
-    await asked.promise;
+    await requested.promise;
     assert.equal(behind.replicated.isInstalling, true);
     assert.match(behind.replicated.readiness().reasons.join(), /being installed/);
     await group.stop(behind.id);

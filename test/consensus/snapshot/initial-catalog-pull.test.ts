@@ -17,21 +17,21 @@ import { commandEntries, commandEntry, foundingOf, member } from "../support/nod
 
 const [n2, n3] = ["n2", "n3"] as [NodeId, NodeId];
 
-/** Starts a pull on a node without a catalog. Each peer fails with its error in `answers`. */
-function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
+/** Starts a pull on a node without a catalog. Each peer fails with its error in `responses`. */
+function startPull(responses: Map<NodeId, DepositoError>, atLeast = 5) {
   const clock = new ManualClock();
   const { logger, messages } = recordingLogger(atLeast === 0 ? "info" : "error");
-  const asked: NodeId[] = [];
+  const requested: NodeId[] = [];
   const stop = new AbortController();
   const first = new InitialCatalogPull({
     self: member("n1"),
     peers: {
       snapshotChunk: (from) => {
-        asked.push(from);
-        return Promise.reject(answers.get(from) ?? new Error("not asked"));
+        requested.push(from);
+        return Promise.reject(responses.get(from) ?? new Error("not asked"));
       },
     },
-    sources: () => [...answers.keys()],
+    sources: () => [...responses.keys()],
     createInstaller: () => Promise.reject(new Error("nothing to write")),
     minIndex: () => logIndex(atLeast),
     clock,
@@ -44,14 +44,14 @@ function seeking(answers: Map<NodeId, DepositoError>, atLeast = 5) {
     stop.abort(new Error("enough"));
     await assert.rejects(pulled, /enough/);
   };
-  return { clock, said: messages, asked, first, ended };
+  return { clock, said: messages, requested, first, ended };
 }
 
 const turn = () => new Promise((resolve) => setImmediate(resolve));
 
 test("Initial catalog pull: the node waits while a peer may still have a catalog, and reports the peers' errors", async () => {
   const none = new DepositoError("no-catalog", "node n2 has none itself");
-  const { first, said, clock, ended } = seeking(
+  const { first, said, clock, ended } = startPull(
     new Map([
       [n2, none],
       [n3, new DepositoError("peer-unreachable", "node n3 does not answer")],
@@ -70,8 +70,8 @@ test("Initial catalog pull: the node waits while a peer may still have a catalog
 });
 
 test("Initial catalog pull: if no peer has a catalog, the node reports that and what to do", async () => {
-  const answers = new Map([n2, n3].map((id) => [id, new DepositoError("no-catalog", `node ${id} has none itself`)]));
-  const { first, said, asked, clock, ended } = seeking(answers);
+  const responses = new Map([n2, n3].map((id) => [id, new DepositoError("no-catalog", `node ${id} has none itself`)]));
+  const { first, said, requested, clock, ended } = startPull(responses);
   await turn();
   assert.deepEqual(said, []);
   clock.advance(5000);
@@ -83,8 +83,8 @@ test("Initial catalog pull: if no peer has a catalog, the node reports that and 
     await turn();
   }
   assert.equal(said.length, 1, "logged once a minute, although the retries continue");
-  assert.ok(asked.length > 5);
-  answers.set(n3, new DepositoError("peer-unreachable", "node n3 does not answer"));
+  assert.ok(requested.length > 5);
+  responses.set(n3, new DepositoError("peer-unreachable", "node n3 does not answer"));
   for (let round = 0; round < 4; round += 1) {
     clock.advance(5000);
     await turn();
@@ -95,27 +95,27 @@ test("Initial catalog pull: if no peer has a catalog, the node reports that and 
 
 test("Initial catalog pull: a node removed before its first catalog asks to be added; one that had a catalog keeps waiting", async () => {
   const nonMember = new DepositoError("not-a-member", "this incarnation of node n1 is not a member");
-  const answers = new Map([
+  const responses = new Map([
     [n2, nonMember],
     [n3, new DepositoError("peer-unreachable", "node n3 does not answer")],
   ]);
-  const blank = seeking(answers, 0);
+  const blank = startPull(responses, 0);
   await turn();
   assert.match(blank.first.reasons[0] ?? "", /^not in the cluster any more: add this node with POST .*"id":"n1"/);
   assert.ok(blank.said.some((line) => line.includes("add this node with POST")));
   await blank.ended();
-  const former = seeking(answers, 5);
+  const previousMember = startPull(responses, 5);
   await turn();
   assert.match(
-    former.first.reasons[0] ?? "",
+    previousMember.first.reasons[0] ?? "",
     /is waiting for one from a peer/,
     "a node that has taken part cannot simply be added again",
   );
-  await former.ended();
+  await previousMember.ended();
 });
 
 test("Initial catalog pull: a node without peers reports that there is no usable catalog", async () => {
-  const { first, said, ended } = seeking(new Map());
+  const { first, said, ended } = startPull(new Map());
   assert.match(first.reasons[0] ?? "", /no node of the cluster has a usable catalog/);
   assert.equal(said.length, 1);
   await ended();
@@ -170,7 +170,7 @@ test("Initial catalog pull: a source that only lags behind is not treated as dat
   const stop = new AbortController();
   const pulled = pullWith([...entries, commandEntry(10)], entries, stop);
   pulled.catch(() => undefined);
-  for (let turns = 0; turns < 20; turns += 1) await turn();
+  for (let ticks = 0; ticks < 20; ticks += 1) await turn();
   stop.abort(new Error("enough"));
   await assert.rejects(pulled, /enough/);
 });

@@ -25,24 +25,24 @@ const puller = "n4" as NodeId;
 const clients = 400; // about 120 KiB of rows: two chunks
 const limits = { chunkBytes: 80 << 10, pageRows: 64 };
 
-type Answer = (
+type ChunkInterceptor = (
   source: NodeId,
   at: SnapshotCursor | undefined,
-  honest: () => Promise<SnapshotChunk>,
+  realChunk: () => Promise<SnapshotChunk>,
 ) => Promise<SnapshotChunk>;
 
-/** Sets up a source with a catalog of two chunks and an empty receiver. `answer` intercepts each chunk request. */
-async function pulling(
+/** Sets up a source with a catalog of two chunks and an empty receiver. `intercept` intercepts each chunk request. */
+async function withPull(
   scope: TestContext,
-  answer: Answer,
-  check: (facts: {
+  intercept: ChunkInterceptor,
+  check: (fixture: {
     readonly pull: (options?: {
       readonly atLeast?: () => LogIndex;
       readonly signal?: AbortSignal;
       readonly self?: Pick<MemberInfo, "id" | "incarnation">;
       readonly clock?: Clock;
     }) => ReturnType<typeof pullSnapshot>;
-    readonly asked: string[];
+    readonly requests: string[];
     readonly transfers: readonly SnapshotTransfer[];
     readonly receiver: OpenedStores;
     readonly source: CatalogStore;
@@ -69,11 +69,11 @@ async function pulling(
         limits,
         onChunk: () => undefined,
       });
-      const asked: string[] = [];
+      const requests: string[] = [];
       const transfers: SnapshotTransfer[] = [];
       const awake = setInterval(() => undefined, 1000);
       await check({
-        asked,
+        requests,
         transfers,
         receiver,
         source: source.catalog,
@@ -88,8 +88,8 @@ async function pulling(
             self,
             peers: {
               snapshotChunk: (from, at) => {
-                asked.push(`${from} ${at === undefined ? "begin" : "on"}`);
-                return answer(from, at, () => server.chunk(puller, at));
+                requests.push(`${from} ${at === undefined ? "begin" : "on"}`);
+                return intercept(from, at, () => server.chunk(puller, at));
               },
             },
             sources: () => [n2, n3],
@@ -116,12 +116,12 @@ function unreachable(): DepositoError {
 
 describe("pulling a snapshot", () => {
   test("the chunks of one source reproduce its catalog, which is not visible until it is complete", async (t) => {
-    await pulling(
+    await withPull(
       t,
-      (_from, _at, honest) => honest(),
-      async ({ pull, asked, receiver, source }) => {
+      (_from, _at, realChunk) => realChunk(),
+      async ({ pull, requests, receiver, source }) => {
         const pulled = await pull({ atLeast: () => logIndex(clients + 1) });
-        assert.deepEqual(asked, ["n2 begin", "n2 on"]);
+        assert.deepEqual(requests, ["n2 begin", "n2 on"]);
         assert.equal(receiver.catalog && readMeta(receiver.catalog).applied.index, 1);
         const catalog = await pulled.complete();
         assert.deepEqual(readMeta(catalog), readMeta(source));
@@ -133,16 +133,16 @@ describe("pulling a snapshot", () => {
   });
 
   test("a source that does not list this incarnation of the node is skipped, because it may lag behind", async (t) => {
-    await pulling(
+    await withPull(
       t,
-      (_from, _at, honest) => honest(),
-      async ({ pull, asked, catalogs }) => {
+      (_from, _at, realChunk) => realChunk(),
+      async ({ pull, requests, catalogs }) => {
         const stop = new AbortController();
         const waiting = pull({ self: { id: n3, incarnation: newIncarnation() }, signal: stop.signal });
-        await until(() => asked.length > 2);
+        await until(() => requests.length > 2);
         stop.abort(new Error("enough"));
         await assert.rejects(waiting, /enough/);
-        assert.deepEqual(asked.slice(0, 3), ["n2 begin", "n3 begin", "n2 begin"]);
+        assert.deepEqual(requests.slice(0, 3), ["n2 begin", "n3 begin", "n2 begin"]);
         assert.deepEqual(catalogs(), ["catalog-1"]);
       },
     );
@@ -154,11 +154,11 @@ describe("pulling a snapshot", () => {
       if (isOf(row, levelKey)) return { ...row, value: encodeLevel(currentLevel + 1) };
       return isOf(row, membersKey) ? { ...row, value: Buffer.from("another form") } : row;
     };
-    await pulling(
+    await withPull(
       t,
-      async (from, _at, honest) => {
+      async (from, _at, realChunk) => {
         assert.equal(from, n2, "no other source should be queried");
-        const chunk = await honest();
+        const chunk = await realChunk();
         return { ...chunk, rows: chunk.rows.map(ofNextRelease) };
       },
       async ({ pull, catalogs }) => {
@@ -171,15 +171,15 @@ describe("pulling a snapshot", () => {
 
   test("an interrupted transfer resumes at the same position, with the same source", async (t) => {
     let breaks = 0;
-    await pulling(
+    await withPull(
       t,
-      async (_from, at, honest) => {
+      async (_from, at, realChunk) => {
         if (at !== undefined && breaks++ < 2) throw unreachable();
-        return honest();
+        return realChunk();
       },
-      async ({ pull, asked }) => {
+      async ({ pull, requests }) => {
         await (await pull()).cancel();
-        assert.deepEqual(asked, ["n2 begin", "n2 on", "n2 on", "n2 on"]);
+        assert.deepEqual(requests, ["n2 begin", "n2 on", "n2 on", "n2 on"]);
       },
     );
   });
@@ -187,33 +187,33 @@ describe("pulling a snapshot", () => {
   test("a source that is unreachable for a few seconds is waited for", async (t) => {
     const clock = new AutoAdvancingClock();
     let brokeMs: number | undefined;
-    await pulling(
+    await withPull(
       t,
-      async (_from, at, honest) => {
-        if (at === undefined) return honest();
+      async (_from, at, realChunk) => {
+        if (at === undefined) return realChunk();
         brokeMs ??= clock.monotonicMs();
         if (clock.monotonicMs() - brokeMs < 5000) throw unreachable();
-        return honest();
+        return realChunk();
       },
-      async ({ pull, asked }) => {
+      async ({ pull, requests }) => {
         await (await pull({ clock })).cancel();
-        assert.deepEqual([asked[0], ...new Set(asked.slice(1))], ["n2 begin", "n2 on"]);
+        assert.deepEqual([requests[0], ...new Set(requests.slice(1))], ["n2 begin", "n2 on"]);
       },
     );
   });
 
   test("if the required index grows during a transfer, a newer snapshot replaces the outdated one", async (t) => {
     let needed = logIndex(2);
-    await pulling(
+    await withPull(
       t,
-      async (from, at, honest) => {
-        const chunk = await honest();
+      async (from, at, realChunk) => {
+        const chunk = await realChunk();
         if (from === n2 && at !== undefined) needed = logIndex(clients + 1);
         return from === n2 ? { ...chunk, applied: logIndex(clients) } : chunk;
       },
-      async ({ pull, asked, transfers }) => {
+      async ({ pull, requests, transfers }) => {
         await (await pull({ atLeast: () => needed })).cancel();
-        assert.deepEqual(asked, ["n2 begin", "n2 on", "n3 begin", "n3 on", "n3 on"]);
+        assert.deepEqual(requests, ["n2 begin", "n2 on", "n3 begin", "n3 on", "n3 on"]);
         assert.deepEqual(
           transfers.map(({ result, sizeBytes }) => [result, sizeBytes > limits.chunkBytes]),
           [
@@ -226,15 +226,15 @@ describe("pulling a snapshot", () => {
   });
 
   test("a source that stays down is replaced by another, which continues the same partial catalog", async (t) => {
-    await pulling(
+    await withPull(
       t,
-      async (from, at, honest) => {
+      async (from, at, realChunk) => {
         if (from === n2 && at !== undefined) throw unreachable();
-        return honest();
+        return realChunk();
       },
-      async ({ pull, asked, catalogs }) => {
+      async ({ pull, requests, catalogs }) => {
         const pulled = await pull({ clock: new AutoAdvancingClock() });
-        assert.deepEqual(asked.slice(-3), ["n3 begin", "n3 on", "n3 on"]);
+        assert.deepEqual(requests.slice(-3), ["n3 begin", "n3 on", "n3 on"]);
         assert.equal(catalogs().length, 2, "the current one, and the pulled one");
         await pulled.cancel();
         assert.equal(catalogs().length, 1);
@@ -244,17 +244,17 @@ describe("pulling a snapshot", () => {
 
   test("nothing is created on disk while no source responds", async (t) => {
     let failures = 0;
-    await pulling(
+    await withPull(
       t,
-      async (_from, _at, honest) => {
+      async (_from, _at, realChunk) => {
         if (failures++ < 3) throw unreachable();
-        return honest();
+        return realChunk();
       },
-      async ({ pull, asked, receiver }) => {
-        const begun = t.mock.method(receiver, "installCatalog");
+      async ({ pull, requests, receiver }) => {
+        const installCatalog = t.mock.method(receiver, "installCatalog");
         await (await pull()).cancel();
         assert.deepEqual(
-          [asked.slice(0, 4), begun.mock.callCount()],
+          [requests.slice(0, 4), installCatalog.mock.callCount()],
           [["n2 begin", "n3 begin", "n2 begin", "n3 begin"], 1],
         );
       },
@@ -281,12 +281,12 @@ describe("pulling a snapshot", () => {
   ];
   for (const [what, change] of wrong)
     test(`a bad snapshot is refused and pulled from another source: ${what}`, async (t) => {
-      await pulling(
+      await withPull(
         t,
-        async (from, _at, honest) => (from === n2 ? change(await honest()) : honest()),
-        async ({ pull, asked, source }) => {
+        async (from, _at, realChunk) => (from === n2 ? change(await realChunk()) : realChunk()),
+        async ({ pull, requests, source }) => {
           const pulled = await pull();
-          assert.ok(asked.includes("n3 begin"));
+          assert.ok(requests.includes("n3 begin"));
           assert.deepEqual(readMeta(await pulled.complete()), readMeta(source));
         },
       );
@@ -294,15 +294,15 @@ describe("pulling a snapshot", () => {
 
   test("a snapshot older than the required index is refused at its first chunk", async (t) => {
     const stop = new AbortController();
-    await pulling(
+    await withPull(
       t,
-      async (from, at, honest) => {
+      async (from, at, realChunk) => {
         if (from === n3 && at === undefined) stop.abort(new Error("enough"));
-        return honest();
+        return realChunk();
       },
-      async ({ pull, asked, catalogs }) => {
+      async ({ pull, requests, catalogs }) => {
         await assert.rejects(pull({ atLeast: () => logIndex(clients + 2), signal: stop.signal }), /enough/);
-        assert.deepEqual(asked, ["n2 begin", "n3 begin"]);
+        assert.deepEqual(requests, ["n2 begin", "n3 begin"]);
         assert.equal(catalogs().length, 1);
       },
     );
@@ -310,10 +310,10 @@ describe("pulling a snapshot", () => {
 
   test("an abort stops the pull immediately, even if the source never responds, and leaves nothing on disk", async (t) => {
     const stop = new AbortController();
-    await pulling(
+    await withPull(
       t,
-      async (_from, at, honest) => {
-        if (at === undefined) return honest();
+      async (_from, at, realChunk) => {
+        if (at === undefined) return realChunk();
         setImmediate(() => stop.abort(new DepositoError("no-quorum", "stopping")));
         return new Promise<never>(() => undefined);
       },
@@ -325,25 +325,25 @@ describe("pulling a snapshot", () => {
   });
 
   test("a failed write to the local disk is not retried", async (t) => {
-    await pulling(
+    await withPull(
       t,
-      (_from, _at, honest) => honest(),
-      async ({ pull, receiver, asked }) => {
+      (_from, _at, realChunk) => realChunk(),
+      async ({ pull, receiver, requests }) => {
         t.mock.method(receiver, "installCatalog", async () => ({
           write: () => Promise.reject(new DepositoError("storage-failed", "no space left")),
           complete: () => Promise.reject(new Error("not reached")),
           cancel: async () => undefined,
         }));
         await assert.rejects(pull(), (error) => hasCode(error, "storage-failed"));
-        assert.deepEqual(asked, ["n2 begin"]);
+        assert.deepEqual(requests, ["n2 begin"]);
       },
     );
   });
 
   test("a client registered on the source exists in the pulled catalog", async (t) => {
-    await pulling(
+    await withPull(
       t,
-      (_from, _at, honest) => honest(),
+      (_from, _at, realChunk) => realChunk(),
       async ({ pull, source }) => {
         const clientId = newClientId();
         const entry = commandEntry(clients + 2, registerClient(clientId));

@@ -64,7 +64,7 @@ async function deposit(target: BlobHolder, { info, bytes }: TestBlob) {
   return await sink.commit(info);
 }
 
-async function* cut(bytes: Buffer, chunkBytes = 64_000): AsyncGenerator<Uint8Array> {
+async function* chunksOf(bytes: Buffer, chunkBytes = 64_000): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
 }
 
@@ -92,9 +92,9 @@ describe("Local holder: sinks", () => {
     await wrong.write([blob.bytes]);
     await rejectsWith("digest-mismatch", wrong.commit({ ...blob.info, sha256: "0".repeat(64) as Sha256 }));
     await wrong.abort();
-    const given = await holder().openSink(blob.info.blobId, undefined);
-    await Promise.all([given.write([blob.bytes]), given.abort()]);
-    await given.abort();
+    const aborted = await holder().openSink(blob.info.blobId, undefined);
+    await Promise.all([aborted.write([blob.bytes]), aborted.abort()]);
+    await aborted.abort();
     await rejectsWith("blob-not-found", harness.store.open(blob.info.blobId));
     assert.equal(await harness.stagesOnDisk(), 0);
   });
@@ -156,7 +156,7 @@ describe("Local holder: small blobs", () => {
   test("writes are refused while too many bytes are queued for the disk, and accepted again afterwards", async () => {
     const gate = Promise.withResolvers<void>();
     const target = holder({
-      blobs: watched({ store: (group) => gate.promise.then(() => group.map(() => ({ failed: "digest-mismatch" }))) }),
+      blobs: storeWith({ store: (batch) => gate.promise.then(() => batch.map(() => ({ failed: "digest-mismatch" }))) }),
     });
     const large = blobOf(40 * MiB);
     const waiting = target.storeSmall([large]);
@@ -187,42 +187,42 @@ describe("Local holder: pulling", () => {
 
   /** A holder whose peer serves one blob, and the ranges requested from that peer. */
   function serving(blob: TestBlob) {
-    const asked: { start: number; end: number }[] = [];
+    const requested: { start: number; end: number }[] = [];
     const peers = peersThatServe(async (from, blobId, range) => {
       assert.deepEqual([from, blobId], [peer, blob.info.blobId]);
-      asked.push(range);
-      return cut(blob.bytes);
+      requested.push(range);
+      return chunksOf(blob.bytes);
     });
-    return { asked, target: holder({ peers }) };
+    return { requested, target: holder({ peers }) };
   }
 
   test("a blob is copied in full, and concurrent pulls of it share one transfer", async () => {
     const blob = blobOf(largeBytes);
-    const { asked, target } = serving(blob);
+    const { requested, target } = serving(blob);
     const [first, second] = await Promise.all([target.pull(peer, blob.info), target.pull(peer, blob.info)]);
     assert.equal(first, second);
-    assert.deepEqual(asked, [{ start: 0, end: largeBytes }]);
+    assert.deepEqual(requested, [{ start: 0, end: largeBytes }]);
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   test("small blobs are pulled in one batch, which also replaces a damaged local copy", async () => {
     const blobs = [0, 1, 1000, 256 * 1024, 2 * 1024 * 1024].map(blobOf);
-    const asked: number[] = [];
+    const requested: number[] = [];
     const peers = peersThatServe(
       () => assert.fail("unexpected read of a single blob"),
       async function* (_from, wanted) {
-        asked.push(wanted.length);
+        requested.push(wanted.length);
         for (const { blobId } of wanted) {
           yield { bytes: blobs.find(({ info }) => info.blobId === blobId)?.bytes ?? Buffer.alloc(0) };
         }
       },
     );
     const target = holder({ peers });
-    const whole = blobOf(500);
-    const [staged, damaged] = [await deposit(target, whole), await deposit(target, blobs[2] as TestBlob)];
+    const intact = blobOf(500);
+    const [staged, damaged] = [await deposit(target, intact), await deposit(target, blobs[2] as TestBlob)];
     await harness.damage((blobs[2] as TestBlob).info.blobId, "bytes");
-    const all = await Promise.all([...blobs, whole].map(({ info }) => target.pull(peer, info)));
-    assert.deepEqual(asked, [5]);
+    const all = await Promise.all([...blobs, intact].map(({ info }) => target.pull(peer, info)));
+    assert.deepEqual(requested, [5]);
     assert.equal(all[5], staged);
     assert.ok((all[2] ?? 0) > damaged);
     for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
@@ -230,33 +230,33 @@ describe("Local holder: pulling", () => {
 
   test("a blob that is already stored is not copied again", async () => {
     const blob = blobOf(largeBytes);
-    const { asked, target } = serving(blob);
+    const { requested, target } = serving(blob);
     const staged = await deposit(target, blob);
     assert.equal(await target.pull(peer, blob.info), staged);
-    assert.deepEqual(asked, []);
+    assert.deepEqual(requested, []);
   });
 
   test("a stored blob behind the collection fence is copied again under a higher staged number", async () => {
     const blob = blobOf(largeBytes);
     const staged = await deposit(holder(), blob);
-    const peers = peersThatServe(async () => cut(blob.bytes));
+    const peers = peersThatServe(async () => chunksOf(blob.bytes));
     const fenced = holder({ peers, collectionFence: () => staged });
-    const anew = await fenced.pull(peer, blob.info);
-    assert.ok(anew > staged);
+    const restaged = await fenced.pull(peer, blob.info);
+    assert.ok(restaged > staged);
     assert.equal((await fenced.collect([blob.info.blobId], staged)).files, 0);
-    assert.equal(await fenced.pull(peer, blob.info), anew);
+    assert.equal(await fenced.pull(peer, blob.info), restaged);
   });
 
   test("a pull of a blob that another request is storing resolves only once the blob is durable", async () => {
     const blob = blobOf(largeBytes); // a file of its own: a blob in a segment is not visible until it is synced
     const { target } = serving(blob);
     const renamed = Promise.withResolvers<void>();
-    const mayEnd = Promise.withResolvers<void>();
+    const mayFinish = Promise.withResolvers<void>();
     const ended: string[] = [];
     disk.before = async ({ operation, path }) => {
       if (operation !== "sync-directory" || !path.endsWith(blob.info.blobId.slice(0, 2))) return;
       renamed.resolve();
-      await mayEnd.promise;
+      await mayFinish.promise;
       ended.push("synced");
     };
     const storing = target.storeSmall([blob]);
@@ -264,14 +264,14 @@ describe("Local holder: pulling", () => {
     const pulling = target.pull(peer, blob.info).then(() => ended.push("pulled"));
     await readBack(harness.store, blob.info.blobId); // already readable
     await readBack(harness.store, blob.info.blobId);
-    mayEnd.resolve();
+    mayFinish.resolve();
     await Promise.all([storing, pulling]);
     assert.deepEqual(ended, ["synced", "pulled"]);
   });
 
   test("a blob that is deleted while a pull checks the local copy is copied from the peer", async () => {
     const blob = blobOf(largeBytes);
-    const { asked, target } = serving(blob);
+    const { requested, target } = serving(blob);
     await deposit(target, blob);
     const [opened, deleted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     disk.before = async ({ operation, path }) => {
@@ -284,18 +284,18 @@ describe("Local holder: pulling", () => {
     await target.discard([blob.info.blobId]);
     deleted.resolve();
     await pulling;
-    assert.equal(asked.length, 1);
+    assert.equal(requested.length, 1);
     assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
   });
 
   for (const where of ["header", "bytes", "table"] as const)
     test(`a pull replaces a local replica with damage in its ${where}`, async () => {
       const blob = blobOf(largeBytes);
-      const { asked, target } = serving(blob);
+      const { requested, target } = serving(blob);
       const damaged = await deposit(target, blob);
       await harness.damage(blob.info.blobId, where);
       assert.ok((await target.pull(peer, blob.info)) > damaged);
-      assert.equal(asked.length, 1);
+      assert.equal(requested.length, 1);
       assert.ok((await readBack(harness.store, blob.info.blobId)).equals(blob.bytes));
     });
 
@@ -367,8 +367,8 @@ describe("Local holder: pulling", () => {
   test("corrupt bytes, a broken connection or a refusal store nothing, and the next pull starts over", async () => {
     const blob = blobOf(largeBytes);
     const failures: (() => AsyncIterable<Uint8Array>)[] = [
-      () => cut(Buffer.alloc(largeBytes)),
-      () => cut(blob.bytes.subarray(0, 1000)),
+      () => chunksOf(Buffer.alloc(largeBytes)),
+      () => chunksOf(blob.bytes.subarray(0, 1000)),
       async function* () {
         yield blob.bytes.subarray(0, 100_000);
         throw new DepositoError("peer-unreachable", "broken in the middle");
@@ -378,7 +378,7 @@ describe("Local holder: pulling", () => {
       },
     ];
     let at = 0;
-    const target = holder({ peers: peersThatServe(async () => failures[at++]?.() ?? cut(blob.bytes)) });
+    const target = holder({ peers: peersThatServe(async () => failures[at++]?.() ?? chunksOf(blob.bytes)) });
     for (const code of ["digest-mismatch", "size-mismatch", "peer-unreachable"] as const)
       await rejectsWith(code, target.pull(peer, blob.info));
     assert.equal(await harness.stagesOnDisk(), 0);
@@ -389,16 +389,16 @@ describe("Local holder: pulling", () => {
 
   test("closing the holder aborts a pull in flight", async () => {
     const blob = blobOf(largeBytes);
-    const asked = Promise.withResolvers<void>();
+    const requested = Promise.withResolvers<void>();
     const peers = peersThatServe((_from, _blobId, _range, signal) => {
-      asked.resolve();
+      requested.resolve();
       return new Promise((_, reject) =>
         signal.addEventListener("abort", () => reject(new DepositoError("peer-unreachable", "aborted"))),
       );
     });
     const target = holder({ peers });
     const pulled = rejectsWith("peer-unreachable", target.pull(peer, blob.info));
-    await asked.promise;
+    await requested.promise;
     await target.close();
     await pulled;
     assert.equal(await harness.stagesOnDisk(), 0);
@@ -406,7 +406,7 @@ describe("Local holder: pulling", () => {
 });
 
 /** The store under test, with some methods overridden. */
-function watched(calls: Partial<BlobStore>): BlobStore {
+function storeWith(calls: Partial<BlobStore>): BlobStore {
   const { store } = harness;
   return {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),

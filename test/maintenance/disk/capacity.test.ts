@@ -63,25 +63,25 @@ test("Capacity: the disk, the coordinator and the leader agree on whether a node
     [{ sizeBytes: 50, freeBytes: 1100, missingBytes: 50 }, true],
     [{ sizeBytes: 50, freeBytes: 1100, missingBytes: 51 }, false],
   ];
-  for (const [one, expected] of cases)
-    assert.deepEqual(verdicts(one), [expected, expected, expected], JSON.stringify(one));
+  for (const [testCase, expected] of cases)
+    assert.deepEqual(verdicts(testCase), [expected, expected, expected], JSON.stringify(testCase));
 });
 
 test("Capacity: if two deposits do not both fit on a peer, the second is refused while the first is still in flight", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   cluster.freeBytes.set(cluster.node(1).id, minFreeBytes + 1_000_000);
   const bytes = someBytes(600_000);
-  const [begun, over] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [started, mayFinish] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   async function* slowly() {
     yield bytes.subarray(0, 100_000);
-    begun.resolve();
-    await over.promise;
+    started.resolve();
+    await mayFinish.promise;
     yield bytes.subarray(100_000);
   }
   const first = cluster.deposit(0, "first", bytes, { replicas: 2, body: slowly() });
-  await begun.promise;
+  await started.promise;
   const second = cluster.deposit(0, "second", bytes, { replicas: 2 });
   await assert.rejects(second, { code: "not-enough-space" });
-  over.resolve();
+  mayFinish.resolve();
   assert.equal((await first).outcome, "created");
 });

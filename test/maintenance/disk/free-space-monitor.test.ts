@@ -13,7 +13,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** A clock whose timers the test fires manually. */
-function handClock() {
+function manualTimers() {
   const timers = new Set<() => void>();
   const scheduled: PromiseWithResolvers<void>[] = [];
   const clock: Clock = {
@@ -47,7 +47,7 @@ const quiet = {
 };
 
 test("Free space: is measured before open resolves and at each tick, but not after close", async () => {
-  const { clock, timers, fire } = handClock();
+  const { clock, timers, fire } = manualTimers();
   const measured: number[] = [];
   const onMeasured = (bytes: number) => measured.push(bytes);
   const space = await FreeSpaceMonitor.open({ ...quiet, folders: { data: tmpdir() }, clock, onMeasured });
@@ -61,14 +61,14 @@ test("Free space: is measured before open resolves and at each tick, but not aft
 });
 
 test("Free space: the first measurement must succeed", async () => {
-  const { clock } = handClock();
+  const { clock } = manualTimers();
   const onMeasured = () => assert.fail("nothing was measured");
   const nowhere = { ...quiet, folders: { data: tmpdir(), blobs: "/nowhere/at/all" }, clock, onMeasured };
   await assert.rejects(FreeSpaceMonitor.open(nowhere));
 });
 
 test("Free space: with folders on separate file systems, the fullest one counts", async () => {
-  const { clock, fire } = handClock();
+  const { clock, fire } = manualTimers();
   const free = new Map([
     ["/data", 900],
     ["/data/blobs", 700],
@@ -86,15 +86,15 @@ test("Free space: with folders on separate file systems, the fullest one counts"
 });
 
 test("Free space: each folder has metrics, and logs one warning before its disk is full", async () => {
-  const { clock, fire } = handClock();
+  const { clock, fire } = manualTimers();
   const warned: { readonly path?: string }[] = [];
-  const logger = { ...silentLogger, warn: (about: { readonly path?: string }) => void warned.push(about) } as Logger;
+  const logger = { ...silentLogger, warn: (fields: { readonly path?: string }) => void warned.push(fields) } as Logger;
   const metrics = createMetrics();
   let freeBytes = 500;
   const disk = { space: async () => ({ freeBytes, totalBytes: 1000 }) };
-  const about = { folders: { data: "/data", blobs: "/data/blobs" }, disk, clock, logger, metrics };
+  const fields = { folders: { data: "/data", blobs: "/data/blobs" }, disk, clock, logger, metrics };
   const space = await FreeSpaceMonitor.open({
-    ...about,
+    ...fields,
     minFreeBytes: 100,
     usedBytes: () => 400,
     onMeasured: () => {},

@@ -22,9 +22,9 @@ function pullsOf(blobs: readonly TestBlob[], changes: Partial<PullBatcherOptions
       read.push([from, wanted.length]);
       for (const { blobId } of wanted) yield readOf(reading.get(blobId));
     },
-    store: async (group) => {
-      stored.push(group.length);
-      return group.map(({ info }, at) => ({ ...info, staged: staged(at + 1) }));
+    store: async (batch) => {
+      stored.push(batch.length);
+      return batch.map(({ info }, at) => ({ ...info, staged: staged(at + 1) }));
     },
     ...changes,
   });
@@ -47,10 +47,10 @@ test("Small pulls: concurrent pulls are read with one call per source, and store
 test("Small pulls: while two calls to a source are in flight, further pulls are batched, up to a few MiB", async () => {
   const blobs = Array.from({ length: 60 }, () => blobOf(200_000));
   const gate = Promise.withResolvers<void>();
-  const begun: number[] = [];
+  const batchSizes: number[] = [];
   const { pulls } = pullsOf(blobs, {
     read: async function* (_from, wanted) {
-      begun.push(wanted.length);
+      batchSizes.push(wanted.length);
       await gate.promise;
       for (const _ of wanted) yield { bytes: Buffer.alloc(200_000) };
     },
@@ -60,10 +60,10 @@ test("Small pulls: while two calls to a source are in flight, further pulls are 
     all.push(pulls.pull(source, info));
     await new Promise((resolve) => setImmediate(resolve));
   }
-  assert.deepEqual(begun, [1, 1]);
+  assert.deepEqual(batchSizes, [1, 1]);
   gate.resolve();
   await Promise.all(all);
-  assert.deepEqual(begun, [1, 1, 20, 20, 18]);
+  assert.deepEqual(batchSizes, [1, 1, 20, 20, 18]);
 });
 
 test("Small pulls: a blob that is missing, damaged or has a wrong digest does not fail the rest of its batch", async () => {
@@ -74,47 +74,47 @@ test("Small pulls: a blob that is missing, damaged or has a wrong digest does no
       yield { failed: "blob-damaged" };
       for (const { sizeBytes } of wanted.slice(1)) yield { bytes: Buffer.alloc(sizeBytes) };
     },
-    store: async (group) => {
-      stored.push(group.length);
-      return group.map(({ info }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...info, staged: staged(7) }));
+    store: async (batch) => {
+      stored.push(batch.length);
+      return batch.map(({ info }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...info, staged: staged(7) }));
     },
   });
-  const [gone, damaged, wrong, whole] = blobs.map(({ info }) => pulls.pull(source, info));
+  const [gone, damaged, wrong, intact] = blobs.map(({ info }) => pulls.pull(source, info));
   await Promise.all([
     rejectsWith("blob-not-found", gone as Promise<Staged>),
     rejectsWith("blob-damaged", damaged as Promise<Staged>),
     rejectsWith("digest-mismatch", wrong as Promise<Staged>),
   ]);
-  assert.equal(await whole, 7);
+  assert.equal(await intact, 7);
   assert.deepEqual(stored, [2]);
 });
 
 test("Small pulls: a blob that is already stored is not requested, and a failed local lookup fails only that pull", async () => {
   const [here, unknown, missing] = [10, 20, 30].map((size) => blobOf(size)) as [TestBlob, TestBlob, TestBlob];
-  const asked: BlobId[] = [];
+  const requested: BlobId[] = [];
   const { pulls } = pullsOf([], {
     findLocal: async ({ blobId }) => {
       if (blobId === unknown.info.blobId) throw new DepositoError("internal-error", "too many open files");
       return blobId === here.info.blobId ? staged(9) : undefined;
     },
     read: async function* (_from, wanted) {
-      asked.push(...wanted.map(({ blobId }) => blobId));
+      requested.push(...wanted.map(({ blobId }) => blobId));
       for (const { sizeBytes } of wanted) yield { bytes: Buffer.alloc(sizeBytes) };
     },
   });
   const all = [here, unknown, missing].map(({ info }) => pulls.pull(source, info));
   await rejectsWith("internal-error", all[1] as Promise<Staged>);
   assert.deepEqual([await all[0], await all[2]], [9, 1]);
-  assert.deepEqual(asked, [missing.info.blobId]);
+  assert.deepEqual(requested, [missing.info.blobId]);
 });
 
 test("Small pulls: if a batch does not fit on the disk, each blob that fits is still stored", async () => {
   const blobs = [10, 2000, 30].map((size) => blobOf(size));
   const { pulls } = pullsOf(blobs, {
-    store: async (group) => {
-      const sizeBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0);
+    store: async (batch) => {
+      const sizeBytes = batch.reduce((sum, { bytes }) => sum + bytes.length, 0);
       if (sizeBytes > 1000) throw new DepositoError("not-enough-space", "the disk is almost full");
-      return group.map(({ info }) => ({ ...info, staged: staged(1) }));
+      return batch.map(({ info }) => ({ ...info, staged: staged(1) }));
     },
   });
   const [first, large, last] = blobs.map(({ info }) => pulls.pull(source, info));
@@ -134,11 +134,11 @@ test("Small pulls: if a source fails mid-batch, received blobs are stored, and t
   });
   const all: Promise<string>[] = [];
   for (const [at, { info }] of blobs.entries()) {
-    const told = pulls.pull(source, info).then(
+    const result = pulls.pull(source, info).then(
       () => "here",
       (error: DepositoError) => error.code,
     );
-    all.push(told);
+    all.push(result);
     if (at >= 3) await new Promise((resolve) => setImmediate(resolve));
   }
   gate.resolve();

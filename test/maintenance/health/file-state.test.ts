@@ -26,7 +26,15 @@ interface Situation {
   readonly members?: number;
 }
 
-function judged({ wanted, holders, away = [], silent = [], givenUp = [], full = [], members = 4 }: Situation): string {
+function stateAndRemedy({
+  wanted,
+  holders,
+  away = [],
+  silent = [],
+  givenUp = [],
+  full = [],
+  members = 4,
+}: Situation): string {
   const nodes: ClusterView = {
     members: ids.slice(0, members).map((id) => memberOf(id, { away: away.includes(id), isLost: givenUp.includes(id) })),
     gossipOf: (node): ReturnType<Gossip["of"]> => ({
@@ -50,8 +58,8 @@ function holderOf(text: string): Holder {
 
 function memberOf(id: NodeId, { away, isLost }: { readonly away: boolean; readonly isLost: boolean }): MemberRecord {
   const address = { host: "127.0.0.1", port: 1 };
-  const facts = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
-  return { ...facts, state: isLost ? "lost" : "member", away, life: 1 as never, collectionFence: staged(0) };
+  const info = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
+  return { ...info, state: isLost ? "lost" : "member", away, life: 1 as never, collectionFence: staged(0) };
 }
 
 const situations: readonly (readonly [string, Situation, string])[] = [
@@ -84,7 +92,7 @@ const situations: readonly (readonly [string, Situation, string])[] = [
 ];
 
 for (const [what, situation, expected] of situations)
-  test(`File state: ${what}: ${expected}`, () => assert.equal(judged(situation), expected));
+  test(`File state: ${what}: ${expected}`, () => assert.equal(stateAndRemedy(situation), expected));
 
 test("File state: a replica on a node that has been down since before this process started is not reported as safe", () => {
   const clock = new ManualClock();

@@ -14,7 +14,7 @@ const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 
 /** A cluster of four nodes, and the risk counter of n1. */
-async function surveyed() {
+async function setUp() {
   const log = new InProcessLog(foundingOf(...all));
   const replication = new InProcessReplication(n1, log);
   const files = await FakeFiles.open({ id: n1, replicated: replication });
@@ -54,14 +54,14 @@ async function surveyed() {
     /** Reads the counter, waits for the scan that this may start, and reads it again. */
     counted: async () => {
       survey.read();
-      for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
+      for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
       return survey.read();
     },
   };
 }
 
 test("Risk: each file is counted once, across several pages", async () => {
-  const { files, note, counted, pages } = await surveyed();
+  const { files, note, counted, pages } = await setUp();
   for (let file = 0; file < 400; file++) await files.deposit(`f${file}`, file % 2 === 0 ? [n1, n2] : [n2, n3], 2);
   await note(n2, true);
   await note(n3, true);
@@ -70,7 +70,7 @@ test("Risk: each file is counted once, across several pages", async () => {
 });
 
 test("Risk: a file whose holders are all reachable is not counted, and one that was already short is counted once", async () => {
-  const { files, note, counted } = await surveyed();
+  const { files, note, counted } = await setUp();
   await files.deposit("short before", [n1, n2], 3);
   await files.deposit("whole", [n1, n3], 2);
   await files.deposit("single", [n2], 1);
@@ -79,7 +79,7 @@ test("Risk: a file whose holders are all reachable is not counted, and one that 
 });
 
 test("Risk: changes after the scan show at once, without reading any file", async () => {
-  const { files, replication, note, counted, survey, pages } = await surveyed();
+  const { files, replication, note, counted, survey, pages } = await setUp();
   await files.deposit("f", [n2], 2);
   await files.deposit("g", [n1, n2, n3], 3);
   await note(n2, true);
@@ -96,28 +96,28 @@ test("Risk: changes after the scan show at once, without reading any file", asyn
 });
 
 test("Risk: a file that is created, replaced or deleted during the scan is counted at most once", async () => {
-  const { files, replication, note, counted, meanwhile } = await surveyed();
+  const { files, replication, note, counted, meanwhile } = await setUp();
   for (let file = 0; file < 500; file++) await files.deposit(`f${file}`, [n1, n2], 2);
   await note(n2, true);
-  let turn = 0;
+  let tick = 0;
   const remove = (file: string) => {
     const { clientId, name } = files.record(file);
     const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
     return replication.propose({ type: "remove", clientId, name, preconditions, at: 1 });
   };
   meanwhile(async () => {
-    turn += 1;
-    await remove(`f${turn * 100}`);
-    await remove(`f${turn}`);
-    await files.deposit(`f${turn}`, [n1, n3], 2);
-    await files.deposit(`new ${turn}`, [n1, n2], 2);
+    tick += 1;
+    await remove(`f${tick * 100}`);
+    await remove(`f${tick}`);
+    await files.deposit(`f${tick}`, [n1, n3], 2);
+    await files.deposit(`new ${tick}`, [n1, n2], 2);
   });
   const { short } = await counted();
-  assert.deepEqual([turn, short], [4, 500 - turn]);
+  assert.deepEqual([tick, short], [4, 500 - tick]);
 });
 
 test("Risk: the counts drop to zero without a new scan once an absent node's replicas are rebuilt", async () => {
-  const { files, log, replication, note, counted, survey, pages } = await surveyed();
+  const { files, log, replication, note, counted, survey, pages } = await setUp();
   await files.deposit("f", [n1, n2], 2);
   await note(n2, true);
   assert.equal((await counted()).short, 1);
@@ -127,7 +127,7 @@ test("Risk: the counts drop to zero without a new scan once an absent node's rep
     type: "reassign-replicas",
     files: [{ clientId, name, blobId: blob.blobId, ranking: [n3, n4] }],
   });
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(files.holders("f"), "n1 n3");
   assert.deepEqual(survey.read(), { short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
   assert.equal(pages(), 1);

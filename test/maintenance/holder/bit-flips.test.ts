@@ -41,23 +41,23 @@ test(`Bit flips: ${flips} flips, half hit by readers and half by the scrub, are 
   }
   // Damage two replicas of each file, one at a time: the second only after the first is repaired.
   for (const round of [0, 1]) {
-    const struck = files.slice(0, Math.floor((flips + round) / 2)).map((file, at) => ({
+    const damaged = files.slice(0, Math.floor((flips + round) / 2)).map((file, at) => ({
       ...file,
       at: (at + round + Math.floor(random() * 2)) % 3,
       isRead: random() < 0.5,
     }));
-    for (const { blobId, at } of struck) {
-      const place = await locateBlob(cluster.node(at).dataDir, blobId);
-      flipReplicaByte(place, Math.floor(random() * place.lengthBytes), 1 << Math.floor(random() * 8));
+    for (const { blobId, at } of damaged) {
+      const location = await locateBlob(cluster.node(at).dataDir, blobId);
+      flipReplicaByte(location, Math.floor(random() * location.lengthBytes), 1 << Math.floor(random() * 8));
     }
     const before = await total(cluster, "deposito_replicas_replaced_total");
-    for (const { name, bytes, at } of struck.filter(({ isRead }) => isRead))
+    for (const { name, bytes, at } of damaged.filter(({ isRead }) => isRead))
       assert.ok(
         (await cluster.retrieve(at, name)).equals(bytes),
         `${name} through a coordinator with a damaged replica`,
       );
     await scrubbed(cluster, async () => {
-      return (await total(cluster, "deposito_replicas_replaced_total")) === before + struck.length;
+      return (await total(cluster, "deposito_replicas_replaced_total")) === before + damaged.length;
     });
   }
   assert.equal(await total(cluster, "deposito_replicas_lost_total"), flips);
@@ -68,8 +68,8 @@ test(`Bit flips: ${flips} flips, half hit by readers and half by the scrub, are 
       assert.ok((await cluster.retrieve(at, name)).equals(bytes), name);
       // Maintenance keeps running, and makes calls of its own.
       const { id } = cluster.node(at);
-      const asked = cluster.calls.filter(({ type, from, to }) => type === "read" && from === id && to !== id);
-      assert.deepEqual(asked, [], `${name} is intact on ${id}`);
+      const remoteReads = cluster.calls.filter(({ type, from, to }) => type === "read" && from === id && to !== id);
+      assert.deepEqual(remoteReads, [], `${name} is intact on ${id}`);
     }
 });
 
@@ -97,7 +97,7 @@ test("Bit flips: if every replica of a file is damaged, the error says so and no
 
 /** Advances the clock hour by hour until the scrub has found the damage. */
 async function scrubbed(cluster: InProcessCluster, isDone: () => Promise<boolean>): Promise<void> {
-  for (let turn = 0; turn % 20 !== 0 || !(await isDone()); turn += 1) {
+  for (let tick = 0; tick % 20 !== 0 || !(await isDone()); tick += 1) {
     cluster.clock.advance(hourMs);
     await new Promise((resolve) => setImmediate(resolve));
   }

@@ -25,7 +25,7 @@ function fences(): number {
 
 /** Advances the clock through many garbage collection passes, until `isTrue`. */
 async function untilSwept(isTrue: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  for (let turn = 0; turn < 2000; turn += 1) {
+  for (let tick = 0; tick < 2000; tick += 1) {
     if (await isTrue()) return;
     cluster.clock.advance(600_000);
     for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -40,9 +40,9 @@ function untilBlobs(count: number): Promise<void> {
 
 test("Garbage collection: deletes the blobs of a deposit that was never committed, and keeps those with a record", async () => {
   await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
-  cluster.node(0).replication.intercept = (command, order) => {
+  cluster.node(0).replication.intercept = (command, propose) => {
     if (command.type === "deposit") throw noQuorum;
-    return order();
+    return propose();
   };
   for (const sizeBytes of [1000, 300_000])
     await assert.rejects(cluster.deposit(0, "never", someBytes(sizeBytes), { replicas: 3 }), { code: "no-quorum" });
@@ -53,9 +53,9 @@ test("Garbage collection: deletes the blobs of a deposit that was never committe
 
 test("Garbage collection: a deposit that is committed after the fence is refused, so no record refers to deleted blobs", async () => {
   const fenced = Promise.withResolvers<void>();
-  cluster.node(0).replication.intercept = async (command, order): Promise<Outcome> => {
+  cluster.node(0).replication.intercept = async (command, propose): Promise<Outcome> => {
     if (command.type === "deposit") await fenced.promise;
-    return order();
+    return propose();
   };
   const late = cluster.deposit(0, "late", someBytes(1000), { replicas: 3 });
   const refused = assert.rejects(late, { code: "not-enough-nodes" });
@@ -70,24 +70,24 @@ test("Garbage collection: a deposit that is committed after the fence is refused
 test("Garbage collection: a deposit that is committed before the fence keeps its blobs, however late it is", async () => {
   const bytes = someBytes(1000);
   const fenced = Promise.withResolvers<void>();
-  const ordered = Promise.withResolvers<void>();
+  const committed = Promise.withResolvers<void>();
   // A node that scans after the deposit is committed finds no orphans, so all three must scan before that.
-  const looked = new Set<unknown>();
+  const scanned = new Set<unknown>();
   for (const { replication } of cluster.nodes)
-    replication.intercept = async (command, order): Promise<Outcome> => {
+    replication.intercept = async (command, propose): Promise<Outcome> => {
       if (command.type === "collection-fence") {
-        looked.add(replication);
-        if (looked.size === 3) fenced.resolve();
-        await ordered.promise;
+        scanned.add(replication);
+        if (scanned.size === 3) fenced.resolve();
+        await committed.promise;
       }
-      if (command.type !== "deposit") return order();
+      if (command.type !== "deposit") return propose();
       await fenced.promise;
-      const outcome = order();
-      ordered.resolve();
+      const outcome = propose();
+      committed.resolve();
       return outcome;
     };
   const late = cluster.deposit(0, "late", bytes, { replicas: 3 });
-  await untilSwept(() => looked.size === 3, "each node has proposed a fence");
+  await untilSwept(() => scanned.size === 3, "each node has proposed a fence");
   assert.equal((await late).outcome, "created");
   await untilSwept(() => fences() >= 3, "a fence on each node");
   await cluster.untilReplicated("late", 3);
@@ -98,14 +98,14 @@ test("Garbage collection: a copy that took hours is kept long enough for other n
   const [source] = cluster.nodes;
   assert.ok(source);
   const hour = 3_600_000;
-  const facts = { blobId: newBlobId(), sizeBytes: 3, sha256: hashSecret("big") };
-  const sink = await source.holder.openSink(facts.blobId, facts.sizeBytes);
+  const info = { blobId: newBlobId(), sizeBytes: 3, sha256: hashSecret("big") };
+  const sink = await source.holder.openSink(info.blobId, info.sizeBytes);
   cluster.clock.advance(2 * hour);
   await sink.write([Buffer.from("big")]);
-  await sink.commit(facts);
-  cluster.node(0).replication.intercept = (command, order) => {
+  await sink.commit(info);
+  cluster.node(0).replication.intercept = (command, propose) => {
     if (command.type === "deposit") throw noQuorum;
-    return order();
+    return propose();
   };
   await assert.rejects(cluster.deposit(0, "never", someBytes(500), { replicas: 3 }), { code: "no-quorum" });
   const madeMs = cluster.clock.monotonicMs();
@@ -115,7 +115,7 @@ test("Garbage collection: a copy that took hours is kept long enough for other n
     "other nodes have had hours to make their copies",
   );
   assert.equal(
-    (await cluster.blobsOn(0)).some(({ blobId }) => blobId === facts.blobId),
+    (await cluster.blobsOn(0)).some(({ blobId }) => blobId === info.blobId),
     true,
   );
   await untilBlobs(0);
@@ -127,7 +127,7 @@ test("Garbage collection: proposes no fence if there are no orphaned blobs", asy
   await cluster.deposit(0, "f0", someBytes(200), { replicas: 2 });
   await cluster.node(1).service.remove(parseFileName("f1"), { ...noPreconditions, grant: cluster.grant });
   await untilBlobs(8 * 3 + 2);
-  for (let turn = 0; turn < 50; turn += 1) {
+  for (let tick = 0; tick < 50; tick += 1) {
     cluster.clock.advance(60_000);
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -145,9 +145,9 @@ test("Garbage collection: finds replicas that are missing from the disk without 
 });
 
 test("Garbage collection: forgets a blob of a missing segment if no row refers to it", async () => {
-  cluster.node(0).replication.intercept = (command, order) => {
+  cluster.node(0).replication.intercept = (command, propose) => {
     if (command.type === "deposit") throw noQuorum;
-    return order();
+    return propose();
   };
   await assert.rejects(cluster.deposit(0, "never", someBytes(1000), { replicas: 3 }), { code: "no-quorum" });
   const { blobs, dataDir } = cluster.node(1);
@@ -165,8 +165,8 @@ test("Garbage collection: does not run until the node has caught up, because its
   const caughtUp = Promise.withResolvers<void>();
   replication.caughtUp = caughtUp.promise;
   service.start();
-  let turns = 0;
-  await untilSwept(() => ++turns > 50, "fifty clock steps");
+  let ticks = 0;
+  await untilSwept(() => ++ticks > 50, "fifty clock steps");
   assert.deepEqual(
     replication.proposed.filter(({ type }) => type === "report-replicas"),
     [],

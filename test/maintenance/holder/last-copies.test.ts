@@ -25,7 +25,7 @@ async function keptByTwo(bytes: Uint8Array) {
   return { record, other: other.node, last: last.node, lastAt, otherAt: cluster.ids.indexOf(other.node) };
 }
 
-async function recount(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
+async function setReplicas(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
   const preconditions = noPreconditions;
   await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
@@ -42,8 +42,8 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const bytes = someBytes(sizeBytes);
     const { record, other, otherAt, last, lastAt } = await keptByTwo(bytes);
     const { clientId, name, blob } = record;
-    await recount(otherAt, record, 1);
-    await recount(otherAt, record, 2);
+    await setReplicas(otherAt, record, 1);
+    await setReplicas(otherAt, record, 2);
     const { replication } = cluster.node(otherAt);
     await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
     const files = [{ clientId, name, blobId: blob.blobId, ranking: [last] }];
@@ -58,7 +58,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
   test(`Reconcile: a surplus replica of ${sizeBytes} B is not deleted if the other replicas were lost in the meantime`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record, other, otherAt, lastAt } = await keptByTwo(bytes);
-    await recount(otherAt, record, 1);
+    await setReplicas(otherAt, record, 1);
     const { blobId } = record.blob;
     const { replication, holder } = cluster.node(otherAt);
     await holder.discard([blobId]);

@@ -31,7 +31,7 @@ async function moved(bytes: Uint8Array): Promise<{ record: FileRecord; namedAt: 
 
 /** Advances the clock through many garbage collection passes, until `isTrue`. */
 async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise<void> {
-  for (let turn = 0; turn < 2000; turn += 1) {
+  for (let tick = 0; tick < 2000; tick += 1) {
     if (await isTrue()) return;
     cluster.clock.advance(600_000);
     for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
@@ -40,7 +40,7 @@ async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise
 }
 
 /** A garbage collector for one node that runs only once a year, unless something triggers it. */
-function seldomCollecting(at: number): GarbageCollector {
+function yearlyCollector(at: number): GarbageCollector {
   const { id: self, replication, holder, service } = cluster.node(at);
   const { clock } = cluster;
   const gossip = { of: () => undefined, isSilent: () => false };
@@ -82,8 +82,8 @@ for (const sizeBytes of [1000, 3_000_000]) {
     cluster.takeDown(namedAt);
     const others = cluster.nodes.filter((_, at) => at !== namedAt);
     for (const { service } of others) service.start();
-    let looks = 0;
-    await hoursUntil(async () => ++looks > 100, "a hundred garbage collection passes");
+    let passes = 0;
+    await hoursUntil(async () => ++passes > 100, "a hundred garbage collection passes");
     assert.ok(await isOn(hasAt), "the record alone does not justify deleting the copy");
     cluster.bringUp(namedAt);
     cluster.node(namedAt).service.start();
@@ -97,7 +97,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     cluster.takeDown(namedAt);
     const { replication, holder, id } = cluster.node(hasAt);
     await holder.storeSmall([blobOf(500)]);
-    const collection = seldomCollecting(hasAt);
+    const collection = yearlyCollector(hasAt);
     collection.start();
     await replication.propose({ type: "remove-member", node: id, acceptLoss: false });
     await cluster.until(async () => (await cluster.blobsOn(hasAt)).length === 1, "the orphaned blob is deleted");

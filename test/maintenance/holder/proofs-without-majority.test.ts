@@ -6,18 +6,18 @@ test("Proofs: a node without a quorum requests no proofs, and keeps its surplus 
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true });
   const { record } = await cluster.deposit(0, "kept", someBytes(1000), { replicas: 3 });
   const [, , last] = record.holders;
-  const given = cluster.nodes.find(({ id }) => id === last?.node);
-  assert.ok(given !== undefined);
+  const surplusHolder = cluster.nodes.find(({ id }) => id === last?.node);
+  assert.ok(surplusHolder !== undefined);
   await cluster.setReplicas("kept", 2);
-  given.replication.isPartitioned = true;
-  let turns = 0;
-  await cluster.until(() => ++turns > 300, "half a minute, long enough to delete the replica");
+  surplusHolder.replication.isPartitioned = true;
+  let ticks = 0;
+  await cluster.until(() => ++ticks > 300, "half a minute, long enough to delete the replica");
   assert.deepEqual(
     cluster.calls.filter(({ type }) => type === "prove"),
     [],
   );
-  assert.equal((await given.blobs.list(undefined, 10)).length, 1);
-  given.replication.isPartitioned = false;
-  given.replication.catchUp();
+  assert.equal((await surplusHolder.blobs.list(undefined, 10)).length, 1);
+  surplusHolder.replication.isPartitioned = false;
+  surplusHolder.replication.catchUp();
   await cluster.untilReplicated("kept", 2);
 });

@@ -11,64 +11,64 @@ import {
 const always = () => true;
 const rank = (lane: ReplicaLane, copies: number): PullPriority => ({ lane, copies, bytes: 1 });
 
-function takeAll(order: PullPriorityQueue<string>): readonly string[] {
-  return Array.from({ length: order.size }, () => order.take(always)?.key ?? assert.fail("nothing was taken"));
+function takeAll(queue: PullPriorityQueue<string>): readonly string[] {
+  return Array.from({ length: queue.size }, () => queue.take(always)?.key ?? assert.fail("nothing was taken"));
 }
 
 test("Pull order: repair before change before rebalance; within a lane the fewest copies first, then FIFO", () => {
-  const order = new PullPriorityQueue<string>();
-  order.set("rebalance", rank("rebalance", 0));
-  order.set("change", rank("change", 1));
-  order.set("two copies", rank("repair", 2));
-  order.set("one copy", rank("repair", 1));
-  order.set("another with one", rank("repair", 1));
-  order.set("none", rank("repair", 0));
-  assert.deepEqual(takeAll(order), ["none", "one copy", "another with one", "two copies", "change", "rebalance"]);
+  const queue = new PullPriorityQueue<string>();
+  queue.set("rebalance", rank("rebalance", 0));
+  queue.set("change", rank("change", 1));
+  queue.set("two copies", rank("repair", 2));
+  queue.set("one copy", rank("repair", 1));
+  queue.set("another with one", rank("repair", 1));
+  queue.set("none", rank("repair", 0));
+  assert.deepEqual(takeAll(queue), ["none", "one copy", "another with one", "two copies", "change", "rebalance"]);
 });
 
 test("Pull order: a key moves up when its priority rises, and keeps its position when it is unchanged", () => {
-  const order = new PullPriorityQueue<string>();
-  for (const key of ["a", "b", "c"]) order.set(key, rank("repair", 2));
-  order.set("a", rank("repair", 2));
-  order.set("c", rank("repair", 1));
-  assert.deepEqual(takeAll(order), ["c", "a", "b"]);
+  const queue = new PullPriorityQueue<string>();
+  for (const key of ["a", "b", "c"]) queue.set(key, rank("repair", 2));
+  queue.set("a", rank("repair", 2));
+  queue.set("c", rank("repair", 1));
+  assert.deepEqual(takeAll(queue), ["c", "a", "b"]);
 });
 
 test("Pull order: blocked lanes are skipped", () => {
-  const order = new PullPriorityQueue<string>();
-  order.set("a", rank("repair", 1));
-  order.set("b", rank("rebalance", 1));
-  assert.equal(order.take((lane) => lane === "rebalance")?.key, "b");
+  const queue = new PullPriorityQueue<string>();
+  queue.set("a", rank("repair", 1));
+  queue.set("b", rank("rebalance", 1));
+  assert.equal(queue.take((lane) => lane === "rebalance")?.key, "b");
   assert.equal(
-    order.take((lane) => lane === "rebalance"),
+    queue.take((lane) => lane === "rebalance"),
     undefined,
   );
-  assert.equal(order.size, 1);
+  assert.equal(queue.size, 1);
 });
 
 test("Pull order: a steady stream of urgent work starves no key", () => {
   for (const waiting of [rank("rebalance", 3), rank("change", 3), rank("repair", 3)]) {
-    const order = new PullPriorityQueue<string>();
-    for (let at = 0; at < 10; at++) order.set(`waiting/${at}`, waiting);
+    const queue = new PullPriorityQueue<string>();
+    for (let at = 0; at < 10; at++) queue.set(`waiting/${at}`, waiting);
     const taken: string[] = [];
     for (let at = 0; at < 6000; at++) {
-      order.set(`urgent/${at}`, rank("repair", 0));
-      order.set(`urgent change/${at}`, rank("change", 0));
-      taken.push(order.take(always)?.key ?? assert.fail("nothing was taken"));
+      queue.set(`urgent/${at}`, rank("repair", 0));
+      queue.set(`urgent change/${at}`, rank("change", 0));
+      taken.push(queue.take(always)?.key ?? assert.fail("nothing was taken"));
     }
     assert.equal(taken.filter((key) => key.startsWith("waiting")).length, 10, `lane ${waiting.lane}`);
   }
 });
 
 test("Pull order: urgent work gets at least four of five picks", () => {
-  const order = new PullPriorityQueue<string>();
+  const queue = new PullPriorityQueue<string>();
   for (let at = 0; at < 4000; at++) {
-    order.set(`urgent/${at}`, rank("repair", 1));
-    order.set(`later/${at}`, rank("repair", 2));
-    order.set(`change/${at}`, rank("change", 0));
-    order.set(`move/${at}`, rank("rebalance", 0));
+    queue.set(`urgent/${at}`, rank("repair", 1));
+    queue.set(`later/${at}`, rank("repair", 2));
+    queue.set(`change/${at}`, rank("change", 0));
+    queue.set(`move/${at}`, rank("rebalance", 0));
   }
-  const taken = Array.from({ length: 1600 }, () => order.take(always)?.key);
+  const taken = Array.from({ length: 1600 }, () => queue.take(always)?.key);
   const urgent = taken.filter((key) => key?.startsWith("urgent")).length;
   assert.ok(urgent >= 1280, `${urgent} of 1600`);
 });
@@ -84,20 +84,20 @@ test("Pull order: matches a simple model under any sequence of set, delete, take
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
-      const order = new PullPriorityQueue<string>();
+      const queue = new PullPriorityQueue<string>();
       const model = new Map<string, PullPriority>();
       for (const each of steps) {
         switch (each.type) {
           case "set":
-            order.set(each.key, rank(each.lane, each.copies));
+            queue.set(each.key, rank(each.lane, each.copies));
             model.set(each.key, rank(each.lane, each.copies));
             break;
           case "delete":
-            order.delete(each.key);
+            queue.delete(each.key);
             model.delete(each.key);
             break;
           case "take": {
-            const taken = order.take((name) => name === each.lane);
+            const taken = queue.take((name) => name === each.lane);
             const waits = [...model.values()].some((known) => known.lane === each.lane);
             assert.equal(taken !== undefined, waits);
             if (taken !== undefined) assert.equal(model.get(taken.key)?.lane, each.lane);
@@ -105,14 +105,14 @@ test("Pull order: matches a simple model under any sequence of set, delete, take
             break;
           }
           case "give way": {
-            const given = order.evictLessUrgent(rank(each.lane, each.copies));
-            if (given !== undefined) assert.ok(model.delete(given));
+            const evicted = queue.evictLessUrgent(rank(each.lane, each.copies));
+            if (evicted !== undefined) assert.ok(model.delete(evicted));
           }
         }
-        assert.equal(order.size, model.size);
+        assert.equal(queue.size, model.size);
         for (const name of pullLanes)
-          assert.equal(order.sizeOf(name), [...model.values()].filter((known) => known.lane === name).length);
-        for (const known of model.keys()) assert.ok(order.has(known));
+          assert.equal(queue.sizeOf(name), [...model.values()].filter((known) => known.lane === name).length);
+        for (const known of model.keys()) assert.ok(queue.has(known));
       }
     }),
   );

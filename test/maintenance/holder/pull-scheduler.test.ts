@@ -183,13 +183,13 @@ test("Pull queue: after a pull that took minutes, the pause is at most half a se
 });
 
 test("Pull queue: does not pause once client traffic has stopped", async () => {
-  let areThere = true;
-  const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 10, besideClients: () => areThere });
+  let hasTraffic = true;
+  const { queue, started, end, clock } = controlled({ width: 1, maxWaiting: 10, besideClients: () => hasTraffic });
   for (const key of ["a", "b", "c"]) queue.add(key);
   clock.advance(400);
   await end("a");
   assert.deepEqual(started, ["a"]);
-  areThere = false;
+  hasTraffic = false;
   clock.advance(400);
   await end("b");
   assert.deepEqual(started, ["a", "b", "c"]);
@@ -296,25 +296,25 @@ test("Pull queue: a full queue evicts its least urgent key for a more urgent one
 test("Byte throttle: the first caller proceeds at once, and each later one waits for the bytes of those before it", async () => {
   const clock = new ManualClock();
   const rate = new ByteThrottle(clock, 1);
-  const begun: string[] = [];
+  const acquired: string[] = [];
   const take = (name: string, bytes: number): void => {
-    void rate.acquire(bytes).then((may) => begun.push(`${name} ${may}`));
+    void rate.acquire(bytes).then((may) => acquired.push(`${name} ${may}`));
   };
-  const turn = () => new Promise((resolve) => setImmediate(resolve));
+  const tick = () => new Promise((resolve) => setImmediate(resolve));
   take("first", 2 * 1024 * 1024);
   take("second", 1024 * 1024);
   take("third", 1);
-  await turn();
-  assert.deepEqual(begun, ["first true"]);
+  await tick();
+  assert.deepEqual(acquired, ["first true"]);
   clock.advance(1999);
-  await turn();
-  assert.deepEqual(begun, ["first true"]);
+  await tick();
+  assert.deepEqual(acquired, ["first true"]);
   clock.advance(1);
-  await turn();
-  assert.deepEqual(begun, ["first true", "second true"]);
+  await tick();
+  assert.deepEqual(acquired, ["first true", "second true"]);
   rate.close();
-  await turn();
-  assert.deepEqual(begun, ["first true", "second true", "third false"]);
+  await tick();
+  assert.deepEqual(acquired, ["first true", "second true", "third false"]);
 });
 
 test("Pull queue: keys that keep failing do not crowd out new ones", async () => {

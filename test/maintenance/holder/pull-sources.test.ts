@@ -21,16 +21,16 @@ test("Sources: if the record lists no present replica, every reachable member is
   await replication.propose({ type: "report-replicas", node: n1, life, position: nextPosition(), reports });
   const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as MaintenanceOptions["gossip"];
   const sources = new PullSources({ self: n1, replication, gossip });
-  const asked: NodeId[] = [];
+  const tried: NodeId[] = [];
   const search = (failure: (source: NodeId) => DepositoError) =>
     sources.search(files.record("f"), async (source) => {
-      asked.push(source);
+      tried.push(source);
       throw failure(source);
     });
   const hasNone = (source: NodeId) => new DepositoError("blob-not-found", `${source} has no such blob`);
   assert.equal(await search(hasNone), undefined);
-  assert.equal(asked[0], n1);
-  assert.deepEqual(asked.toSorted(), [n1, n2, n3]);
+  assert.equal(tried[0], n1);
+  assert.deepEqual(tried.toSorted(), [n1, n2, n3]);
   const isUnsure = (source: NodeId) =>
     source === n2 ? new DepositoError("storage-unreadable", "not now") : hasNone(source);
   await assert.rejects(search(isUnsure), { code: "storage-unreadable" });

@@ -54,7 +54,7 @@ test("Reconcile: a replica pending deletion stays readable briefly, for readers 
   const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("moment"));
   await cluster.node(0).service.remove(parseFileName("moment"), { ...noPreconditions, grant: cluster.grant });
   cluster.clock.advance(1900);
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   let got = 0;
   for await (const chunk of retrieval.read({ start: 0, end: bytes.length }, new AbortController().signal))
     got += chunk.length;
@@ -213,8 +213,8 @@ test("Reconcile: pulls are spread over the holders", async () => {
   };
   for (const name of names) await cluster.setReplicas(name, 3);
   for (const name of names) await cluster.untilReplicated(name, 3);
-  const most = Math.max(...servedBy.values());
-  assert.ok(most < 25, `one served ${most} of ${names.length}`);
+  const maxServed = Math.max(...servedBy.values());
+  assert.ok(maxServed < 25, `one served ${maxServed} of ${names.length}`);
 });
 
 test("Reconcile: failing pulls back off", async () => {
@@ -235,10 +235,10 @@ test("Reconcile: a report whose proposal fails is retried until it is committed"
   await cluster.deposit(0, "unlucky", someBytes(1000), { replicas: 1 });
   let lost = 0;
   for (const { replication } of cluster.nodes) {
-    replication.intercept = (command, order) => {
-      if (command.type !== "report-replicas" || lost >= 4) return order();
+    replication.intercept = (command, propose) => {
+      if (command.type !== "report-replicas" || lost >= 4) return propose();
       lost += 1;
-      if (lost % 2 === 0) order(); // committed, but the response is lost
+      if (lost % 2 === 0) propose(); // committed, but the response is lost
       throw new DepositoError("no-quorum", "no answer");
     };
   }
@@ -253,7 +253,7 @@ test("Reconcile: rapid changes of the replica count converge on the last one", a
   for (const replicas of [3, 1, 2, 3, 1, 3, 2]) {
     await cluster.setReplicas("restless", replicas);
     cluster.clock.advance(700);
-    for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
+    for (let tick = 0; tick < 5; tick++) await new Promise((resolve) => setImmediate(resolve));
   }
   await cluster.untilReplicated("restless", 2);
   for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "restless")).equals(bytes));
@@ -276,7 +276,7 @@ test("Reconcile: a blob is never pulled and deleted at once", async () => {
   await cluster.until(() => inFlight.size === 2, "two pulls in flight");
   await cluster.setReplicas("clash", 1);
   cluster.clock.advance(10_000);
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   hold.resolve();
   await cluster.untilReplicated("clash", 1);
   assert.equal(clashes, 0);
@@ -298,7 +298,7 @@ test("Reconcile: a replica that is needed again while it is being deleted is pul
   await deleting.promise;
   cluster.calls.length = 0;
   await cluster.setReplicas("again", 3);
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(cluster.calls.some(isPull), false);
   hold.resolve();
   await cluster.untilReplicated("again", 3);
@@ -376,9 +376,9 @@ test("Reconcile: pulls continue while earlier reports wait to be committed", asy
   const names = Array.from({ length: 12 }, (_, at) => `piled/${at}`);
   for (const name of names) await cluster.deposit(0, name, someBytes(4 * 1024 * 1024), { replicas: 1 });
   for (const { replication } of cluster.nodes)
-    replication.intercept = (command, order) => {
+    replication.intercept = (command, propose) => {
       if (command.type === "report-replicas") throw new DepositoError("no-quorum", "no majority");
-      return order();
+      return propose();
     };
   for (const name of names) await cluster.setReplicas(name, 3);
   const made = async () => (await Promise.all(cluster.ids.map((_, at) => cluster.blobsOn(at)))).flat();
@@ -402,7 +402,7 @@ test("Reconcile: closing waits for the work in flight", async () => {
   const closing = service.close().then(() => {
     isClosed = true;
   });
-  for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 10; tick++) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(isClosed, false);
   hold.resolve();
   await closing;

@@ -19,14 +19,14 @@ beforeEach(async (t) => {
 });
 
 /** The indexes of a file's two holders, in record order, and of the third node. */
-function placesOf({ holders }: FileRecord): readonly [number, number, number] {
+function indexesOf({ holders }: FileRecord): readonly [number, number, number] {
   const [first, second] = holders.map(({ node }) => cluster.ids.indexOf(node));
   const third = [0, 1, 2].find((at) => at !== first && at !== second);
   assert.ok(first !== undefined && second !== undefined && third !== undefined);
   return [first, second, third];
 }
 
-async function recount(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
+async function setReplicas(at: number, { clientId, name }: FileRecord, replicas: number): Promise<void> {
   const preconditions = noPreconditions;
   await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
@@ -42,9 +42,9 @@ for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: if the replica count is lowered and the remaining copy of ${sizeBytes} B is corrupt, the surplus copy repairs it`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "rot", bytes, { replicas: 2 });
-    const [first, , coordinator] = placesOf(record);
+    const [first, , coordinator] = indexesOf(record);
     flipReplicaByte(await locateBlob(cluster.node(first).dataDir, record.blob.blobId), headerBytes + sizeBytes / 2);
-    await recount(coordinator, record, 1);
+    await setReplicas(coordinator, record, 1);
     await cluster.untilReplicated("rot", 1);
     assert.ok((await cluster.retrieve(coordinator, "rot")).equals(bytes));
   });
@@ -52,13 +52,13 @@ for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: if the replica count is lowered just after the remaining holder of ${sizeBytes} B died, the surplus copy is the repair source`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "dead", bytes, { replicas: 2 });
-    const [first, second, coordinator] = placesOf(record);
+    const [first, second, coordinator] = indexesOf(record);
     cluster.takeDown(first);
     const { replication } = cluster.node(second);
     // Propose as a node that has not noticed the failure; one that has would keep the other replica.
     const { clientId, name, blob } = record;
-    const unsaid = { contentType: undefined, preconditions: noPreconditions, ranking: [], at: 1 };
-    await replication.propose({ type: "edit", clientId, name, replicas: 1 as ReplicaCount, ...unsaid });
+    const defaults = { contentType: undefined, preconditions: noPreconditions, ranking: [], at: 1 };
+    await replication.propose({ type: "edit", clientId, name, replicas: 1 as ReplicaCount, ...defaults });
     await pass(60);
     assert.equal(stateOn(second, record), "doomed");
     const node = cluster.ids[first] as NodeId;
@@ -100,10 +100,10 @@ for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: a proof of ${sizeBytes} B is void if its holder is declared lost right afterwards`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "given-up", bytes, { replicas: 2 });
-    const [first, second, coordinator] = placesOf(record);
+    const [first, second, coordinator] = indexesOf(record);
     const { replication } = cluster.node(coordinator);
     afterProofs(() => replication.propose({ type: "remove-member", node: cluster.node(first).id, acceptLoss: true }));
-    await recount(coordinator, record, 1);
+    await setReplicas(coordinator, record, 1);
     await pass(30);
     assert.equal((await cluster.blobsOn(second)).length, 1);
     cluster.takeDown(first);
@@ -117,7 +117,7 @@ for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: a node that is partitioned after receiving a proof of ${sizeBytes} B keeps its copy until it has caught up`, async () => {
     const bytes = someBytes(sizeBytes);
     const { record } = await cluster.deposit(0, "slept", bytes, { replicas: 2 });
-    const [first, second, coordinator] = placesOf(record);
+    const [first, second, coordinator] = indexesOf(record);
     const { blobId } = record.blob;
     let cuts = 0;
     afterProofs(async () => {
@@ -126,7 +126,7 @@ for (const sizeBytes of [1000, 400_000]) {
       await cluster.node(first).holder.discard([blobId]);
       cluster.node(first).service.reportLost({ blobId, how: "gone" });
     });
-    await recount(coordinator, record, 1);
+    await setReplicas(coordinator, record, 1);
     await cluster.until(
       () => cuts > 0 && stateOn(coordinator, record, first) === "missing",
       "the verified replica is known to be lost",
@@ -139,7 +139,7 @@ for (const sizeBytes of [1000, 400_000]) {
 
 test("Proofs: after a slow failure to read a replica, the next attempt is delayed for longer still", async () => {
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
-  const [, second, coordinator] = placesOf(record);
+  const [, second, coordinator] = indexesOf(record);
   const { prove } = cluster;
   let asked = 0;
   cluster.prove = async (_, blobs) => {
@@ -147,7 +147,7 @@ test("Proofs: after a slow failure to read a replica, the next attempt is delaye
     cluster.clock.advance(10_000);
     return blobs.map(() => null);
   };
-  await recount(coordinator, record, 1);
+  await setReplicas(coordinator, record, 1);
   await pass(60);
   assert.equal(asked, 1);
   assert.equal(stateOn(second, record), "doomed");
@@ -158,9 +158,9 @@ test("Proofs: after a slow failure to read a replica, the next attempt is delaye
 
 test("Proofs: no proof is requested from a node that is marked away, even if it is reachable", async () => {
   const { record } = await cluster.deposit(0, "away", someBytes(1000), { replicas: 2 });
-  const [first, second, coordinator] = placesOf(record);
+  const [first, second, coordinator] = indexesOf(record);
   const { id: node, replication } = cluster.node(first);
-  await recount(coordinator, record, 1);
+  await setReplicas(coordinator, record, 1);
   await replication.propose({ type: "note-away", node, life: replication.epoch, away: true });
   await pass(20);
   assert.equal(stateOn(second, record), "doomed");
@@ -198,12 +198,12 @@ test("Proofs: each copy is deleted as soon as its proof arrives, without waiting
 });
 
 /** Runs an action after each proof is made, before the requester receives it. */
-function afterProofs(happens: () => Promise<unknown>): void {
+function afterProofs(action: () => Promise<unknown>): void {
   const { prove } = cluster;
   cluster.prove = async (...asked) => {
-    const areSound = await prove(...asked);
-    await happens();
-    return areSound;
+    const areIntact = await prove(...asked);
+    await action();
+    return areIntact;
   };
 }
 

@@ -17,7 +17,7 @@ import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const tick = () => new Promise((resolve) => setImmediate(resolve));
 
 /** A reporter with a manual clock, whose proposals the test resolves by hand. */
 function reporting(reported?: { readonly boots: number; readonly life?: number }, fence = 0) {
@@ -57,17 +57,17 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
 test("Reports: a node's commands are proposed in order, including the one that announces its start", async () => {
   const { reports, lose, clock, commands, answers } = reporting();
   const lost = lose();
-  const begun = reports.announceStart();
-  await turn();
+  const announced = reports.announceStart();
+  await tick();
   clock.advance(1000);
-  await turn();
+  await tick();
   assert.equal(commands.length, 1, "the second waits for the first");
   answers[0]?.();
   await lost;
-  await turn();
+  await tick();
   assert.equal(commands.length, 2);
   answers[1]?.();
-  await begun;
+  await announced;
   const [first, second] = commands;
   assert.ok(first !== undefined && second !== undefined);
   assert.ok(first.position >= 2 ** 31 && second.position > first.position);
@@ -76,7 +76,7 @@ test("Reports: a node's commands are proposed in order, including the one that a
 test("Reports: the first report is proposed at once, and those soon after it share a command", async () => {
   const { lose, clock, commands, answers } = reporting();
   const first = lose();
-  await turn();
+  await tick();
   answers[0]?.();
   await first;
   const others = [lose(), lose()];
@@ -84,7 +84,7 @@ test("Reports: the first report is proposed at once, and those soon after it sha
   others.push(lose());
   assert.equal(commands.length, 1);
   clock.advance(1000);
-  await turn();
+  await tick();
   answers[1]?.();
   await Promise.all(others);
   assert.deepEqual(
@@ -107,20 +107,20 @@ test("Reports: a directory that was copied while its node ran is detected by a f
   await assert.rejects(reports.announceStart(), { code: "no-quorum" });
   assert.deepEqual([commands, fatal.length], [[], 1]);
   const { reports: sound, answers, fatal: none } = reporting({ boots: 1 }, 500);
-  const begun = sound.announceStart();
-  await turn();
+  const announced = sound.announceStart();
+  await tick();
   answers[0]?.();
-  await begun;
+  await announced;
   assert.deepEqual(none, []);
 });
 
 test("Reports: a node that was killed, or rejoined in another membership epoch, is not mistaken for an older copy", async () => {
   for (const reported of [{ boots: 1 }, { boots: 9, life: 5 }]) {
     const { reports, answers, fatal } = reporting(reported);
-    const begun = reports.announceStart();
-    await turn();
+    const announced = reports.announceStart();
+    await tick();
     answers[0]?.();
-    await begun;
+    await announced;
     assert.deepEqual(fatal, []);
   }
 });
@@ -152,9 +152,9 @@ test("Reports: a peer that has applied the last report's entry but does not know
     applied: applied === undefined ? undefined : logIndex(applied),
   });
   const last = at(7, 100);
-  for (const heard of [at(6, 100), at(0, 900)]) assert.equal(peerLostReport(heard, last), true, JSON.stringify(heard));
+  for (const seen of [at(6, 100), at(0, 900)]) assert.equal(peerLostReport(seen, last), true, JSON.stringify(seen));
   // The peer has the report, lags behind, refers to another epoch of this node, or runs a release that sends no applied
   // index.
-  for (const heard of [undefined, at(7, 100), at(6, 99), at(6, 900, 2), at(6, undefined)])
-    assert.equal(peerLostReport(heard, last), false, JSON.stringify(heard));
+  for (const seen of [undefined, at(7, 100), at(6, 99), at(6, 900, 2), at(6, undefined)])
+    assert.equal(peerLostReport(seen, last), false, JSON.stringify(seen));
 });

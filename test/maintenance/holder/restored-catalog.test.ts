@@ -19,8 +19,8 @@ for (const sizeBytes of [1000, 300_000]) {
     // The backup lists this node as the holder, but the file has since moved to the other node.
     await cluster.node(namedAt).holder.discard([record.blob.blobId]);
     cluster.node(lastAt).service.start();
-    let turns = 0;
-    await cluster.until(() => ++turns > 300, "half a minute, during which the listed holder has not compared its disk");
+    let ticks = 0;
+    await cluster.until(() => ++ticks > 300, "half a minute, during which the listed holder has not compared its disk");
     assert.equal((await cluster.blobsOn(lastAt)).length, 1);
     cluster.node(namedAt).service.start();
     await cluster.untilReplicated("moved", 1);

@@ -28,10 +28,10 @@ function blob(at: number): BlobId {
 /** What n1's disk does when a blob is read. */
 type Disk = (blobId: BlobId) => Promise<void> | void;
 
-/** Starts the scrub of n1, with one file on n1 and n2 for each position in `places`. A round takes one hour. */
-function scrubbing(places: readonly number[], disk: Disk, changes: Partial<ScrubOptions> = {}) {
+/** Starts the scrub of n1, with one file on n1 and n2 for each position in `positions`. A round takes one hour. */
+function scrubbing(positions: readonly number[], disk: Disk, changes: Partial<ScrubOptions> = {}) {
   const founded = new TestCatalog();
-  for (const at of places)
+  for (const at of positions)
     founded.apply(deposit(content, at + 1, [n1, n2], { name: `f${at}`, blobId: blob(at), replicas: count(2) }));
   const catalog = new MapCatalog();
   catalog.write([...founded.rows.values()]);
@@ -85,10 +85,10 @@ function scrubbing(places: readonly number[], disk: Disk, changes: Partial<Scrub
 /** Advances the clock by `ms` in small steps, and lets pending work run in between. */
 async function pass(clock: ManualClock, ms: number, steps = 64): Promise<void> {
   for (let step = 0; step < steps; step += 1) {
-    for (let turn = 0; turn < 6; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    for (let tick = 0; tick < 6; tick += 1) await new Promise((resolve) => setImmediate(resolve));
     clock.advance(ms / steps);
   }
-  for (let turn = 0; turn < 6; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 6; tick += 1) await new Promise((resolve) => setImmediate(resolve));
 }
 
 const notFound = new DepositoError("blob-not-found", "no such blob");
@@ -157,8 +157,8 @@ describe("Scrub", () => {
   });
 
   test("resumes the same round at its cursor after a restart, and catches up", async () => {
-    const places = [10, 20, 30, 40, 250];
-    const first = scrubbing(places, () => undefined);
+    const positions = [10, 20, 30, 40, 250];
+    const first = scrubbing(positions, () => undefined);
     await pass(first.clock, (hourMs * 25) / 256);
     assert.deepEqual(first.read, [blob(10), blob(20)]);
     await first.scrub.close();
@@ -166,7 +166,7 @@ describe("Scrub", () => {
     assert.equal(saved?.cursor, blob(20));
     const late = new ManualClock();
     late.advance(hourMs / 2);
-    const second = scrubbing(places, () => undefined, {
+    const second = scrubbing(positions, () => undefined, {
       clock: late,
       record: { saved, save: async () => undefined },
     });
@@ -229,8 +229,8 @@ describe("Scrub", () => {
     const { scrub, clock, read } = scrubbing([1, 2, 3, 4, 5, 6, 7, 8], () => undefined, { repair });
     await pass(clock, 1000);
     const bytesPerReplica = content.length + 4096;
-    const most = 2 + (0.01 * 1024 * 1024) / bytesPerReplica;
-    assert.ok(read.length >= 1 && read.length <= most, `${read.length} reads in a second`);
+    const maxReads = 2 + (0.01 * 1024 * 1024) / bytesPerReplica;
+    assert.ok(read.length >= 1 && read.length <= maxReads, `${read.length} reads in a second`);
     await scrub.close();
   });
 

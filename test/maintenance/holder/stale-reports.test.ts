@@ -29,8 +29,8 @@ test("Reconcile: a node deletes nothing while a report from its previous process
   let isHeld = true;
   let asked = 0;
   for (const { replication } of cluster.nodes)
-    replication.intercept = (command, order) => {
-      if (command.type !== "report-replicas" || !isHeld) return order();
+    replication.intercept = (command, propose) => {
+      if (command.type !== "report-replicas" || !isHeld) return propose();
       asked += 1;
       throw new DepositoError("no-quorum", "no answer");
     };
@@ -47,11 +47,11 @@ test("Reconcile: a replica that a report from the previous process made present 
   const asked = Promise.withResolvers<void>();
   const hold = Promise.withResolvers<void>();
   for (const { replication } of cluster.nodes)
-    replication.intercept = async (command, order) => {
-      if (command.type !== "report-replicas" || command.reports.length > 0) return order();
+    replication.intercept = async (command, propose) => {
+      if (command.type !== "report-replicas" || command.reports.length > 0) return propose();
       asked.resolve();
       await hold.promise;
-      return order();
+      return propose();
     };
   startNodes();
   const { holders } = await cluster.setReplicas("saved", 2);
@@ -61,9 +61,9 @@ test("Reconcile: a replica that a report from the previous process made present 
   await asked.promise;
   await cluster.setReplicas("saved", 3);
   const { id, replication } = doomed;
-  const own = record.holders.find(({ node }) => node === id);
-  assert.ok(own?.state === "present");
-  const reports = [{ type: "made", blobId: record.blob.blobId, staged: own.staged }] as const;
+  const replica = record.holders.find(({ node }) => node === id);
+  assert.ok(replica?.state === "present");
+  const reports = [{ type: "made", blobId: record.blob.blobId, staged: replica.staged }] as const;
   await replication.propose({ type: "report-replicas", node: id, life: replication.epoch, position: 0, reports });
   hold.resolve();
   await cluster.untilReplicated("saved", 3);
@@ -77,15 +77,15 @@ test("Reconcile: a node without space keeps a replica that a report from its pre
   const bytes = someBytes(1000);
   const { record } = await cluster.deposit(0, "crowded", bytes, { replicas: 2 });
   const { blobId } = record.blob;
-  const [own] = record.holders;
-  const owner = cluster.nodes.find(({ id }) => id === own?.node);
-  assert.ok(own?.state === "present" && owner !== undefined);
+  const [replica] = record.holders;
+  const owner = cluster.nodes.find(({ id }) => id === replica?.node);
+  assert.ok(replica?.state === "present" && owner !== undefined);
   const { id: node, replication } = owner;
   const { epoch } = replication;
   const hold = Promise.withResolvers<void>();
-  replication.intercept = async (command, order) => {
+  replication.intercept = async (command, propose) => {
     if (command.type === "report-replicas" && command.reports.length === 0) await hold.promise;
-    return order();
+    return propose();
   };
   startNodes();
   let isPulling = false;
@@ -103,7 +103,7 @@ test("Reconcile: a node without space keeps a replica that a report from its pre
     reports: [{ type: "lost", blobId }],
   });
   await cluster.until(() => isPulling, "the pull starts");
-  const { staged } = own;
+  const { staged } = replica;
   await replication.propose({
     type: "report-replicas",
     node,
@@ -134,12 +134,12 @@ test("Garbage collection: a replica that was repaired while others were being ch
   const { id: node, holder, service, replication } = cluster.node(1);
   await holder.discard([first, second]);
   const hold = Promise.withResolvers<void>();
-  let looks = 0;
+  let reads = 0;
   cluster.onCall = async ({ type, from, to }) => {
-    const isLook = type === "read" && from === node && to === node;
-    if (isLook && ++looks === 2) await hold.promise;
+    const isLocalRead = type === "read" && from === node && to === node;
+    if (isLocalRead && ++reads === 2) await hold.promise;
   };
-  await cluster.until(() => looks >= 2, "garbage collection checks both replicas, and blocks on the second");
+  await cluster.until(() => reads >= 2, "garbage collection checks both replicas, and blocks on the second");
   const stateOf = (blobId: BlobId) => readReplica(replication.catalog, node, blobId)?.state;
   const reports = () =>
     replication.proposed.flatMap((command) => (command.type === "report-replicas" ? command.reports : []));

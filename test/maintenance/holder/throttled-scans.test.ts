@@ -21,7 +21,7 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 
 const files = 600;
 /** A row costs a few microseconds, so this many take a few milliseconds. */
-const mostRowsAtOnce = 256;
+const maxRowsPerSlice = 256;
 const never = new AbortController().signal;
 
 /** A file with a replica that is assigned to n1 but missing there. */
@@ -35,7 +35,7 @@ const onlyOthers = deposit("y", 1, [n2, n3], {
 const nothingDone = (): ScanProgressStore => ({ saved: undefined, save: async () => undefined });
 
 /** Runs each slice at once, and records how many rows it read. */
-class CountingPace implements Throttle {
+class CountingThrottle implements Throttle {
   readonly rows: number[] = [];
   readonly #catalog: MapCatalog;
 
@@ -50,7 +50,7 @@ class CountingPace implements Throttle {
     return result;
   }
 
-  get inPieces(): number {
+  get throttledRows(): number {
     return this.rows.reduce((sum, rows) => sum + rows, 0);
   }
 }
@@ -58,7 +58,7 @@ class CountingPace implements Throttle {
 describe("Scans of all of a node's files", () => {
   let founded: TestCatalog;
   let catalog: MapCatalog;
-  let throttle: CountingPace;
+  let throttle: CountingThrottle;
   const blobIds = Array.from({ length: files }, (_, at) => id<BlobId>(1000 + at));
 
   beforeEach(() => {
@@ -67,35 +67,35 @@ describe("Scans of all of a node's files", () => {
       founded.apply(deposit("x", at + 1, [n1, n2], { name: `f${at}`, blobId, replicas: count(2) }));
     catalog = new MapCatalog();
     catalog.write([...founded.rows.values()]);
-    throttle = new CountingPace(catalog);
+    throttle = new CountingThrottle(catalog);
   });
 
   async function* namesOnDisk(): AsyncGenerator<readonly BlobId[]> {
     for (let at = 0; at < files; at += 250) yield blobIds.slice(at, at + 250);
   }
 
-  function assertSmallPieces(leastRows: number): void {
-    assert.ok(Math.max(...throttle.rows) <= mostRowsAtOnce, `${Math.max(...throttle.rows)} rows in one slice`);
-    assert.equal(throttle.inPieces, catalog.rowsRead, "rows were read outside the throttle");
-    assert.ok(catalog.rowsRead >= leastRows, `only ${catalog.rowsRead} rows were read`);
+  function assertSmallSlices(minRows: number): void {
+    assert.ok(Math.max(...throttle.rows) <= maxRowsPerSlice, `${Math.max(...throttle.rows)} rows in one slice`);
+    assert.equal(throttle.throttledRows, catalog.rowsRead, "rows were read outside the throttle");
+    assert.ok(catalog.rowsRead >= minRows, `only ${catalog.rowsRead} rows were read`);
   }
 
   test("the comparison of disk and catalog runs in small slices, and reads each row once", async () => {
-    const own = { self: n1, replication: { catalog }, throttle };
-    for await (const difference of compareDisk(own, { blobIds: namesOnDisk }, never)) assert.fail(difference.type);
-    assertSmallPieces(files);
+    const options = { self: n1, replication: { catalog }, throttle };
+    for await (const difference of compareDisk(options, { blobIds: namesOnDisk }, never)) assert.fail(difference.type);
+    assertSmallSlices(files);
     assert.equal(catalog.rowsRead, files);
   });
 
   test("the catalog check runs in small slices", async () => {
     const rows = await checkCatalog(catalog, { throttle, signal: never, takeBytes: async () => true });
     assert.equal(rows, founded.rows.size);
-    assertSmallPieces(files);
+    assertSmallSlices(files);
   });
 
   function scan(
     noted: TaskRow[],
-    hasRoom: (row: TaskRow) => boolean,
+    accepts: (row: TaskRow) => boolean,
   ): { readonly scan: TaskScanner; readonly clock: ManualClock } {
     const clock = new ManualClock();
     const options: TaskScannerOptions = {
@@ -106,14 +106,14 @@ describe("Scans of all of a node's files", () => {
       logger: silentLogger,
       onFatal: (error) => assert.fail(String(error)),
     };
-    return { scan: new TaskScanner(options, (row) => hasRoom(row) && noted.push(row) > 0), clock };
+    return { scan: new TaskScanner(options, (row) => accepts(row) && noted.push(row) > 0), clock };
   }
 
-  async function runOnce(noted: TaskRow[], hasRoom: (row: TaskRow) => boolean = () => true): Promise<void> {
-    const running = scan(noted, hasRoom);
+  async function runOnce(noted: TaskRow[], accepts: (row: TaskRow) => boolean = () => true): Promise<void> {
+    const running = scan(noted, accepts);
     running.scan.start();
     running.clock.advance(1);
-    for (let turn = 0; turn < 100; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+    for (let tick = 0; tick < 100; tick += 1) await new Promise((resolve) => setImmediate(resolve));
     await running.scan.close();
   }
 
@@ -147,11 +147,11 @@ describe("Scans of all of a node's files", () => {
   });
 
   test("a stopping node does not wait for its disk comparison to finish", async () => {
-    const begun = Promise.withResolvers<void>();
+    const started = Promise.withResolvers<void>();
     /** Blocks until it is aborted. */
-    const resting: Throttle = {
+    const blocking: Throttle = {
       run: async (signal) => {
-        begun.resolve();
+        started.resolve();
         await new Promise((resolve) => signal.addEventListener("abort", resolve));
         throw signal.reason;
       },
@@ -168,8 +168,8 @@ describe("Scans of all of a node's files", () => {
       clock: new ManualClock(),
       random: systemRandom,
       scanProgress: nothingDone(),
-      throttle: resting,
-      urgentThrottle: resting,
+      throttle: blocking,
+      urgentThrottle: blocking,
       logger: silentLogger,
       gc: { collectEveryMs: 1000 },
       metrics: undefined,
@@ -177,7 +177,7 @@ describe("Scans of all of a node's files", () => {
       reportGone: async () => undefined,
     });
     collection.start();
-    await begun.promise;
+    await started.promise;
     await collection.close();
     assert.equal(catalog.rowsRead, 0);
   });
@@ -185,11 +185,11 @@ describe("Scans of all of a node's files", () => {
   test("a disk comparison resumes after a restart or an interruption, and covers every blob", async () => {
     const clock = new ManualClock();
     const passed: BlobId[] = [];
-    const begins: (BlobId | undefined)[] = [];
+    const starts: (BlobId | undefined)[] = [];
     const scanProgress: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
     let failsAt = 4;
     async function* blobIdsAfter(after?: BlobId): AsyncGenerator<readonly BlobId[]> {
-      begins.push(after);
+      starts.push(after);
       const rest = after === undefined ? blobIds : blobIds.filter((blobId) => blobId > after);
       for (let at = 0; at < rest.length; at += 50) {
         if ((failsAt -= 1) === 0) throw new DepositoError("no-quorum", "the catalog is being replaced");
@@ -198,7 +198,7 @@ describe("Scans of all of a node's files", () => {
       }
     }
     const ended = Promise.withResolvers<void>();
-    async function* awayIds(): AsyncGenerator<readonly BlobId[]> {
+    async function* missingIds(): AsyncGenerator<readonly BlobId[]> {
       ended.resolve();
       yield [];
     }
@@ -207,7 +207,7 @@ describe("Scans of all of a node's files", () => {
       replication: { catalog, totals: () => founded.meta.totals } as Partial<
         GarbageCollectorOptions["replication"]
       > as GarbageCollectorOptions["replication"],
-      holder: { blobIds: blobIdsAfter, missingIds: awayIds, lastStaged: staged(0) } as Partial<
+      holder: { blobIds: blobIdsAfter, missingIds, lastStaged: staged(0) } as Partial<
         GarbageCollectorOptions["holder"]
       > as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],
@@ -227,7 +227,7 @@ describe("Scans of all of a node's files", () => {
     await ended.promise;
     clearInterval(time);
     await collection.close();
-    assert.deepEqual(begins.slice(0, 3), [id<BlobId>(1), blobIds[149], undefined]);
+    assert.deepEqual(starts.slice(0, 3), [id<BlobId>(1), blobIds[149], undefined]);
     assert.equal(new Set(passed).size, files);
     assert.equal(scanProgress.comparedUpTo, blobIds[149]);
     // It continues after the interruption instead of first repeating what it had done.

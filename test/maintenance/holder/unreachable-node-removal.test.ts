@@ -19,13 +19,13 @@ beforeEach(async (t) => {
 /**
  * Creates a file whose surplus replica is on an unreachable node that is being removed. The first node is the leader.
  */
-async function leftBehind(bytes: Uint8Array, rots: boolean) {
+async function leftBehind(bytes: Uint8Array, isCorrupt: boolean) {
   for (const at of [1, 2]) cluster.node(at).replication.setLeader(cluster.ids[0]);
   const { record } = await cluster.deposit(0, "kept", bytes, { replicas: 2 });
   const [stays, leaves] = record.holders.map(({ node }) => node);
   assert.ok(stays !== undefined && leaves !== undefined && leaves !== cluster.ids[0]);
   const [staysAt, leavesAt] = [cluster.ids.indexOf(stays), cluster.ids.indexOf(leaves)];
-  if (rots)
+  if (isCorrupt)
     flipReplicaByte(
       await locateBlob(cluster.node(staysAt).dataDir, record.blob.blobId),
       headerBytes + bytes.length / 2,

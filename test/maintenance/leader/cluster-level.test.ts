@@ -10,7 +10,7 @@ const member = (id: string) => ({ id: id as NodeId, state: "member", away: false
 const [n1, n2, n3] = [member("n1"), member("n2"), member("n3")];
 
 /** Gossip in which each node reports the highest level that it supports. */
-function telling(levels: Readonly<Record<string, number>>) {
+function gossipWith(levels: Readonly<Record<string, number>>) {
   return (node: NodeId) => {
     const level = levels[node];
     const status = nodeStatus(node, level === undefined ? {} : { build: { version: "1.0.0", level } });
@@ -20,23 +20,23 @@ function telling(levels: Readonly<Record<string, number>>) {
 
 test("Level: the common level is the lowest that any node supports, and at most that of this build", () => {
   assert.equal(
-    highestCommonLevel([n1, n2, n3], telling({ n1: currentLevel, n2: currentLevel, n3: firstLevel })),
+    highestCommonLevel([n1, n2, n3], gossipWith({ n1: currentLevel, n2: currentLevel, n3: firstLevel })),
     firstLevel,
   );
-  assert.equal(highestCommonLevel([n1, n2], telling({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
+  assert.equal(highestCommonLevel([n1, n2], gossipWith({ n1: currentLevel + 1, n2: currentLevel + 1 })), currentLevel);
 });
 
 test("Level: a node that has not reported its level blocks the raise, even if it is away or leaving, but a lost node does not", () => {
-  const heard = telling({ n1: currentLevel, n2: currentLevel });
+  const gossipOf = gossipWith({ n1: currentLevel, n2: currentLevel });
   for (const silent of [n3, { ...n3, away: true }, { ...n3, state: "leaving" } as const])
-    assert.equal(highestCommonLevel([n1, n2, silent], heard), undefined);
+    assert.equal(highestCommonLevel([n1, n2, silent], gossipOf), undefined);
   for (const others of [[], [{ ...n3, state: "lost" } as const]])
-    assert.equal(highestCommonLevel([n1, n2, ...others], heard), currentLevel);
+    assert.equal(highestCommonLevel([n1, n2, ...others], gossipOf), currentLevel);
 });
 
 test("Level: rises once all nodes have been up for ten grace periods, and any outage restarts the wait", () => {
   const clock = new ManualClock();
-  const all = telling({ n1: currentLevel, n2: currentLevel });
+  const all = gossipWith({ n1: currentLevel, n2: currentLevel });
   let isUp = true;
   const gossipOf = (node: NodeId) => ({ ...all(node), alive: node === n1.id || isUp });
   const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf });
@@ -56,7 +56,11 @@ test("Level: rises once all nodes have been up for ten grace periods, and any ou
 
 test("Level: time during which this node was paused does not count, because it observed no peers", () => {
   const clock = new ManualClock();
-  const watch = new LevelWatch({ graceMs: 30_000, clock, gossipOf: telling({ n1: currentLevel, n2: currentLevel }) });
+  const watch = new LevelWatch({
+    graceMs: 30_000,
+    clock,
+    gossipOf: gossipWith({ n1: currentLevel, n2: currentLevel }),
+  });
   watch.check([n1, n2]);
   clock.advance(300_000);
   assert.equal(watch.check([n1, n2]), undefined);

@@ -20,14 +20,19 @@ const enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningCo
 async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
   const { cluster, s3 } = await startS3Server();
   const http = await HttpClient.open(cluster, 0);
-  const { service, replication: group } = cluster.node(0);
+  const { service, replication } = cluster.node(0);
   await service.rules.set(cluster.grant, "", rules);
   const disk = { bytes: 1_000_000, freeBytes: 1_000_000 };
   // Nothing deletes replicas in this setup, so hide the pending deletions that the leader would wait for.
-  const totals = () => ({ ...group.totals(), nodes: new Map() });
-  const leader = { catalog: group.catalog, members: () => group.members(), propose: group.propose.bind(group), totals };
+  const totals = () => ({ ...replication.totals(), nodes: new Map() });
+  const leader = {
+    catalog: replication.catalog,
+    members: () => replication.members(),
+    propose: replication.propose.bind(replication),
+    totals,
+  };
   const gossipOf = (node: NodeId) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true });
-  const ends = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+  const expiry = new VersionExpiry({ cluster: leader, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
   let sent = 0;
   return {
     cluster,
@@ -37,20 +42,20 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
     service,
     async round() {
       cluster.clock.advance(10_000);
-      while (await ends.step());
+      while (await expiry.step());
     },
     /** Deposits different bytes each time. */
-    async put(name: string, sizeBytes: number, asked: Parameters<HttpClient["request"]>[2] = {}) {
+    async put(name: string, sizeBytes: number, options: Parameters<HttpClient["request"]>[2] = {}) {
       cluster.clock.advance(1000);
       const body = `${++sent}`.padEnd(sizeBytes, ".");
-      return (await http.request("PUT", `/v1/files/${name}`, { ...asked, body })).status;
+      return (await http.request("PUT", `/v1/files/${name}`, { ...options, body })).status;
     },
     async key(can: "add" | "write", folder: string) {
       const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
       return { clientId: key.keyId, secret };
     },
     undoBytes(clientId = cluster.client) {
-      const client = readClient(group.catalog, clientId);
+      const client = readClient(replication.catalog, clientId);
       assert.ok(client);
       return undoBytesOf(client);
     },
@@ -91,8 +96,8 @@ test("Eviction: an add-only key that completes a multipart upload evicts nothing
     return (await s3.request("POST", url, { as, body })).status;
   };
   let rounds = 0;
-  cluster.node(0).replication.intercept = async (command, order) => {
-    const outcome = order();
+  cluster.node(0).replication.intercept = async (command, propose) => {
+    const outcome = propose();
     if (command.type === "deposit" && command.name === "inbox/a") await node.round().then(() => rounds++);
     return outcome;
   };

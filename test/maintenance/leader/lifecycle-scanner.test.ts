@@ -13,8 +13,8 @@ const three = 3 as ReplicaCount;
 const one = 1 as ReplicaCount;
 
 /** Three nodes; the first is the leader and applies a client's lifecycle rules. */
-class Ruled {
-  readonly walk: LifecycleScanner;
+class LifecycleHarness {
+  readonly scanner: LifecycleScanner;
   readonly cluster: InProcessCluster;
 
   private constructor(cluster: InProcessCluster) {
@@ -25,7 +25,7 @@ class Ruled {
       alive: !cluster.isDown(node as never),
     });
     const { replication } = cluster.node(0);
-    this.walk = new LifecycleScanner({
+    this.scanner = new LifecycleScanner({
       cluster: replication,
       gossipOf,
       limits: { minFreeBytes: 0 },
@@ -33,9 +33,9 @@ class Ruled {
     });
   }
 
-  static async start(): Promise<Ruled> {
+  static async start(): Promise<LifecycleHarness> {
     const cluster = await InProcessCluster.start({ nodes: 3 });
-    return new Ruled(cluster);
+    return new LifecycleHarness(cluster);
   }
 
   rule(folder: string, change: RulesChange) {
@@ -46,9 +46,9 @@ class Ruled {
   async pass(): Promise<readonly string[]> {
     const { proposed } = this.cluster.node(0).replication;
     const before = proposed.length;
-    while (await this.walk.step());
-    const ordered = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
-    return ordered.map(({ type, name }) => `${type} ${name}`);
+    while (await this.scanner.step());
+    const commands = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
+    return commands.map(({ type, name }) => `${type} ${name}`);
   }
 
   /** Starts an S3 multipart upload with one part. */
@@ -83,8 +83,8 @@ class Ruled {
 }
 
 test("Rules: a file's replica count is changed, and the file is deleted, once each at the configured ages", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   const names = ["logs/1", "logs/2", "logs/3", "other"];
   for (const name of names) {
     await cluster.deposit(1, name, Buffer.from(name));
@@ -97,30 +97,30 @@ test("Rules: a file's replica count is changed, and the file is deleted, once ea
     [plan.files, plan.removed, plan.recounted],
     [3, { files: 1, bytes: 6 }, { files: 2, bytesToCopy: 0, bytesToFree: 12 }],
   );
-  await ruled.rule("logs/", change);
-  assert.deepEqual(await ruled.pass(), ["remove logs/1", "edit logs/2", "edit logs/3"]);
-  assert.deepEqual(await ruled.replicasOf("logs/2", "logs/3", "other"), [1, 1, 2]);
+  await harness.rule("logs/", change);
+  assert.deepEqual(await harness.pass(), ["remove logs/1", "edit logs/2", "edit logs/3"]);
+  assert.deepEqual(await harness.replicasOf("logs/2", "logs/3", "other"), [1, 1, 2]);
   cluster.clock.advance(dayMs);
-  assert.deepEqual(await ruled.pass(), []);
+  assert.deepEqual(await harness.pass(), []);
   cluster.clock.advance(10 * dayMs);
-  assert.deepEqual(await ruled.pass(), ["remove logs/2"]);
+  assert.deepEqual(await harness.pass(), ["remove logs/2"]);
 });
 
 test("Rules: a folder's default replica count applies to its files, except those with an explicit count", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   await cluster.deposit(0, "a/usual", Buffer.from("1"));
   await cluster.deposit(0, "a/asked", Buffer.from("1"), { replicas: 1 });
-  await ruled.rule("a/", { replicas: three });
-  assert.deepEqual(await ruled.pass(), ["edit a/usual"]);
-  assert.deepEqual(await ruled.replicasOf("a/usual", "a/asked"), [3, 1]);
+  await harness.rule("a/", { replicas: three });
+  assert.deepEqual(await harness.pass(), ["edit a/usual"]);
+  assert.deepEqual(await harness.replicasOf("a/usual", "a/asked"), [3, 1]);
 });
 
 for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1 }, { down: 1, drained: 0 }]) {
   const besides = drained === undefined ? "" : `, while node ${drained} is drained,`;
   test(`Rules: lowering the replica count just after node ${down} went down${besides} leaves a readable replica`, async () => {
-    const ruled = await Ruled.start();
-    const { cluster } = ruled;
+    const harness = await LifecycleHarness.start();
+    const { cluster } = harness;
     const [byRule, byRequest] = ["ruled", "asked"].map((folder) => [1, 2, 3, 4, 5, 6].map((at) => `${folder}/${at}`));
     assert.ok(byRule && byRequest);
     const names = [...byRule, ...byRequest];
@@ -130,8 +130,8 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
       await replication.propose({ type: "drain-member", node, life: replication.epoch, cancel: false });
     }
     cluster.takeDown(down);
-    await ruled.rule("ruled/", { replicas: one });
-    assert.equal((await ruled.pass()).length, byRule.length);
+    await harness.rule("ruled/", { replicas: one });
+    assert.equal((await harness.pass()).length, byRule.length);
     for (const name of byRequest) await cluster.setReplicas(name, 1);
     for (const name of names) {
       const { holders } = await cluster.record(0, name);
@@ -142,104 +142,104 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
 }
 
 test("Rules: a file that changes while a rule is being applied keeps that change", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   for (const name of ["edited", "replaced"]) await cluster.deposit(0, name, Buffer.from("old"));
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   let isFirst = true;
-  replication.intercept = async (command, order) => {
+  replication.intercept = async (command, propose) => {
     if (command.type === "batch" && isFirst) {
       isFirst = false;
       await cluster.setReplicas("edited", 3);
       await cluster.deposit(1, "replaced", Buffer.from("new"));
     }
-    return order();
+    return propose();
   };
-  await ruled.rule("", { removeAfterMs: null, later: { afterMs: dayMs, replicas: one } });
-  await ruled.pass();
-  assert.deepEqual(await ruled.replicasOf("edited", "replaced"), [3, 2]);
+  await harness.rule("", { removeAfterMs: null, later: { afterMs: dayMs, replicas: one } });
+  await harness.pass();
+  assert.deepEqual(await harness.replicasOf("edited", "replaced"), [3, 2]);
 });
 
 test("Rules: a rule that is withdrawn while it is being applied has no further effect", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   const names = Array.from({ length: 100 }, (_, at) => `f/${at}`);
   for (const name of names) await cluster.deposit(0, name, Buffer.from("1"));
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
-  replication.intercept = async (command, order) => {
-    if (command.type === "batch") await ruled.rule("f/", { removeAfterMs: null });
-    return order();
+  replication.intercept = async (command, propose) => {
+    if (command.type === "batch") await harness.rule("f/", { removeAfterMs: null });
+    return propose();
   };
-  await ruled.rule("f/", { removeAfterMs: dayMs });
-  await ruled.pass();
-  assert.equal((await ruled.replicasOf(...names)).length, 100);
+  await harness.rule("f/", { removeAfterMs: dayMs });
+  await harness.pass();
+  assert.equal((await harness.replicasOf(...names)).length, 100);
 });
 
 test("Rules: hundreds of files are processed page by page, and a pass without rules proposes nothing", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   for (let at = 0; at < 300; at++) await cluster.deposit(0, `f/${at}`, Buffer.from("1"));
-  assert.deepEqual(await ruled.pass(), []);
-  await ruled.rule("f/", { later: { afterMs: 1, replicas: one } });
+  assert.deepEqual(await harness.pass(), []);
+  await harness.rule("f/", { later: { afterMs: 1, replicas: one } });
   cluster.clock.advance(20_000);
-  assert.equal((await ruled.pass()).length, 300);
+  assert.equal((await harness.pass()).length, 300);
   assert.equal((await cluster.record(0, parseFileName("f/299"))).replicas, 1);
 });
 
 test("Rules: a stale multipart upload is deleted with its parts, under the rule for its target name", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
-  await ruled.beginUpload("old", "logs/1");
-  await ruled.beginUpload("other", "photos/1");
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
+  await harness.beginUpload("old", "logs/1");
+  await harness.beginUpload("other", "photos/1");
   cluster.clock.advance(5 * dayMs);
-  await ruled.beginUpload("young", "logs/1");
+  await harness.beginUpload("young", "logs/1");
   const plan = await cluster.node(0).service.rules.plan(cluster.grant, "logs/", { endUploadsMs: 3 * dayMs });
   assert.equal(plan.uploads, 1);
-  await ruled.rule("logs/", { endUploadsMs: 3 * dayMs });
-  await ruled.rule("logs/kept/", { endUploadsMs: 0 });
-  assert.deepEqual(await ruled.pass(), [`remove ${uploadName("old")}`, `remove ${partName("old", 1)}`]);
+  await harness.rule("logs/", { endUploadsMs: 3 * dayMs });
+  await harness.rule("logs/kept/", { endUploadsMs: 0 });
+  assert.deepEqual(await harness.pass(), [`remove ${uploadName("old")}`, `remove ${partName("old", 1)}`]);
   cluster.clock.advance(3 * dayMs);
-  assert.deepEqual(await ruled.pass(), [`remove ${uploadName("young")}`, `remove ${partName("young", 1)}`]);
+  assert.deepEqual(await harness.pass(), [`remove ${uploadName("young")}`, `remove ${partName("young", 1)}`]);
 });
 
 test("Rules: an upload is kept if the rule that would delete it is withdrawn during the file scan", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   await cluster.deposit(0, "logs/1", Buffer.from("1"));
-  await ruled.beginUpload("going-on", "logs/2");
+  await harness.beginUpload("going-on", "logs/2");
   cluster.clock.advance(5 * dayMs);
-  cluster.node(0).replication.intercept = async (command, order) => {
-    if (command.type === "batch") await ruled.rule("logs/", { endUploadsMs: null });
-    return order();
+  cluster.node(0).replication.intercept = async (command, propose) => {
+    if (command.type === "batch") await harness.rule("logs/", { endUploadsMs: null });
+    return propose();
   };
-  await ruled.rule("logs/", { removeAfterMs: dayMs, endUploadsMs: dayMs });
-  assert.deepEqual(await ruled.pass(), ["remove logs/1"]);
+  await harness.rule("logs/", { removeAfterMs: dayMs, endUploadsMs: dayMs });
+  assert.deepEqual(await harness.pass(), ["remove logs/1"]);
 });
 
 test("Rules: no replica count change is proposed for a locked file until its lock expires", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + dayMs } } as const;
   await cluster.deposit(0, "a/locked", Buffer.from("1"), { attributes });
-  await ruled.rule("a/", { replicas: one });
-  assert.deepEqual(await ruled.pass(), []);
+  await harness.rule("a/", { replicas: one });
+  assert.deepEqual(await harness.pass(), []);
   cluster.clock.advance(2 * dayMs);
-  assert.deepEqual(await ruled.pass(), ["edit a/locked"]);
+  assert.deepEqual(await harness.pass(), ["edit a/locked"]);
 });
 
 test("Rules: hundreds of folders cost a few reads each, and almost none while no rule changes", async () => {
-  const ruled = await Ruled.start();
-  const { cluster } = ruled;
+  const harness = await LifecycleHarness.start();
+  const { cluster } = harness;
   const { catalog } = cluster.node(0).replication;
   const count = 200;
-  for (let at = 0; at < count; at++) await ruled.rule(`${at}/`, { replicas: three });
+  for (let at = 0; at < count; at++) await harness.rule(`${at}/`, { replicas: three });
   for (let at = 0; at < 20; at++) await cluster.deposit(0, `${at}/a`, Buffer.from("1"));
   const reads = async () => {
     const before = catalog.gets + catalog.rowsRead;
     cluster.clock.advance(20_000);
-    await ruled.pass();
+    await harness.pass();
     return catalog.gets + catalog.rowsRead - before;
   };
   assert.ok((await reads()) < 4 * count);

@@ -16,8 +16,8 @@ const everybody = () => true;
 
 function record(id: NodeId, changes: Partial<MemberRecord> = {}): MemberRecord {
   const address = { host: "h", port: 1 };
-  const facts = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
-  return { ...facts, state: "member", away: false, life: logIndex(1), collectionFence: staged(0), ...changes };
+  const info = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
+  return { ...info, state: "member", away: false, life: logIndex(1), collectionFence: staged(0), ...changes };
 }
 function configuration(voters: readonly NodeId[], learners: readonly NodeId[] = []): Configuration {
   return { voters, outgoing: [], learners, learnersNext: [] };

@@ -111,19 +111,19 @@ class Upgrade {
   }
 
   /** The responses to all reads by clients and anonymous readers, by URL. */
-  async answers(): Promise<Readonly<Record<string, string>>> {
+  async responses(): Promise<Readonly<Record<string, string>>> {
     const ofBucket = ["versions", "versioning", "lifecycle", "acl", "list-type=2", ...Object.keys(settings)];
     const signed = ["/", ...buckets.flatMap((bucket) => ofBucket.map((query) => `/${bucket}?${query}`))];
     const histories = buckets.slice(1).flatMap((bucket) => names.map((name) => `/v1/versions/${bucket}/${name}`));
     const byApi = ["/v1/rules", "/v1/public-folders", "/v1/versions", "/v1/versions?deleted=true", ...histories];
-    const answers: Record<string, string> = {};
+    const responses: Record<string, string> = {};
     const note = (url: string, { status, text }: { readonly status: number; readonly text: string }) => {
-      answers[url] = `${status} ${status === 200 ? text : ""}`;
+      responses[url] = `${status} ${status === 200 ? text : ""}`;
     };
     for (const url of signed) note(url, await this.s3.request("GET", url));
     for (const url of byApi) note(url, await this.http.request("GET", url));
     for (const url of ["/site/open", "/site/closed", "/plain/replaced"]) note(url, await this.s3.send("GET", url));
-    return answers;
+    return responses;
   }
 
   async mustBeMigrated(): Promise<void> {
@@ -152,7 +152,7 @@ class Upgrade {
 
 test("Migration: every response is the same before it, after each step, and at the end", async () => {
   const upgrade = await Upgrade.start();
-  const before = await upgrade.answers();
+  const before = await upgrade.responses();
   assert.deepEqual([before["/site/open"], before["/site/closed"]], ["200 open", "403 "]);
   assert.equal(before["/versioned?versions"]?.match(/<DeleteMarker>/g)?.length, 5);
   for (const setting of Object.keys(settings)) assert.match(before[`/empty?${setting}`] ?? "", /^200 /);
@@ -160,7 +160,7 @@ test("Migration: every response is the same before it, after each step, and at t
   upgrade.cluster.takeDown(2);
   const migration = upgrade.migration();
   let steps = 0;
-  do assert.deepEqual(await upgrade.answers(), before, `after ${steps++} steps`);
+  do assert.deepEqual(await upgrade.responses(), before, `after ${steps++} steps`);
   while (await migration.step());
   assert.ok(steps > 3);
   upgrade.cluster.bringUp(2);
@@ -169,12 +169,12 @@ test("Migration: every response is the same before it, after each step, and at t
 
 test("Migration: the next leader resumes it after any command, even one with an unknown outcome", async () => {
   const upgrade = await Upgrade.start();
-  const before = await upgrade.answers();
+  const before = await upgrade.responses();
   await upgrade.raise();
   const { cluster } = upgrade;
   for (const { replication } of cluster.nodes)
-    replication.intercept = (_, order) => {
-      order();
+    replication.intercept = (_, propose) => {
+      propose();
       throw new DepositoError("no-quorum", "another node leads");
     };
   let leaders = 0;
@@ -184,7 +184,7 @@ test("Migration: the next leader resumes it after any command, even one with an 
     await assert.rejects(async () => {
       while (await migration.step());
     }, /another node leads/);
-    assert.deepEqual(await upgrade.answers(), before, `after ${leaders + 1} leaders`);
+    assert.deepEqual(await upgrade.responses(), before, `after ${leaders + 1} leaders`);
   }
   assert.ok(leaders >= 5, `${leaders}`);
   await upgrade.mustBeMigrated();
@@ -211,18 +211,20 @@ test("Migration: writes that race with any of its commands have the same effect 
     };
     await upgrade.raise();
     let commands = 0;
-    upgrade.cluster.node(1).replication.intercept = async (_, order) => {
+    upgrade.cluster.node(1).replication.intercept = async (_, propose) => {
       if (commands++ === beforeCommand) await write();
-      return order();
+      return propose();
     };
     const migration = upgrade.migration(1);
     while (await migration.step());
     if (commands <= beforeCommand) await write();
     await upgrade.mustBeMigrated();
     // Ids and positions differ between clusters.
-    const facts =
+    const stableParts =
       /^\d+|<(?:DeleteMarker|Version|CORSRule|Tag)>|<(?:Key|IsLatest|ETag|Status|Name)>[^<]*|"name":"[^"]*"/g;
-    return Object.entries(await upgrade.answers()).map(([url, text]) => `${url} ${text.match(facts)?.join(" ")}`);
+    return Object.entries(await upgrade.responses()).map(
+      ([url, text]) => `${url} ${text.match(stableParts)?.join(" ")}`,
+    );
   };
   const afterIt = await effects(Number.POSITIVE_INFINITY);
   for (const beforeCommand of [0, 1, 2, 3]) assert.deepEqual(await effects(beforeCommand), afterIt, `${beforeCommand}`);
@@ -231,21 +233,21 @@ test("Migration: writes that race with any of its commands have the same effect 
 test("Migration: nothing expires or is evicted until it is finished", async () => {
   const upgrade = await Upgrade.start();
   const { cluster } = upgrade;
-  const { replication: group, service } = cluster.node(0);
+  const { replication, service } = cluster.node(0);
   await upgrade.raise();
   await service.editClient(cluster.client, { quotaBytes: 1 });
   cluster.clock.advance(99 * dayMs);
-  const ends = new VersionExpiry({
-    cluster: group,
+  const expiry = new VersionExpiry({
+    cluster: replication,
     gossipOf: () => undefined,
     limits: { minFreeBytes: 0 },
     clock: cluster.clock,
   });
   const versions = async () => {
-    while (await ends.step());
-    return group.totals().noncurrent?.files ?? 0;
+    while (await expiry.step());
+    return replication.totals().noncurrent?.files ?? 0;
   };
-  const before = group.totals().noncurrent?.files ?? 0;
+  const before = replication.totals().noncurrent?.files ?? 0;
   assert.equal(await versions(), before);
   const migration = upgrade.migration();
   while (await migration.step());

@@ -24,12 +24,12 @@ const life = logIndex(1);
 /**
  * The leader n1's view of four nodes, optionally in given zones. No node carries out its tasks unless the test says so.
  */
-class Group {
+class PlacementHarness {
   readonly clock = new ManualClock();
   readonly replication: InProcessReplication;
   readonly fatal: unknown[] = [];
-  readonly walk: PlacementScanner;
-  readonly survey: RiskCounter;
+  readonly scanner: PlacementScanner;
+  readonly riskCounter: RiskCounter;
   /** The used bytes that each node reports, of a capacity of 1000. */
   readonly usedBytes = new Map<NodeId, number>();
   readonly silent = new Set<NodeId>();
@@ -47,19 +47,19 @@ class Group {
     const { heard: gossipOf } = this;
     const isSilent = (node: NodeId) => !gossipOf(node).alive;
     const options = { cluster: this.replication, gossipOf, isSilent, limits: { minFreeBytes: 0 }, clock: this.clock };
-    this.walk = new PlacementScanner(options);
+    this.scanner = new PlacementScanner(options);
     const snapshotCatalog = async () => this.replication.catalog.snapshot();
     const onFatal = (error: unknown) => this.fatal.push(error);
-    this.survey = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
+    this.riskCounter = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
   }
 
-  static async open(...zones: string[]): Promise<{ readonly group: Group; readonly files: FakeFiles }> {
-    const group = new Group(zones);
+  static async open(...zones: string[]): Promise<{ readonly group: PlacementHarness; readonly files: FakeFiles }> {
+    const group = new PlacementHarness(zones);
     return { group, files: await FakeFiles.open({ id: n1, replicated: group.replication }) };
   }
 
   /** From now on, each node carries out its pulls and deletions. */
-  answerForAll(files: FakeFiles): void {
+  serveAllTasks(files: FakeFiles): void {
     for (const [at, replicated] of [this.replication, ...this.#others].entries()) {
       const id = all[at] as NodeId;
       files.serveTasksOn({ id, replicated });
@@ -75,19 +75,19 @@ class Group {
   }
 
   /** Runs the scanner this many times, a second apart, while each node reports its disk usage. */
-  async walkFor(looks: number): Promise<void> {
-    for (let look = 0; look < looks; look++) {
+  async scanFor(passes: number): Promise<void> {
+    for (let pass = 0; pass < passes; pass++) {
       for (const node of all) this.usedBytes.set(node, this.replication.totals().nodes.get(node)?.bytes ?? 0);
       this.clock.advance(1000);
       await this.passAll();
-      for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
+      for (let tick = 0; tick < 4; tick++) await new Promise((resolve) => setImmediate(resolve));
     }
   }
 
   /** Runs all scans that are due, and returns the types of the proposed commands. */
   async passAll(): Promise<readonly string[]> {
     const before = this.replication.proposed.length;
-    while (await this.walk.step());
+    while (await this.scanner.step());
     return this.replication.proposed.slice(before).map(({ type }) => type);
   }
 
@@ -114,7 +114,7 @@ function movesOf(commands: readonly Command[]): readonly string[] {
 }
 
 test("Placement scan: the replicas of an away node are reassigned once, in batches", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (let file = 0; file < 300; file++) await files.deposit(`f${file}`, [n2, n3], 2);
   await group.note(n3);
   assert.deepEqual(
@@ -129,7 +129,7 @@ test("Placement scan: the replicas of an away node are reassigned once, in batch
 });
 
 test("Placement scan: files with one replica left come first", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   const nearlyLost = Array.from({ length: 20 }, (_, file) => `two ${file}`);
   for (let file = 0; file < 200; file++) await files.deposit(`three ${file}`, [n1, n2, n3], 3);
   for (const name of nearlyLost) await files.deposit(name, [n2, n3], 2);
@@ -143,22 +143,22 @@ test("Placement scan: files with one replica left come first", async () => {
 });
 
 test("Placement scan: a healthy cluster needs no scan", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("f", [n2, n3], 2);
-  assert.equal(await group.walk.step(), false);
+  assert.equal(await group.scanner.step(), false);
 });
 
 test("Placement scan: handles lost nodes before away nodes before draining nodes, one page at a time", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("drained", [n2], 1);
   for (let file = 0; file < 200; file++) await files.deposit(`away ${file}`, [n3], 1);
   await group.drain(n2);
   await group.note(n3);
-  assert.equal(await group.walk.step(), true);
+  assert.equal(await group.scanner.step(), true);
   assert.equal(files.holders("drained"), "n2", "the away node comes first");
   const before = group.replication.proposed.length;
   await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
-  await group.walk.step();
+  await group.scanner.step();
   const reassigned = group.replication.proposed
     .slice(before)
     .flatMap((command) => (command.type === "reassign-replicas" ? command.files : []));
@@ -166,7 +166,7 @@ test("Placement scan: handles lost nodes before away nodes before draining nodes
 });
 
 test("Placement scan: an unreachable assignee is replaced by a reachable one, and nodes without space come last", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
   group.full.add(n3);
   await group.note(n2);
@@ -185,7 +185,7 @@ async function loseReplica(replication: InProcessReplication, node: NodeId, blob
 }
 
 test("Placement scan: a node that is assigned lost files still gets other replicas, ahead of nodes without space", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   const names = Array.from({ length: 20 }, (_, file) => `f${file}`);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
   await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
@@ -197,7 +197,7 @@ test("Placement scan: a node that is assigned lost files still gets other replic
 });
 
 test("Reassignment: a node with free space, but more pending pulls than fit, gets a replica only if the caller allows that", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await loseReplica(group.replication, n2, await files.deposit("f", [n1, n2], 2));
   await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
   group.full.add(n4);
@@ -210,7 +210,7 @@ test("Reassignment: a node with free space, but more pending pulls than fit, get
 });
 
 test("Placement scan: a node that returns is scanned once, and the replacements of its replicas are cancelled", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (const name of ["f", "g"]) await files.deposit(name, [n1, n2], 2);
   await group.note(n2);
   await group.passAll();
@@ -222,21 +222,21 @@ test("Placement scan: a node that returns is scanned once, and the replacements 
 });
 
 test("Placement scan: unplaced replicas are assigned without delay once another node accepts replicas", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
   for (const node of [n3, n4]) await group.drain(node);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
   await group.note(n2);
   assert.deepEqual(await group.passAll(), [], "no node accepts replicas");
   group.clock.advance(60_000);
-  await group.walk.step(); // one page of many
+  await group.scanner.step(); // one page of many
   await group.drain(n4, true);
   await group.passAll();
   assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n4?"]));
 });
 
 test("Placement scan: a leader that missed a node's return still finds surplus and unplaced replicas", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("few", [n1, n2, n3, n4], 4);
   await files.deposit("many", [n1, n2], 2);
   await files.deposit("placed", [n1], 1);
@@ -245,14 +245,14 @@ test("Placement scan: a leader that missed a node's return still finds surplus a
   await group.passAll();
   await group.note(n2, false);
   await group.drain(n3, true);
-  group.walk.reset();
+  group.scanner.reset();
   await group.passAll();
   assert.equal(files.holders("few"), "n1 n2 n3 n4");
   assert.equal(group.replication.totals().surplus + group.replication.totals().unplaced, 0);
 });
 
 test("Placement scan: a replica that is unplaced because a node was away is assigned on its return, even if no scan ran in between", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await group.passAll();
   await group.note(n4);
   await files.deposit("f", [n1, n2, n3], 4);
@@ -266,13 +266,13 @@ test("Placement scan: a replica that is unplaced because a node was away is assi
 });
 
 test("Placement scan: a draining node keeps its replica while the only other one is on an unreachable node", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
   await group.drain(n1);
   group.silent.add(n2);
   const { clientId, name } = files.record("f");
-  const asked = { replicas: 1 as ReplicaCount, contentType: undefined, preconditions: noPreconditions, at: 1 };
-  await group.replication.propose({ type: "edit", clientId, name, ...asked, ranking: [n3, n4, n1] });
+  const fields = { replicas: 1 as ReplicaCount, contentType: undefined, preconditions: noPreconditions, at: 1 };
+  await group.replication.propose({ type: "edit", clientId, name, ...fields, ranking: [n3, n4, n1] });
   assert.deepEqual(await group.passAll(), []);
   assert.equal(files.holders("f"), "n1 n2");
   group.silent.delete(n2);
@@ -282,22 +282,22 @@ test("Placement scan: a draining node keeps its replica while the only other one
 });
 
 test("Placement scan: a page is retried if its proposal fails for lack of a quorum", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
   await group.note(n2);
   group.replication.intercept = () => {
     throw new DepositoError("no-quorum", "no node answered");
   };
-  await assert.rejects(group.walk.step());
-  group.replication.intercept = (_, order) => order();
+  await assert.rejects(group.scanner.step());
+  group.replication.intercept = (_, propose) => propose();
   assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
 });
 
 test("Rebalancing: replicas move from full nodes to emptier ones until usage is nearly even, and no file loses a replica", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
-  group.answerForAll(files);
-  await group.walkFor(100);
+  group.serveAllTasks(files);
+  await group.scanFor(100);
   const shares = all.map((node) => (group.usedBytes.get(node) ?? 0) / 1000);
   assert.ok(Math.max(...shares) - Math.min(...shares) <= 0.05, shares.join());
   const { wanted, present, missing, short } = group.replication.totals();
@@ -307,7 +307,7 @@ test("Rebalancing: replicas move from full nodes to emptier ones until usage is 
 });
 
 test("Rebalancing: if the fullest and the emptiest node hold the same files, replicas move to a third node", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await group.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n1, n3], 2, 10);
   for (const [node, bytes] of [
@@ -323,7 +323,7 @@ test("Rebalancing: if the fullest and the emptiest node hold the same files, rep
 });
 
 test("Rebalancing: frees space on a full node for a replica that is waiting for it", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await group.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n3], 1, 10);
   await files.deposit("wide", [n1, n2], 3, 10);
@@ -335,65 +335,65 @@ test("Rebalancing: frees space on a full node for a replica that is waiting for 
 });
 
 test("Rebalancing: nodes whose usage differs by ten percentage points are left alone", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
   for (const node of [n1, n2]) group.usedBytes.set(node, 100);
   group.clock.advance(1000);
-  await group.walk.step();
+  await group.scanner.step();
   assert.deepEqual(movesOf(group.replication.proposed), []);
 });
 
 test("Rebalancing: moves few replicas at a time, none while a node is unreachable, and none to a full node", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1], 1, 1);
   group.usedBytes.set(n1, 800);
-  for (const spoil of [group.silent, group.full]) {
-    for (const node of [n2, n3, n4]) spoil.add(node);
+  for (const unavailable of [group.silent, group.full]) {
+    for (const node of [n2, n3, n4]) unavailable.add(node);
     group.clock.advance(1000);
-    await group.walk.step();
+    await group.scanner.step();
     assert.deepEqual(movesOf(group.replication.proposed), []);
-    spoil.clear();
+    unavailable.clear();
   }
-  for (let look = 0; look < 20; look++) {
+  for (let pass = 0; pass < 20; pass++) {
     group.clock.advance(1000);
-    await group.walk.step();
+    await group.scanner.step();
   }
   assert.equal(movesOf(group.replication.proposed).length, 32, "no more moves start until some have finished");
 });
 
 test("Rebalancing: moves to a node that becomes unreachable or full are cancelled", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1], 1, 1);
   group.usedBytes.set(n1, 800);
-  for (const spoil of [group.silent, group.full]) {
+  for (const unavailable of [group.silent, group.full]) {
     group.clock.advance(10_000);
-    await group.walk.step();
+    await group.scanner.step();
     assert.equal(group.replication.totals().missing, 10);
-    for (const node of [n2, n3, n4]) spoil.add(node);
+    for (const node of [n2, n3, n4]) unavailable.add(node);
     group.clock.advance(10_000);
-    await group.walk.step();
+    await group.scanner.step();
     assert.equal(group.replication.totals().missing, 0);
     assert.equal(files.holders("f1"), "n1");
-    spoil.clear();
+    unavailable.clear();
     group.clock.advance(10_000);
-    await group.walk.step();
+    await group.scanner.step();
   }
 });
 
 test("Rebalancing: moves that a previous leader started continue, even while a file is lost", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await loseReplica(group.replication, n2, await files.deposit("lost", [n2], 1));
   await files.deposit("f", [n1], 1, 1);
   group.usedBytes.set(n1, 800);
   await group.passAll();
-  const begun = files.holders("f");
-  assert.match(begun, /^n1 n\d\?$/);
-  group.walk.reset();
+  const moving = files.holders("f");
+  assert.match(moving, /^n1 n\d\?$/);
+  group.scanner.reset();
   for (let minute = 0; minute < 3; minute++) {
     group.clock.advance(60_000);
     assert.deepEqual(await group.passAll(), []);
   }
-  assert.equal(files.holders("f"), begun);
+  assert.equal(files.holders("f"), moving);
   for (const node of [n2, n3, n4]) group.full.add(node);
   group.clock.advance(60_000);
   await group.passAll();
@@ -405,11 +405,11 @@ const zonesOf = (files: FakeFiles, name: string, zones: readonly string[]) =>
 
 test("Zones: files confined to one of two zones are spread while the cluster is idle, with one move each", async () => {
   const zones = ["a", "a", "b", "b"];
-  const { group, files } = await Group.open(...zones);
+  const { group, files } = await PlacementHarness.open(...zones);
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
   for (const [at, name] of names.entries()) await files.deposit(name, at % 3 === 0 ? [n1, n2] : [n1, n3], 2, 0);
-  group.answerForAll(files);
-  await group.walkFor(60);
+  group.serveAllTasks(files);
+  await group.scanFor(60);
   assert.deepEqual(
     names.filter((name) => zonesOf(files, name, zones) < 2),
     [],
@@ -419,44 +419,44 @@ test("Zones: files confined to one of two zones are spread while the cluster is 
 
 test("Zones: after a zone outage that outlasts the repair, files are spread over both zones again", async () => {
   const zones = ["a", "a", "b", "b"];
-  const { group, files } = await Group.open(...zones);
+  const { group, files } = await PlacementHarness.open(...zones);
   const names = Array.from({ length: 40 }, (_, file) => `f${file}`);
   for (const [at, name] of names.entries()) await files.deposit(name, [at % 2 === 0 ? n1 : n2, n3], 2);
-  group.answerForAll(files);
+  group.serveAllTasks(files);
   for (const node of [n3, n4]) {
     group.silent.add(node);
     await group.note(node);
   }
-  await group.walkFor(5);
+  await group.scanFor(5);
   assert.ok(names.every((name) => files.holders(name) === "n1 n2"));
   for (const node of [n3, n4]) {
     group.silent.delete(node);
     await group.note(node, false);
   }
-  await group.walkFor(60);
+  await group.scanFor(60);
   assert.ok(names.every((name) => zonesOf(files, name, zones) === 2));
   assert.equal(group.replication.totals().missing, 0);
 });
 
 test("Zones: a move over the concurrency limit waits for another to finish, and is not skipped", async () => {
-  const { group, files } = await Group.open("a", "a", "b", "b");
+  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
   for (let file = 0; file < 200; file++) await files.deposit(`f${file}`, [n1, n2], 2, 0);
-  for (let look = 0; look < 10; look++) await group.walk.step();
+  for (let pass = 0; pass < 10; pass++) await group.scanner.step();
   const moves = () => movesOf(group.replication.proposed);
   assert.equal(moves().length, 64);
   const [name, , to] = (moves()[0] as string).split(" ") as [string, NodeId, NodeId];
   const reports = [{ type: "made", blobId: files.record(name).blob.blobId, staged: staged(1000) }] as const;
   await group.replication.propose({ type: "report-replicas", node: to, life, position: nextPosition(), reports });
-  await group.walk.step();
+  await group.scanner.step();
   assert.equal(moves().length, 65);
-  group.answerForAll(files);
-  for (let turn = 0; turn < 4; turn++) await new Promise((resolve) => setImmediate(resolve));
-  await group.walk.step();
+  group.serveAllTasks(files);
+  for (let tick = 0; tick < 4; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await group.scanner.step();
   assert.equal(moves().length, 81);
 });
 
 test("Zones: if the other zone has no space, replicas move neither for zone spread nor for rebalancing", async () => {
-  const { group, files } = await Group.open("a", "a", "b", "b");
+  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2);
   await files.deposit("g", [n1, n3], 2, 100);
   for (const node of [n3, n4]) group.full.add(node);
@@ -466,50 +466,50 @@ test("Zones: if the other zone has no space, replicas move neither for zone spre
 });
 
 test("Zones: files are not scanned again until the catalog changes or a disk has space again", async (t) => {
-  const { group, files } = await Group.open("a", "a", "b", "b");
+  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2, 0);
   for (const node of [n3, n4]) group.full.add(node);
   const reads = t.mock.method(group.replication.catalog, "range").mock;
   reads.mockImplementationOnce(() => Promise.reject(new DepositoError("storage-unreadable", "not now")));
-  await assert.rejects(group.walkFor(1));
-  await group.walkFor(60);
+  await assert.rejects(group.scanFor(1));
+  await group.scanFor(60);
   assert.equal(reads.callCount(), 2, "the failed page and its retry");
   await files.deposit("g", [n1, n3], 2, 0);
-  await group.walkFor(60);
+  await group.scanFor(60);
   assert.equal(reads.callCount(), 3);
   group.full.clear();
-  await group.walkFor(15);
+  await group.scanFor(15);
   assert.equal(movesOf(group.replication.proposed).length, 1);
 });
 
 test("Risk: the totals suffice while all nodes are up, and the files of away nodes are counted once", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("two", [n1, n2], 2);
   await files.deposit("both away", [n2, n3], 2);
   await files.deposit("only", [n2], 1);
   await files.deposit("one of two", [n3], 2);
   await files.deposit("three", [n1, n2, n4], 3);
-  assert.deepEqual(group.survey.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(group.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
   for (const node of [n2, n3]) await group.note(node);
-  assert.equal(group.survey.read().isExact, false);
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(group.riskCounter.read().isExact, false);
+  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   // "two" is only on n1. "both away", "only" and "one of two" are unreachable, and the last was already at risk.
-  assert.deepEqual(group.survey.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
+  assert.deepEqual(group.riskCounter.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
   await group.note(n2, false);
   await group.note(n3, false);
-  assert.deepEqual(group.survey.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
-  await group.survey.close();
+  assert.deepEqual(group.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  await group.riskCounter.close();
   assert.deepEqual(group.fatal, []);
 });
 
 test("Risk: if the catalog is unavailable, the next read retries the count; any other error is fatal", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("only", [n2], 1);
   await group.note(n2);
   const { replication, clock } = group;
   const failures = [new DepositoError("no-catalog", "a catalog is being installed"), new TypeError("a bug")];
   const fatal: unknown[] = [];
-  const survey = new RiskCounter({
+  const riskCounter = new RiskCounter({
     cluster: replication,
     snapshotCatalog: async () => {
       const failure = failures.shift();
@@ -521,21 +521,21 @@ test("Risk: if the catalog is unavailable, the next read retries the count; any 
     throttle: unthrottled,
     onFatal: (error) => fatal.push(error),
   });
-  const ask = async () => {
-    const { isExact } = survey.read();
-    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
+  const read = async () => {
+    const { isExact } = riskCounter.read();
+    for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
     return isExact;
   };
-  assert.deepEqual([await ask(), fatal.length], [false, 0]);
-  assert.deepEqual([await ask(), fatal.length], [false, 1]);
+  assert.deepEqual([await read(), fatal.length], [false, 0]);
+  assert.deepEqual([await read(), fatal.length], [false, 1]);
   assert.ok(fatal[0] instanceof TypeError);
-  await ask();
-  assert.equal(await ask(), true);
-  await survey.close();
+  await read();
+  assert.equal(await read(), true);
+  await riskCounter.close();
 });
 
 test("Placement scan: a file keeps its last holder until another node can be assigned, so that surviving copies are not deleted", async () => {
-  const { group, files } = await Group.open();
+  const { group, files } = await PlacementHarness.open();
   await files.deposit("f", [n4], 1);
   for (const node of [n2, n3]) await group.note(node);
   await group.drain(n1);

@@ -47,15 +47,15 @@ function restoredFounding(founding: Founding): ReturnType<typeof foundingWrites>
 }
 
 /** n1 and its supervisor, in a cluster that applies every proposal and membership change at once. */
-class Supervised {
+class SupervisorHarness {
   readonly clock = new ManualClock();
   readonly fatal: unknown[] = [];
-  readonly said: unknown[] = [];
+  readonly logged: unknown[] = [];
   readonly wanted: DesiredMembers[] = [];
   readonly #log: InProcessLog;
   readonly replication: InProcessReplication;
   readonly #clientId = newClientId();
-  heard: Gossip["of"] = (node) => ({ status: nodeStatus(node), lastSeenWallMs: 0, alive: true });
+  gossipOf: Gossip["of"] = (node) => ({ status: nodeStatus(node), lastSeenWallMs: 0, alive: true });
   readonly supervisor: Supervisor;
 
   constructor(found = foundingWrites, graceMs = 3_600_000) {
@@ -70,11 +70,11 @@ class Supervised {
           return undefined;
         },
       }),
-      gossipOf: (node) => this.heard(node),
+      gossipOf: (node) => this.gossipOf(node),
       graceMs,
       limits: { minFreeBytes: 0 },
       clock: this.clock,
-      logger: Object.assign(Object.create(silentLogger), { info: (facts: unknown) => this.said.push(facts) }),
+      logger: Object.assign(Object.create(silentLogger), { info: (fields: unknown) => this.logged.push(fields) }),
       onFatal: (error) => this.fatal.push(error),
     });
     // The in-process log tracks no follower progress, so no node would count as active.
@@ -105,7 +105,7 @@ class Supervised {
     return blobId;
   }
 
-  async recount(name: string, replicas: number): Promise<void> {
+  async setReplicas(name: string, replicas: number): Promise<void> {
     const outcome = await this.replication.propose({
       type: "edit",
       clientId: this.#clientId,
@@ -148,178 +148,178 @@ class Supervised {
 
 describe("membership supervisor", () => {
   test("a leaving node is forgotten only once other nodes have its replicas", async () => {
-    const group = new Supervised();
-    const blobId = await group.deposit(n3);
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(60);
-    assert.deepEqual(group.wanted, [{ voters: [n1, n2], learners: [n3] }]);
-    assert.ok(group.replication.members().some(({ id }) => id === n3));
-    assert.equal(group.proposed.filter((type) => type === "reassign-replicas").length, 1, "reassigned once");
-    assert.ok(!group.proposed.includes("forget-member"));
-    const waits = group.said.filter((facts) => JSON.stringify(facts) === '{"leaving":"n3","replicas":1}');
+    const cluster = new SupervisorHarness();
+    const blobId = await cluster.deposit(n3);
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(60);
+    assert.deepEqual(cluster.wanted, [{ voters: [n1, n2], learners: [n3] }]);
+    assert.ok(cluster.replication.members().some(({ id }) => id === n3));
+    assert.equal(cluster.proposed.filter((type) => type === "reassign-replicas").length, 1, "reassigned once");
+    assert.ok(!cluster.proposed.includes("forget-member"));
+    const waits = cluster.logged.filter((fields) => JSON.stringify(fields) === '{"leaving":"n3","replicas":1}');
     assert.ok(waits.length >= 5 && waits.length <= 7, "logged every ten seconds");
 
-    for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
-    await group.pass(5);
+    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
+    await cluster.pass(5);
     assert.ok(
-      !group.proposed.includes("forget-member"),
+      !cluster.proposed.includes("forget-member"),
       "the node deletes its replica itself, once the other holders have verified theirs",
     );
-    await group.report(n3, { type: "dropped", blobId });
-    await group.pass(5);
-    assert.equal(group.proposed.at(-1), "forget-member");
-    assert.ok(!group.proposed.includes("forget-replicas"));
-    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2], learners: [] });
-    await group.supervisor.stop();
-    assert.deepEqual(group.fatal, []);
+    await cluster.report(n3, { type: "dropped", blobId });
+    await cluster.pass(5);
+    assert.equal(cluster.proposed.at(-1), "forget-member");
+    assert.ok(!cluster.proposed.includes("forget-replicas"));
+    assert.deepEqual(cluster.wanted.at(-1), { voters: [n1, n2], learners: [] });
+    await cluster.supervisor.stop();
+    assert.deepEqual(cluster.fatal, []);
   });
 
   test("a removal that waits for space completes when another node is added", async () => {
-    const group = new Supervised();
-    const blobId = await group.deposit(n3);
-    group.heard = (node) => {
-      const hasRoom = !["n1", "n2"].includes(node);
-      return { status: nodeStatus(node, { takesBytes: hasRoom }), lastSeenWallMs: 0, alive: true };
+    const cluster = new SupervisorHarness();
+    const blobId = await cluster.deposit(n3);
+    cluster.gossipOf = (node) => {
+      const hasSpace = !["n1", "n2"].includes(node);
+      return { status: nodeStatus(node, { takesBytes: hasSpace }), lastSeenWallMs: 0, alive: true };
     };
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(5);
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(5);
     const n4 = "n4" as NodeId;
-    assert.deepEqual(await group.replication.propose({ type: "add-member", member: member(n4) }), { type: "done" });
-    const { life } = group.replication.members().find(({ id }) => id === n4) ?? {};
+    assert.deepEqual(await cluster.replication.propose({ type: "add-member", member: member(n4) }), { type: "done" });
+    const { life } = cluster.replication.members().find(({ id }) => id === n4) ?? {};
     assert.ok(life);
-    await group.pass(5);
-    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2, n4], learners: [n3] });
+    await cluster.pass(5);
+    assert.deepEqual(cluster.wanted.at(-1), { voters: [n1, n2, n4], learners: [n3] });
     const reports = [{ type: "made", blobId, staged: staged(5) }] as const;
     const made = { type: "report-replicas", node: n4, life, position: nextPosition(), reports } as const;
-    await group.replication.propose(made);
-    await group.report(n3, { type: "dropped", blobId });
-    await group.pass(5);
-    assert.deepEqual(group.wanted.at(-1), { voters: [n1, n2, n4], learners: [] });
-    await group.supervisor.stop();
-    assert.deepEqual(group.fatal, []);
+    await cluster.replication.propose(made);
+    await cluster.report(n3, { type: "dropped", blobId });
+    await cluster.pass(5);
+    assert.deepEqual(cluster.wanted.at(-1), { voters: [n1, n2, n4], learners: [] });
+    await cluster.supervisor.stop();
+    assert.deepEqual(cluster.fatal, []);
   });
 
   test("the pending deletions of an unreachable leaving node are forgotten, with the node, only once its loss is accepted", async () => {
-    const group = new Supervised();
-    const blobId = await group.deposit(n3);
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(1);
-    for (const node of [n1, n2]) await group.report(node, { type: "made", blobId, staged: staged(5) });
-    await group.replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
-    await group.pass(60);
-    assert.ok(!group.proposed.includes("forget-replicas"), "the other replicas have not been verified");
-    await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
-    await group.pass(5);
-    assert.deepEqual(group.proposed.slice(-2), ["forget-replicas", "forget-member"]);
-    await group.supervisor.stop();
+    const cluster = new SupervisorHarness();
+    const blobId = await cluster.deposit(n3);
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(1);
+    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
+    await cluster.replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
+    await cluster.pass(60);
+    assert.ok(!cluster.proposed.includes("forget-replicas"), "the other replicas have not been verified");
+    await cluster.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
+    await cluster.pass(5);
+    assert.deepEqual(cluster.proposed.slice(-2), ["forget-replicas", "forget-member"]);
+    await cluster.supervisor.stop();
   });
 
   test("a leaving node without replica rows is not forgotten until its disk is known to be empty", async () => {
-    const group = new Supervised();
-    const tells = (disk: Partial<NodeStatus>, alive = true) => {
-      group.heard = (node) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive });
+    const cluster = new SupervisorHarness();
+    const reportDisk = (disk: Partial<NodeStatus>, alive = true) => {
+      cluster.gossipOf = (node) => ({ status: nodeStatus(node, disk), lastSeenWallMs: 0, alive });
     };
-    tells({ files: 1, isCounted: true });
-    group.supervisor.start();
-    await group.leave(n3);
+    reportDisk({ files: 1, isCounted: true });
+    cluster.supervisor.start();
+    await cluster.leave(n3);
     const isWaitedFor = async () => {
-      await group.pass(30);
-      return !group.proposed.includes("forget-member");
+      await cluster.pass(30);
+      return !cluster.proposed.includes("forget-member");
     };
     assert.ok(await isWaitedFor(), "it has a file");
-    tells({ files: 0, isCounted: false });
+    reportDisk({ files: 0, isCounted: false });
     assert.ok(await isWaitedFor(), "it has not counted its disk yet");
-    tells({ files: 0, isCounted: true }, false);
+    reportDisk({ files: 0, isCounted: true }, false);
     assert.ok(await isWaitedFor(), "it is restarting");
-    group.heard = () => undefined;
+    cluster.gossipOf = () => undefined;
     assert.ok(await isWaitedFor(), "a new leader has no status for it");
-    tells({ files: 0, isCounted: true });
-    await group.pass(5);
-    assert.equal(group.proposed.at(-1), "forget-member");
-    await group.supervisor.stop();
+    reportDisk({ files: 0, isCounted: true });
+    await cluster.pass(5);
+    assert.equal(cluster.proposed.at(-1), "forget-member");
+    await cluster.supervisor.stop();
   });
 
   test("a leaving node that is away and has no replica rows is forgotten without a report on its disk", async () => {
-    const group = new Supervised();
-    group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: false });
-    await group.leave(n2);
-    await group.replication.propose({ type: "note-away", node: n2, life: logIndex(1), away: true });
-    group.supervisor.start();
-    await group.pass(5);
-    assert.equal(group.proposed.at(-1), "forget-member");
-    await group.supervisor.stop();
+    const cluster = new SupervisorHarness();
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: false });
+    await cluster.leave(n2);
+    await cluster.replication.propose({ type: "note-away", node: n2, life: logIndex(1), away: true });
+    cluster.supervisor.start();
+    await cluster.pass(5);
+    assert.equal(cluster.proposed.at(-1), "forget-member");
+    await cluster.supervisor.stop();
   });
 
   test("while a restored cluster has lost files, an unreachable leaving node is not forgotten, because it may have them", async () => {
-    const group = new Supervised(restoredFounding);
-    group.heard = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: node !== n3 });
-    const blobId = await group.deposit(n1);
-    await group.report(n1, { type: "lost", blobId });
-    await group.leave(n3);
-    await group.replication.propose({ type: "note-away", node: n3, life: group.replication.epoch, away: true });
-    group.supervisor.start();
-    await group.pass(30);
-    assert.ok(!group.proposed.includes("forget-member"));
-    assert.ok(group.said.some((facts) => JSON.stringify(facts) === '{"leaving":"n3","lost":1}'));
-    await group.report(n1, { type: "made", blobId, staged: staged(5) });
-    await group.pass(5);
-    assert.equal(group.proposed.at(-1), "forget-member");
-    await group.supervisor.stop();
+    const cluster = new SupervisorHarness(restoredFounding);
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: node !== n3 });
+    const blobId = await cluster.deposit(n1);
+    await cluster.report(n1, { type: "lost", blobId });
+    await cluster.leave(n3);
+    await cluster.replication.propose({ type: "note-away", node: n3, life: cluster.replication.epoch, away: true });
+    cluster.supervisor.start();
+    await cluster.pass(30);
+    assert.ok(!cluster.proposed.includes("forget-member"));
+    assert.ok(cluster.logged.some((fields) => JSON.stringify(fields) === '{"leaving":"n3","lost":1}'));
+    await cluster.report(n1, { type: "made", blobId, staged: staged(5) });
+    await cluster.pass(5);
+    assert.equal(cluster.proposed.at(-1), "forget-member");
+    await cluster.supervisor.stop();
   });
 
   test("the leader raises a first-release cluster to the level of its build, once, after all nodes have been up for a while", async () => {
-    const group = new Supervised(firstReleaseFounding, 1_000);
-    group.supervisor.start();
-    await group.pass(2);
-    assert.deepEqual(group.proposed, [], "no node has reported its level");
+    const cluster = new SupervisorHarness(firstReleaseFounding, 1_000);
+    cluster.supervisor.start();
+    await cluster.pass(2);
+    assert.deepEqual(cluster.proposed, [], "no node has reported its level");
     const build = { version: "1.0.0", level: currentLevel };
-    group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
-    await group.pass(2);
-    assert.deepEqual(group.proposed, [], "the nodes have not been up long enough");
-    await group.pass(10);
-    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
-    assert.equal(readLevel(group.replication.catalog), currentLevel);
-    await group.supervisor.stop();
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
+    await cluster.pass(2);
+    assert.deepEqual(cluster.proposed, [], "the nodes have not been up long enough");
+    await cluster.pass(10);
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration"]);
+    assert.equal(readLevel(cluster.replication.catalog), currentLevel);
+    await cluster.supervisor.stop();
   });
 
   test("the wait for a higher level continues across leader changes", async () => {
-    const group = new Supervised(firstReleaseFounding, 1_000);
+    const cluster = new SupervisorHarness(firstReleaseFounding, 1_000);
     const build = { version: "1.0.0", level: currentLevel };
-    group.heard = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
-    group.supervisor.start();
+    cluster.gossipOf = (node) => ({ status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: true });
+    cluster.supervisor.start();
     for (const leader of [n1, n2, undefined, n1]) {
-      assert.deepEqual(group.proposed, []);
-      group.replication.setLeader(leader);
-      await group.pass(3);
+      assert.deepEqual(cluster.proposed, []);
+      cluster.replication.setLeader(leader);
+      await cluster.pass(3);
     }
-    assert.deepEqual(group.proposed, ["raise-level", "finish-migration"]);
-    await group.supervisor.stop();
+    assert.deepEqual(cluster.proposed, ["raise-level", "finish-migration"]);
+    await cluster.supervisor.stop();
   });
 
   test("a lost file, which cannot be repaired, does not block rebalancing", async () => {
-    const group = new Supervised();
-    group.heard = (node) => {
+    const cluster = new SupervisorHarness();
+    cluster.gossipOf = (node) => {
       const bytes = node === n1 ? 800 : 0;
       const disk = { bytes, freeBytes: 1000 - bytes, takesBytes: true };
       const status = nodeStatus(node, { match: logIndex(1), applied: logIndex(1), ...disk });
       return { status, lastSeenWallMs: 0, alive: true };
     };
-    await group.deposit(n1, "f");
-    const blobId = await group.deposit(n2, "lost");
-    await group.replication.propose({
+    await cluster.deposit(n1, "f");
+    const blobId = await cluster.deposit(n2, "lost");
+    await cluster.replication.propose({
       type: "report-replicas",
       node: n2,
       life: logIndex(1),
       position: nextPosition(),
       reports: [{ type: "lost", blobId }],
     });
-    group.supervisor.start();
-    await group.pass(5);
-    assert.ok(group.proposed.includes("move-replicas"));
-    await group.supervisor.stop();
+    cluster.supervisor.start();
+    await cluster.pass(5);
+    assert.ok(cluster.proposed.includes("move-replicas"));
+    await cluster.supervisor.stop();
   });
 
   /** n1 holds nearly all of the data. */
@@ -329,112 +329,112 @@ describe("membership supervisor", () => {
   };
 
   test("a node that was drained and then stopped does not block rebalancing", async () => {
-    const group = new Supervised();
-    await group.deposit(n1);
+    const cluster = new SupervisorHarness();
+    await cluster.deposit(n1);
     const life = logIndex(1);
-    await group.replication.propose({ type: "drain-member", node: n3, life, cancel: false });
-    await group.replication.propose({ type: "note-away", node: n3, life, away: true });
-    group.heard = (node) => (node === n3 ? undefined : unequal(node));
-    group.supervisor.start();
-    await group.pass(5);
-    assert.ok(group.proposed.includes("move-replicas"));
-    await group.supervisor.stop();
+    await cluster.replication.propose({ type: "drain-member", node: n3, life, cancel: false });
+    await cluster.replication.propose({ type: "note-away", node: n3, life, away: true });
+    cluster.gossipOf = (node) => (node === n3 ? undefined : unequal(node));
+    cluster.supervisor.start();
+    await cluster.pass(5);
+    assert.ok(cluster.proposed.includes("move-replicas"));
+    await cluster.supervisor.stop();
   });
 
   test("a file whose replica count exceeds the number of nodes does not block rebalancing", async () => {
-    const group = new Supervised();
-    group.heard = unequal;
-    await group.deposit(n1, "f");
-    const blobId = await group.deposit(n1, "wide");
-    await group.recount("wide", 3);
-    for (const node of [n2, n3]) await group.report(node, { type: "made", blobId, staged: staged(5) });
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(1);
-    await group.report(n3, { type: "dropped", blobId });
-    await group.pass(10);
+    const cluster = new SupervisorHarness();
+    cluster.gossipOf = unequal;
+    await cluster.deposit(n1, "f");
+    const blobId = await cluster.deposit(n1, "wide");
+    await cluster.setReplicas("wide", 3);
+    for (const node of [n2, n3]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(1);
+    await cluster.report(n3, { type: "dropped", blobId });
+    await cluster.pass(10);
     assert.deepEqual(
-      group.replication.members().map(({ id }) => id),
+      cluster.replication.members().map(({ id }) => id),
       [n1, n2],
     );
-    assert.equal(group.replication.totals().unplaced, 1);
-    assert.ok(group.proposed.includes("move-replicas"));
-    await group.supervisor.stop();
+    assert.equal(cluster.replication.totals().unplaced, 1);
+    assert.ok(cluster.proposed.includes("move-replicas"));
+    await cluster.supervisor.stop();
   });
 
   test("does nothing on a follower", async () => {
-    const group = new Supervised();
-    group.replication.setLeader(n2);
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(5);
-    assert.deepEqual(group.wanted, []);
-    assert.deepEqual(group.proposed, ["remove-member"]);
-    await group.supervisor.stop();
+    const cluster = new SupervisorHarness();
+    cluster.replication.setLeader(n2);
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(5);
+    assert.deepEqual(cluster.wanted, []);
+    assert.deepEqual(cluster.proposed, ["remove-member"]);
+    await cluster.supervisor.stop();
   });
 
   test("retries a proposal that fails for lack of a quorum", async () => {
-    const group = new Supervised();
+    const cluster = new SupervisorHarness();
     let failures = 3;
-    group.replication.intercept = (command, order) => {
+    cluster.replication.intercept = (command, propose) => {
       if (command.type === "forget-member" && failures-- > 0) throw new DepositoError("no-quorum", "no node answered");
-      return order();
+      return propose();
     };
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(5);
-    assert.ok(!group.replication.members().some(({ id }) => id === n3));
-    assert.deepEqual(group.fatal, []);
-    await group.supervisor.stop();
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(5);
+    assert.ok(!cluster.replication.members().some(({ id }) => id === n3));
+    assert.deepEqual(cluster.fatal, []);
+    await cluster.supervisor.stop();
   });
 
   test("an unexpected error is fatal", async () => {
-    const group = new Supervised();
-    group.replication.intercept = (command, order) => {
+    const cluster = new SupervisorHarness();
+    cluster.replication.intercept = (command, propose) => {
       if (command.type === "forget-member") throw new TypeError("a bug");
-      return order();
+      return propose();
     };
-    group.supervisor.start();
-    await group.leave(n3);
-    await group.pass(2);
-    assert.ok(group.fatal[0] instanceof TypeError);
-    await group.supervisor.stop();
+    cluster.supervisor.start();
+    await cluster.leave(n3);
+    await cluster.pass(2);
+    assert.ok(cluster.fatal[0] instanceof TypeError);
+    await cluster.supervisor.stop();
   });
 
   test("spends at most half of the time reassigning replicas, and stops without waiting for a pause to end", async () => {
-    const group = new Supervised();
-    for (let file = 0; file < 400; file++) await group.deposit(n3, `f${file}`);
+    const cluster = new SupervisorHarness();
+    for (let file = 0; file < 400; file++) await cluster.deposit(n3, `f${file}`);
     const commandMs = 30;
     let commands = 0;
-    group.replication.intercept = (command, order) => {
+    cluster.replication.intercept = (command, propose) => {
       if (command.type === "reassign-replicas") {
-        group.clock.advance(commandMs);
+        cluster.clock.advance(commandMs);
         commands += 1;
       }
-      return order();
+      return propose();
     };
-    await group.leave(n3);
-    group.supervisor.start();
-    const startMs = group.clock.monotonicMs();
-    const untilOrdered = async (count: number) => {
+    await cluster.leave(n3);
+    cluster.supervisor.start();
+    const startMs = cluster.clock.monotonicMs();
+    const untilProposed = async (count: number) => {
       while (commands < count) {
-        group.clock.advance(1);
+        cluster.clock.advance(1);
         await new Promise((resolve) => setImmediate(resolve));
       }
     };
-    await untilOrdered(5);
-    const tookMs = group.clock.monotonicMs() - startMs;
+    await untilProposed(5);
+    const tookMs = cluster.clock.monotonicMs() - startMs;
     assert.ok(tookMs >= 9 * commandMs, `five commands and four pauses: ${tookMs} ms`);
-    await group.supervisor.stop();
+    await cluster.supervisor.stop();
   });
 
   test("proposes nothing after it is stopped", async () => {
-    const group = new Supervised();
-    group.supervisor.start();
-    await group.supervisor.stop();
-    await group.leave(n3);
-    await group.pass(2);
-    assert.deepEqual(group.wanted, []);
-    assert.deepEqual(group.proposed, ["remove-member"]);
+    const cluster = new SupervisorHarness();
+    cluster.supervisor.start();
+    await cluster.supervisor.stop();
+    await cluster.leave(n3);
+    await cluster.pass(2);
+    assert.deepEqual(cluster.wanted, []);
+    assert.deepEqual(cluster.proposed, ["remove-member"]);
   });
 });

@@ -10,8 +10,8 @@ import { nodeStatus } from "../../support/node-status.ts";
 const dayMs = 86_400_000;
 
 /** Three nodes; the first is the leader and expires a client's noncurrent versions. */
-class Ending {
-  readonly ends: VersionExpiry;
+class ExpiryHarness {
+  readonly expiry: VersionExpiry;
   readonly cluster: InProcessCluster;
   /** Free bytes per node. Each disk also holds 1000 bytes of replicas. */
   readonly freeBytes = new Map<NodeId, number>();
@@ -22,14 +22,19 @@ class Ending {
       const disk = { bytes: 1000, freeBytes: this.freeBytes.get(node) ?? 1000 };
       return { status: nodeStatus(node, disk), lastSeenWallMs: 0, alive: true };
     };
-    const { replication: group } = cluster.node(0);
-    this.ends = new VersionExpiry({ cluster: group, gossipOf, limits: { minFreeBytes: 0 }, clock: cluster.clock });
+    const { replication } = cluster.node(0);
+    this.expiry = new VersionExpiry({
+      cluster: replication,
+      gossipOf,
+      limits: { minFreeBytes: 0 },
+      clock: cluster.clock,
+    });
   }
 
-  static async start(rules: RulesChange, reconciling = true): Promise<Ending> {
+  static async start(rules: RulesChange, reconciling = true): Promise<ExpiryHarness> {
     const cluster = await InProcessCluster.start({ nodes: 3, reconciling });
     await cluster.node(0).service.rules.set(cluster.grant, "", rules);
-    return new Ending(cluster);
+    return new ExpiryHarness(cluster);
   }
 
   /** Deposits new bytes under each name, one day apart. */
@@ -45,39 +50,39 @@ class Ending {
     const { proposed } = this.cluster.node(0).replication;
     const before = proposed.length;
     this.cluster.clock.advance(10_000);
-    while (await this.ends.step());
-    const ordered = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
-    return ordered.flatMap(({ name }) => originalName(name) ?? []);
+    while (await this.expiry.step());
+    const commands = proposed.slice(before).flatMap((each) => (each.type === "batch" ? each.commands : []));
+    return commands.flatMap(({ name }) => originalName(name) ?? []);
   }
 }
 
 test("Noncurrent versions: each expires under its folder's rule, even a rule that was set later", async () => {
-  const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
-  await ending.replace("a/1", "b/1", "a/1", "b/1");
-  assert.deepEqual(await ending.round(), []);
-  ending.cluster.clock.advance(4 * dayMs);
-  assert.deepEqual(await ending.round(), ["a/1"]);
-  await ending.replace("a/2", "a/2");
-  await ending.cluster.node(0).service.rules.set(ending.cluster.grant, "a/", { keepFormerMs: dayMs / 2 });
-  assert.deepEqual(await ending.round(), ["b/1"]);
-  ending.cluster.clock.advance(dayMs);
-  assert.deepEqual(await ending.round(), ["a/2"]);
+  const harness = await ExpiryHarness.start({ keepFormerMs: 5 * dayMs });
+  await harness.replace("a/1", "b/1", "a/1", "b/1");
+  assert.deepEqual(await harness.round(), []);
+  harness.cluster.clock.advance(4 * dayMs);
+  assert.deepEqual(await harness.round(), ["a/1"]);
+  await harness.replace("a/2", "a/2");
+  await harness.cluster.node(0).service.rules.set(harness.cluster.grant, "a/", { keepFormerMs: dayMs / 2 });
+  assert.deepEqual(await harness.round(), ["b/1"]);
+  harness.cluster.clock.advance(dayMs);
+  assert.deepEqual(await harness.round(), ["a/2"]);
 });
 
 test("Noncurrent versions: those from before S3 versioning expire under the enclosing folder's rule, and S3 versions stay", async () => {
-  const ending = await Ending.start({ keepFormerMs: 5 * dayMs });
-  const { cluster } = ending;
-  await ending.replace("photos/a", "photos/a");
+  const harness = await ExpiryHarness.start({ keepFormerMs: 5 * dayMs });
+  const { cluster } = harness;
+  await harness.replace("photos/a", "photos/a");
   await cluster.node(0).service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled" });
-  await ending.replace("photos/a", "photos/a");
+  await harness.replace("photos/a", "photos/a");
   cluster.clock.advance(99 * dayMs);
-  assert.deepEqual(await ending.round(), ["photos/a"]);
+  assert.deepEqual(await harness.round(), ["photos/a"]);
   assert.equal((await cluster.node(0).service.account(cluster.grant)).noncurrent?.files, 2);
 });
 
 test("Noncurrent versions: those that no rule keeps expire at once, even if their timestamp is in the future", async () => {
-  const { cluster } = await Ending.start({ keepFormerMs: 99 * dayMs });
-  const { replication: group, service } = cluster.node(0);
+  const { cluster } = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const { replication, service } = cluster.node(0);
   await cluster.deposit(0, "a", Buffer.from("earlier"));
   await cluster.deposit(0, "a", Buffer.from("later"));
   await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
@@ -85,55 +90,60 @@ test("Noncurrent versions: those that no rule keeps expire at once, even if thei
     monotonicMs: () => cluster.clock.monotonicMs() + dayMs,
     wallMs: () => cluster.clock.wallMs() - dayMs,
   };
-  const ends = new VersionExpiry({ cluster: group, gossipOf: () => undefined, limits: { minFreeBytes: 0 }, clock });
-  while (await ends.step());
+  const expiry = new VersionExpiry({
+    cluster: replication,
+    gossipOf: () => undefined,
+    limits: { minFreeBytes: 0 },
+    clock,
+  });
+  while (await expiry.step());
   assert.equal((await service.account(cluster.grant)).noncurrent, undefined);
 });
 
 test("Noncurrent versions: a rule that is set during a pass keeps the remaining ones", async () => {
-  const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
-  const { cluster } = ending;
-  await ending.replace(...Array.from({ length: 201 }, () => "a"));
+  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const { cluster } = harness;
+  await harness.replace(...Array.from({ length: 201 }, () => "a"));
   const { service, replication } = cluster.node(0);
-  replication.intercept = async (command, order) => {
+  replication.intercept = async (command, propose) => {
     if (command.type === "batch") await service.rules.set(cluster.grant, "", { keepFormerMs: 999 * dayMs });
-    return order();
+    return propose();
   };
   await service.rules.set(cluster.grant, "", { keepFormerMs: 0 });
-  assert.equal((await ending.round()).length, 64, "only the batch that was in flight");
+  assert.equal((await harness.round()).length, 64, "only the batch that was in flight");
 });
 
 test("Noncurrent versions: over a client's quota the oldest are evicted, and they cause no deposit to be refused", async () => {
-  const ending = await Ending.start({ keepFormerMs: 99 * dayMs });
-  const { cluster } = ending;
+  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
+  const { cluster } = harness;
   const bytes = `a ${cluster.clock.wallMs()}`.length;
   await cluster.node(0).service.editClient(cluster.client, { quotaBytes: 4 * bytes });
-  await ending.replace("a", "b", "a", "b", "a", "b");
-  assert.deepEqual(await ending.round(), ["a", "b"]);
-  assert.deepEqual(await ending.round(), []);
+  await harness.replace("a", "b", "a", "b", "a", "b");
+  assert.deepEqual(await harness.round(), ["a", "b"]);
+  assert.deepEqual(await harness.round(), []);
 });
 
 test("Noncurrent versions: on a nearly full disk the oldest are evicted until there is enough space", async () => {
-  const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
-  const { cluster } = ending;
-  await ending.replace(...Array.from({ length: 33 }, () => "a"));
-  assert.deepEqual(await ending.round(), [], "the first pass only finds the age of the oldest version");
-  for (const node of cluster.ids) ending.freeBytes.set(node, 20);
+  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+  const { cluster } = harness;
+  await harness.replace(...Array.from({ length: 33 }, () => "a"));
+  assert.deepEqual(await harness.round(), [], "the first pass only finds the age of the oldest version");
+  for (const node of cluster.ids) harness.freeBytes.set(node, 20);
   const { versions } = cluster.node(0).service;
   const count = async () => {
     const request = { grant: cluster.grant, of: { prefix: "" }, onlyRemoved: false, after: undefined, limit: 100 };
     return (await versions.list(request)).versions.length;
   };
   const before = await count();
-  assert.ok((await ending.round()).length > 0);
+  assert.ok((await harness.round()).length > 0);
   const after = await count();
   assert.ok(after >= before - 3 && after < before, `${before - after} are enough for 31 bytes`);
-  assert.deepEqual(await ending.round(), [], "their replicas are still being deleted");
+  assert.deepEqual(await harness.round(), [], "their replicas are still being deleted");
 });
 
 test("Noncurrent versions: hundreds of them add no row reads to listings or deposits, and a pass reads one page", async () => {
-  const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
-  const { cluster } = ending;
+  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs }, false);
+  const { cluster } = harness;
   const { service, replication } = cluster.node(0);
   const rowsOf = async (work: () => Promise<unknown>) => {
     const before = replication.catalog.rowsRead;
@@ -141,39 +151,39 @@ test("Noncurrent versions: hundreds of them add no row reads to listings or depo
     return replication.catalog.rowsRead - before;
   };
   const request = { grant: cluster.grant, prefix: "", delimiter: undefined, after: undefined, limit: 1000 };
-  const costs = async () => [await rowsOf(() => service.list(request)), await rowsOf(() => ending.replace("a"))];
-  await ending.replace("a", "a");
+  const costs = async () => [await rowsOf(() => service.list(request)), await rowsOf(() => harness.replace("a"))];
+  await harness.replace("a", "a");
   const few = await costs();
   for (let at = 0; at < 300; at++) await cluster.deposit(0, "a", Buffer.from(`${at}`));
   assert.deepEqual(await costs(), few);
-  assert.ok((await rowsOf(() => ending.round())) < 100);
+  assert.ok((await rowsOf(() => harness.round())) < 100);
 });
 
 for (const what of ["a disk", "the quota"])
   test(`Noncurrent versions: locked ones do not block the eviction of others when ${what} is full`, async () => {
-    const ending = await Ending.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
-    const { cluster } = ending;
+    const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs, replicas: 3 as ReplicaCount }, false);
+    const { cluster } = harness;
     const { service } = cluster.node(0);
     const attributes = { retention: { mode: "compliance", until: cluster.clock.wallMs() + 999 * dayMs } } as const;
     await cluster.deposit(0, "locked", Buffer.from("a"), { attributes });
-    await ending.replace("locked");
+    await harness.replace("locked");
     cluster.clock.advance(50 * dayMs);
-    await ending.replace("a", "a");
-    assert.deepEqual(await ending.round(), []);
-    if (what === "a disk") for (const node of cluster.ids) ending.freeBytes.set(node, 20);
+    await harness.replace("a", "a");
+    assert.deepEqual(await harness.round(), []);
+    if (what === "a disk") for (const node of cluster.ids) harness.freeBytes.set(node, 20);
     else await service.editClient(cluster.client, { quotaBytes: 1 });
-    assert.deepEqual(await ending.round(), ["a"]);
+    assert.deepEqual(await harness.round(), ["a"]);
   });
 
 test("Noncurrent versions: locked ones over a client's quota are not scanned again in every pass", async () => {
-  const ending = await Ending.start({ keepFormerMs: 99 * dayMs }, false);
-  const { cluster } = ending;
+  const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs }, false);
+  const { cluster } = harness;
   for (let at = 0; at < 200; at++)
     await cluster.deposit(0, "a", Buffer.from(`${at}`), { attributes: { isHeld: true } });
   await cluster.node(0).service.editClient(cluster.client, { quotaBytes: 1 });
-  assert.deepEqual(await ending.round(), []);
+  assert.deepEqual(await harness.round(), []);
   const { catalog } = cluster.node(0).replication;
   const before = catalog.rowsRead;
-  assert.deepEqual(await ending.round(), []);
+  assert.deepEqual(await harness.round(), []);
   assert.ok(catalog.rowsRead - before < 10);
 });

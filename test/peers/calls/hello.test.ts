@@ -41,8 +41,8 @@ test("Hello: unknown roles and states are tolerated in a roster, but a blank nod
     { ...n1, role: "witness", state: "resting", life: 1 },
     { ...n2, state: "member", life: 1 },
   ];
-  const told = parseHello(JSON.stringify({ self: { ...n1, role: "witness" }, roster: { ...roster, members } }));
-  const [first, second] = told?.roster?.members ?? [];
+  const parsed = parseHello(JSON.stringify({ self: { ...n1, role: "witness" }, roster: { ...roster, members } }));
+  const [first, second] = parsed?.roster?.members ?? [];
   assert.deepEqual([first, second], [{ ...n1, role: "storage", state: "member", life: 1 }, members[1]]);
   assert.equal(parseHello(JSON.stringify({ self: { ...n1, role: "witness" } })), undefined);
 });

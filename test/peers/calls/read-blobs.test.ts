@@ -12,8 +12,8 @@ import { bytesOf, failsWith, KeepAliveClock, neverAborted, pair, readAll, startF
 test("readBlob: returns exactly the requested range", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251));
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   const client = coordinator.client();
   for (const [start, end] of [
     [0, 300_000],
@@ -21,7 +21,7 @@ test("readBlob: returns exactly the requested range", async () => {
     [299_999, 300_000],
     [5, 5],
   ] as const) {
-    const read = await readAll(await client.readBlob(holder.id, facts.blobId, { start, end }, neverAborted));
+    const read = await readAll(await client.readBlob(holder.id, info.blobId, { start, end }, neverAborted));
     assert.ok(read.equals(bytes.subarray(start, end)), `${start}-${end}`);
   }
 });
@@ -29,43 +29,43 @@ test("readBlob: returns exactly the requested range", async () => {
 test("readBlob: a missing or damaged blob fails immediately and is reported as lost on its holder", async () => {
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
-  const facts = blobInfoOf(bytesOf("soon gone"));
-  const read = () => client.readBlob(holder.id, facts.blobId, { start: 0, end: 4 }, neverAborted);
+  const info = blobInfoOf(bytesOf("soon gone"));
+  const read = () => client.readBlob(holder.id, info.blobId, { start: 0, end: 4 }, neverAborted);
   await assert.rejects(read(), failsWith("blob-not-found"));
-  holder.holder.put(facts, bytesOf("soon gone"));
+  holder.holder.put(info, bytesOf("soon gone"));
   holder.holder.damagedAfterBytes = 0;
   await assert.rejects(read(), failsWith("blob-damaged"));
   assert.deepEqual(holder.lost, [
-    { blobId: facts.blobId, how: "gone" },
-    { blobId: facts.blobId, how: "damaged" },
+    { blobId: info.blobId, how: "gone" },
+    { blobId: info.blobId, how: "damaged" },
   ]);
 });
 
 test("readBlob: damage in the middle of a blob fails the read after the valid bytes", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(1_000_000, 6);
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   holder.holder.damagedAfterBytes = 300_000;
   const chunks = await coordinator
     .client()
-    .readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, neverAborted);
+    .readBlob(holder.id, info.blobId, { start: 0, end: bytes.length }, neverAborted);
   let received = 0;
   await assert.rejects(async () => {
     for await (const chunk of chunks) received += chunk.length;
   }, failsWith("peer-unreachable"));
   assert.ok(received < bytes.length);
-  assert.deepEqual(holder.lost, [{ blobId: facts.blobId, how: "damaged" }]);
+  assert.deepEqual(holder.lost, [{ blobId: info.blobId, how: "damaged" }]);
 });
 
 test("readBlob: the read fails if the peer dies in the middle", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(30_000_000, 6);
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   const chunks = await coordinator
     .client()
-    .readBlob(holder.id, facts.blobId, { start: 0, end: bytes.length }, neverAborted);
+    .readBlob(holder.id, info.blobId, { start: 0, end: bytes.length }, neverAborted);
   await assert.rejects(async () => {
     for await (const chunk of chunks) {
       assert.ok(chunk.length > 0);
@@ -78,13 +78,11 @@ test("readBlob: a client that takes minutes per chunk still gets the whole blob"
   const clock = new KeepAliveClock(100_000);
   const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
   const bytes = Buffer.alloc(20_000_000, 6);
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   let [received, pauses] = [0, 0];
   const whole = { start: 0, end: bytes.length };
-  for await (const chunk of await coordinator
-    .client({ clock })
-    .readBlob(holder.id, facts.blobId, whole, neverAborted)) {
+  for await (const chunk of await coordinator.client({ clock }).readBlob(holder.id, info.blobId, whole, neverAborted)) {
     received += chunk.length;
     if (++pauses <= 3) await clock.advancePastTimeout();
   }
@@ -93,10 +91,10 @@ test("readBlob: a client that takes minutes per chunk still gets the whole blob"
 
 test("readBlob: a well-formed response with too few or too many bytes is rejected", async () => {
   const { cluster, coordinator, holder } = await pair();
-  await startFakePeer(cluster, holder.id, ({ type, number }, line) => {
+  await startFakePeer(cluster, holder.id, ({ type, number }, connection) => {
     if (type !== frameTypes.call) return;
-    line.send(encodeFrame("piece", number, Buffer.alloc(100_000, 7)), "bulk");
-    line.send(encodeMessage("answer", number, null), "bulk");
+    connection.send(encodeFrame("piece", number, Buffer.alloc(100_000, 7)), "bulk");
+    connection.send(encodeMessage("answer", number, null), "bulk");
   });
   const read = async (end: number) =>
     readAll(await coordinator.client().readBlob(holder.id, newBlobId(), { start: 0, end }, neverAborted));
@@ -107,24 +105,24 @@ test("readBlob: a well-formed response with too few or too many bytes is rejecte
 test("readBlob: a reader that stops early or aborts leaves both nodes healthy", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.alloc(20_000_000, 6);
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   const client = coordinator.client();
   const whole = { start: 0, end: bytes.length };
-  for await (const chunk of await client.readBlob(holder.id, facts.blobId, whole, neverAborted)) {
+  for await (const chunk of await client.readBlob(holder.id, info.blobId, whole, neverAborted)) {
     assert.ok(chunk.length > 0);
     break;
   }
   const reader = new AbortController();
   const reason = new Error("the client went away");
   await assert.rejects(async () => {
-    for await (const chunk of await client.readBlob(holder.id, facts.blobId, whole, reader.signal)) {
+    for await (const chunk of await client.readBlob(holder.id, info.blobId, whole, reader.signal)) {
       if (chunk.length > 0) reader.abort(reason);
     }
   }, reason);
-  await assert.rejects(client.readBlob(holder.id, facts.blobId, whole, reader.signal), reason);
+  await assert.rejects(client.readBlob(holder.id, info.blobId, whole, reader.signal), reason);
   assert.equal(
-    (await readAll(await client.readBlob(holder.id, facts.blobId, whole, neverAborted))).length,
+    (await readAll(await client.readBlob(holder.id, info.blobId, whole, neverAborted))).length,
     bytes.length,
   );
   assert.deepEqual(holder.lost, []);
@@ -140,7 +138,7 @@ test("readBlobs: results arrive in request order, and missing or damaged blobs f
   const { coordinator, holder } = await pair();
   const contents = ["one", "", "three", "x".repeat(200_000), "five"];
   const wanted = contents.map((content) => blobInfoOf(bytesOf(content)));
-  for (const [at, facts] of wanted.entries()) if (at !== 2) holder.holder.put(facts, bytesOf(contents[at] ?? ""));
+  for (const [at, info] of wanted.entries()) if (at !== 2) holder.holder.put(info, bytesOf(contents[at] ?? ""));
   holder.holder.damagedAfterBytes = 100_000;
   const reads = await readEach(coordinator.client().readBlobs(holder.id, wanted, neverAborted));
   assert.deepEqual(reads, ["one", "", "blob-not-found", "blob-damaged", "five"]);
@@ -154,7 +152,7 @@ test("readBlobs: any other read error fails only that blob, which is not reporte
   const { coordinator, holder } = await pair();
   const [one, longer, three] = ["one", "two", "three"].map((content) => blobInfoOf(bytesOf(content)));
   assert.ok(one && longer && three);
-  for (const facts of [one, longer, three]) holder.holder.put(facts, bytesOf(facts === three ? "three" : "one"));
+  for (const info of [one, longer, three]) holder.holder.put(info, bytesOf(info === three ? "three" : "one"));
   const read = holder.holder.read.bind(holder.holder);
   holder.holder.read = (blobId, range) => {
     if (blobId === longer.blobId) throw new DepositoError("range-not-satisfiable", "it has other bytes");
@@ -168,27 +166,27 @@ test("readBlobs: any other read error fails only that blob, which is not reporte
 test("readBlobs: reads only a few blobs ahead of the consumer", async () => {
   const { coordinator, holder } = await pair();
   const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(bytesOf(`${at}`)));
-  for (const [at, facts] of wanted.entries()) holder.holder.put(facts, bytesOf(`${at}`));
+  for (const [at, info] of wanted.entries()) holder.holder.put(info, bytesOf(`${at}`));
   const read = holder.holder.read.bind(holder.holder);
-  let asked = 0;
+  let readCount = 0;
   holder.holder.read = (blobId, range) => {
-    asked += 1;
+    readCount += 1;
     return read(blobId, range);
   };
   const reads = coordinator.client().readBlobs(holder.id, wanted, neverAborted);
   for await (const _ of reads) {
-    assert.ok(asked <= 8, `${asked} read`);
+    assert.ok(readCount <= 8, `${readCount} read`);
     break;
   }
 });
 
 test("readBlobs: a broken connection fails the blobs that have not arrived", async () => {
   const { cluster, coordinator, holder } = await pair();
-  let asked = 0;
-  await startFakePeer(cluster, holder.id, ({ number }, line) => {
-    asked += 1;
-    if (asked === 1) line.send(encodeMessage("answer", number, null, [bytesOf("one")]), "urgent");
-    else void line.written().then(() => line.close());
+  let readCount = 0;
+  await startFakePeer(cluster, holder.id, ({ number }, connection) => {
+    readCount += 1;
+    if (readCount === 1) connection.send(encodeMessage("answer", number, null, [bytesOf("one")]), "urgent");
+    else void connection.written().then(() => connection.close());
   });
   const wanted = ["one", "two"].map((content) => blobInfoOf(bytesOf(content)));
   const arrived: string[] = [];
@@ -200,7 +198,7 @@ test("readBlobs: a broken connection fails the blobs that have not arrived", asy
 test("readBlobs: the call ends when the reader stops early or aborts, or when calls to the peer are aborted", async () => {
   const { coordinator, holder } = await pair();
   const wanted = Array.from({ length: 30 }, (_, at) => blobInfoOf(Buffer.alloc(250_000, at)));
-  for (const [at, facts] of wanted.entries()) holder.holder.put(facts, Buffer.alloc(250_000, at));
+  for (const [at, info] of wanted.entries()) holder.holder.put(info, Buffer.alloc(250_000, at));
   const client = coordinator.client();
   for await (const read of client.readBlobs(holder.id, wanted, neverAborted)) {
     assert.ok("bytes" in read);
@@ -221,12 +219,12 @@ test("readBlobs: the call ends when the reader stops early or aborts, or when ca
 test("readBlob: many paused reads use few connections, and each completes when resumed", async () => {
   const { coordinator, holder } = await pair();
   const bytes = Buffer.from(Array.from({ length: 200_000 }, (_, at) => at % 251));
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
   const client = coordinator.client();
   const range = { start: 5, end: bytes.length };
   const reads = await Promise.all(
-    Array.from({ length: 100 }, () => client.readBlob(holder.id, facts.blobId, range, neverAborted)),
+    Array.from({ length: 100 }, () => client.readBlob(holder.id, info.blobId, range, neverAborted)),
   );
   const connections = await promisify(holder.server.getConnections.bind(holder.server))();
   assert.ok(connections < 50, `${connections} connections`);

@@ -31,14 +31,14 @@ test("openSink: a blob written in chunks of any size, including empty chunks or 
 
 test("openSink: the peer gets the blob's size and checksum if they are known", async () => {
   const { coordinator, holder } = await pair();
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   const open = holder.holder.openSink.bind(holder.holder);
   Object.assign(holder.holder, {
     async openSink(blobId: BlobId, expectedBytes: number | undefined, hasChecksum: boolean): Promise<BlobSink> {
       const sink = await open(blobId);
-      const commit: BlobSink["commit"] = (facts, checksum) => {
-        heard.push([expectedBytes, hasChecksum, checksum]);
-        return sink.commit(facts);
+      const commit: BlobSink["commit"] = (blobInfo, checksum) => {
+        received.push([expectedBytes, hasChecksum, checksum]);
+        return sink.commit(blobInfo);
       };
       return { ...sink, commit };
     },
@@ -51,12 +51,12 @@ test("openSink: the peer gets the blob's size and checksum if they are known", a
     [5, true, 0xffffffff],
   ] as const;
   for (const [expectedBytes, hasChecksum, checksum] of known) {
-    const facts = blobInfoOf(bytes);
-    const sink = await coordinator.client().openSink(holder.id, facts.blobId, expectedBytes, hasChecksum);
+    const blobInfo = blobInfoOf(bytes);
+    const sink = await coordinator.client().openSink(holder.id, blobInfo.blobId, expectedBytes, hasChecksum);
     await sink.write([bytes]);
-    await sink.commit(facts, checksum);
+    await sink.commit(blobInfo, checksum);
   }
-  assert.deepEqual(heard, known);
+  assert.deepEqual(received, known);
 });
 
 test("openSink: a node without free space refuses before the first byte", async () => {
@@ -108,10 +108,10 @@ test("openSink: after a blob is refused in the middle, the next call gets a resp
 
 test("openSink: bytes that do not match the digest are refused, and nothing is kept", async () => {
   const { coordinator, holder } = await pair();
-  const facts = blobInfoOf(bytesOf("these"));
-  const sink = await coordinator.client().openSink(holder.id, facts.blobId);
+  const blobInfo = blobInfoOf(bytesOf("these"));
+  const sink = await coordinator.client().openSink(holder.id, blobInfo.blobId);
   await sink.write([bytesOf("those")]);
-  await assert.rejects(sink.commit(facts), failsWith("digest-mismatch"));
+  await assert.rejects(sink.commit(blobInfo), failsWith("digest-mismatch"));
   assert.deepEqual([holder.holder.blobs.size, holder.holder.aborted], [0, 1]);
 });
 
@@ -134,23 +134,23 @@ test("Slow clients do not block transfers between nodes, however many of them re
   const { coordinator, holder } = await pair({ clock });
   const client = coordinator.client({ clock });
   const bytes = Buffer.alloc(512 * 1024);
-  const facts = blobInfoOf(bytes);
-  holder.holder.put(facts, bytes);
+  const blobInfo = blobInfoOf(bytes);
+  holder.holder.put(blobInfo, bytes);
   const stop = new AbortController();
   const range = { start: 0, end: bytes.length };
   const slow = Array.from({ length: 260 }, () => ({
-    reading: client.readBlob(holder.id, facts.blobId, range, stop.signal),
+    reading: client.readBlob(holder.id, blobInfo.blobId, range, stop.signal),
     depositing: client.openSink(holder.id, newBlobId()),
   }));
   await Promise.all(slow.map(({ reading }) => reading));
   const sinks = await Promise.all(slow.map(({ depositing }) => depositing));
-  const chunks = await client.readBlob(holder.id, facts.blobId, range, neverAborted);
+  const chunks = await client.readBlob(holder.id, blobInfo.blobId, range, neverAborted);
   let readBytes = 0;
   for await (const chunk of chunks) readBytes += chunk.length;
   assert.equal(readBytes, bytes.length);
-  const sink = await client.openSink(holder.id, facts.blobId);
+  const sink = await client.openSink(holder.id, blobInfo.blobId);
   await sink.write([bytes]);
-  await sink.commit(facts);
+  await sink.commit(blobInfo);
   await Promise.all(sinks.map((each) => each.abort()));
   stop.abort();
 });
@@ -193,23 +193,23 @@ test("openSink: a commit may outlast the deadline while the peer sends keep-aliv
   const clock = new KeepAliveClock();
   const { coordinator, holder } = await pair({ clock });
   holder.holder.beforeCommit = () => clock.advancePastTimeout();
-  const facts = blobInfoOf(bytesOf("slow"));
-  const sink = await coordinator.client({ clock, deadlines: clock }).openSink(holder.id, facts.blobId);
+  const blobInfo = blobInfoOf(bytesOf("slow"));
+  const sink = await coordinator.client({ clock, deadlines: clock }).openSink(holder.id, blobInfo.blobId);
   await sink.write([bytesOf("slow")]);
-  await sink.commit(facts);
+  await sink.commit(blobInfo);
   assert.equal(holder.holder.blobs.size, 1);
 });
 
 test("openSink: a slow or queued client may take minutes between chunks", async () => {
   const clock = new KeepAliveClock(100_000);
   const { coordinator, holder } = await pair({ clock, uploadIdleMs: 10_000 });
-  const facts = blobInfoOf(bytesOf("slow"));
-  const sink = await coordinator.client({ clock }).openSink(holder.id, facts.blobId);
+  const blobInfo = blobInfoOf(bytesOf("slow"));
+  const sink = await coordinator.client({ clock }).openSink(holder.id, blobInfo.blobId);
   for (const piece of ["sl", "ow"]) {
     await sink.write([bytesOf(piece)]);
     await clock.advancePastTimeout();
   }
-  await sink.commit(facts);
+  await sink.commit(blobInfo);
   assert.equal(holder.holder.blobs.size, 1);
 });
 
@@ -217,12 +217,12 @@ test("openSink: a slow disk applies backpressure to the coordinator, so a large 
   const { coordinator, holder } = await pair();
   holder.holder.discardBytes = true;
   // Models a single disk, which serializes concurrent writes.
-  let turn = Promise.resolve();
+  let diskQueue = Promise.resolve();
   holder.holder.beforeWrite = () => {
-    turn = turn.then(async () => {
+    diskQueue = diskQueue.then(async () => {
       for (let pause = 0; pause < 2; pause += 1) await new Promise<void>((resolve) => setImmediate(resolve));
     });
-    return turn;
+    return diskQueue;
   };
   const chunk = Buffer.alloc(1024 * 1024, 3);
   const hash = createHash("sha256");

@@ -23,12 +23,12 @@ test("storeSmall: concurrent blobs share a batch, and each gets its own result",
   const { coordinator, holder } = await pair();
   const client = coordinator.client();
   const blobs = Array.from({ length: 100 }, (_, at) => bytesOf(`blob ${at}`));
-  const facts = blobs.map((bytes) => blobInfoOf(bytes));
-  const staged = await Promise.all(blobs.map((bytes, at) => storeOne(client, holder.id, ok(facts[at]), bytes)));
+  const blobInfo = blobs.map((bytes) => blobInfoOf(bytes));
+  const staged = await Promise.all(blobs.map((bytes, at) => storeOne(client, holder.id, ok(blobInfo[at]), bytes)));
   assert.deepEqual(holder.holder.batches, [100]);
   assert.deepEqual(
     staged,
-    facts.map(({ blobId }) => holder.holder.blobs.get(blobId)?.staged),
+    blobInfo.map(({ blobId }) => holder.holder.blobs.get(blobId)?.staged),
   );
 });
 
@@ -113,6 +113,6 @@ test("storeSmall: known checksums are sent, and the peer also serves an older co
 
 test("storeSmall: a declared size that differs from the byte count violates an invariant", async () => {
   const { coordinator, holder } = await pair();
-  const facts = { ...blobInfoOf(bytesOf("four")), sizeBytes: 5 };
-  await assert.rejects(storeOne(coordinator.client(), holder.id, facts, bytesOf("four")), InvariantError);
+  const blobInfo = { ...blobInfoOf(bytesOf("four")), sizeBytes: 5 };
+  await assert.rejects(storeOne(coordinator.client(), holder.id, blobInfo, bytesOf("four")), InvariantError);
 });

@@ -7,7 +7,7 @@ import { ok } from "../support/nodes.ts";
 import { alwaysRespond, bytesOf, failsWith, pair, startFakePeer } from "../support/pair.ts";
 
 test("snapshotChunk: cursors and rows with arbitrary bytes arrive unchanged", async () => {
-  const asked: (SnapshotCursor | undefined)[] = [];
+  const cursors: (SnapshotCursor | undefined)[] = [];
   const chunk: SnapshotChunk = {
     session: "0123456789abcdef".repeat(2),
     applied: logIndex(2 ** 40),
@@ -20,14 +20,14 @@ test("snapshotChunk: cursors and rows with arbitrary bytes arrive unchanged", as
     through: Buffer.from("é"),
     same: [0, 2 ** 31],
   };
-  const { coordinator, holder } = await pair({ snapshots: { chunk: async (_peer, at) => (asked.push(at), chunk) } });
+  const { coordinator, holder } = await pair({ snapshots: { chunk: async (_peer, at) => (cursors.push(at), chunk) } });
   const client = coordinator.client();
   const first = await client.snapshotChunk(holder.id, undefined);
   const held = [{ through: Buffer.from([255, 0]), digest: "0123456789abcdef".repeat(2) }];
   const cursor = { session: first.session, after: ok(first.rows.at(-1)).key, held };
   await client.snapshotChunk(holder.id, cursor);
   assert.deepEqual(first, chunk);
-  assert.deepEqual(asked, [undefined, cursor]);
+  assert.deepEqual(cursors, [undefined, cursor]);
 });
 
 test("snapshotChunk: a damaged chunk fails like a broken connection, so that it is retried", async () => {

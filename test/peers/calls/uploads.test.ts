@@ -8,7 +8,7 @@ import type { UploadInfo } from "../../../node/storage/uploads/upload-record.ts"
 import { bytesOf, failsWith, pair } from "../support/pair.ts";
 
 const clientId = newClientId();
-const facts: UploadInfo = {
+const uploadInfo: UploadInfo = {
   clientId,
   name: parseFileName("a/ö.txt"),
   sizeBytes: 10,
@@ -21,29 +21,29 @@ const facts: UploadInfo = {
 
 /** A peer that responds to upload calls with `state`, and records the requests. */
 async function peer(state: Partial<UploadState> = {}) {
-  const asked: unknown[] = [];
+  const requests: unknown[] = [];
   const parts: (Pick<UploadPart, "offset" | "checksum"> & { readonly bytes: string })[] = [];
-  const answer = (question: unknown): Promise<UploadState> => {
-    asked.push(question);
+  const respond = (request: unknown): Promise<UploadState> => {
+    requests.push(request);
     const known = { uploadId: "n2.x", sizeBytes: 10, offset: 4, metadata: "", expiresAt: 5, end: undefined };
     return Promise.resolve({ ...known, ...state });
   };
   const uploads: UploadHolder = {
-    create: answer,
-    status: answer,
+    create: respond,
+    status: respond,
     append: async (key, { offset, checksum, bytes }) => {
       let text = "";
       for await (const chunk of bytes) text += Buffer.from(chunk).toString();
       parts.push({ offset, checksum, bytes: text });
-      return answer(key);
+      return respond(key);
     },
-    remove: async (key) => void (await answer(key)),
+    remove: async (key) => void (await respond(key)),
   };
   const { coordinator, holder } = await pair({ uploads });
   return {
     remote: coordinator.client().uploads(holder.id),
     key: { clientId, uploadId: newUploadId(holder.id) },
-    asked,
+    requests,
     parts,
     uploads,
   };
@@ -51,8 +51,8 @@ async function peer(state: Partial<UploadState> = {}) {
 
 test("Remote uploads: requests and responses arrive unchanged", async () => {
   const end = { type: "refused", code: "precondition-failed", detail: "it is there" } as const;
-  const { remote, key, asked, parts } = await peer({ end });
-  assert.deepEqual((await remote.create(facts)).end, end);
+  const { remote, key, requests, parts } = await peer({ end });
+  assert.deepEqual((await remote.create(uploadInfo)).end, end);
   assert.equal((await remote.status(key)).offset, 4);
   const checksum = { algorithm: "sha1", digest: "a+b/c=" } as const;
   async function* bytes(): AsyncGenerator<Uint8Array> {
@@ -61,7 +61,7 @@ test("Remote uploads: requests and responses arrive unchanged", async () => {
   }
   assert.deepEqual((await remote.append(key, { offset: 3, checksum, bytes: bytes() })).end, end);
   await remote.remove(key);
-  assert.deepEqual(asked, [facts, key, key, key]);
+  assert.deepEqual(requests, [uploadInfo, key, key, key]);
   assert.deepEqual(parts, [{ offset: 3, checksum, bytes: "0123" }]);
 });
 

@@ -9,33 +9,33 @@ import { alwaysRespond, bytesOf, failsWith, neverAborted, pair, startFakePeer } 
 const blobs = ["one", "two", "three"].map((text) => blobInfoOf(bytesOf(text)));
 
 test("verify: the peer gets the replicas to check, and its results come back in the same order", async () => {
-  const asked: BlobInfo[] = [];
+  const requested: BlobInfo[] = [];
   const { coordinator, holder } = await pair({
-    prove: async (facts) => {
-      asked.push(...facts);
-      return facts.map((_, at) => at !== 1);
+    prove: async (infos) => {
+      requested.push(...infos);
+      return infos.map((_, at) => at !== 1);
     },
   });
   assert.deepEqual(await coordinator.client().verify(holder.id, blobs, neverAborted), [true, false, true]);
-  assert.deepEqual(asked, blobs);
+  assert.deepEqual(requested, blobs);
 });
 
 test("verify: the holder stops reading when the caller aborts", async () => {
-  const begun = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<void>();
   const stopped = Promise.withResolvers<void>();
   const { coordinator, holder } = await pair({
     prove: async (_, signal) => {
-      begun.resolve();
+      started.resolve();
       await new Promise((resolve) => signal.addEventListener("abort", resolve));
       stopped.resolve();
       throw signal.reason;
     },
   });
-  const asking = new AbortController();
-  const proof = coordinator.client().verify(holder.id, blobs, asking.signal);
-  const failed = assert.rejects(proof, failsWith("no-quorum"));
-  await begun.promise;
-  asking.abort(new DepositoError("no-quorum", "this node is stopping"));
+  const caller = new AbortController();
+  const verification = coordinator.client().verify(holder.id, blobs, caller.signal);
+  const failed = assert.rejects(verification, failsWith("no-quorum"));
+  await started.promise;
+  caller.abort(new DepositoError("no-quorum", "this node is stopping"));
   await Promise.all([failed, stopped.promise]);
   assert.deepEqual(holder.fatal, []);
 });

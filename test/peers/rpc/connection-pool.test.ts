@@ -20,23 +20,23 @@ import { storeOne } from "../support/store-one.ts";
 
 const bytes = bytesOf("a small blob");
 
-interface RequestContext {
+interface ReceivedCall {
   readonly number: number;
   readonly socket: Socket;
   readonly send: (frame: EncodedFrame) => void;
 }
 
 /** A coordinator, and a fake peer whose responses the test supplies. */
-async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock) {
+async function withFakePeer(response: (received: ReceivedCall) => void, clock?: Clock) {
   const { cluster, coordinator, holder } = await pair();
   const sockets: Socket[] = [];
   await startFakePeer(
     cluster,
     holder.id,
-    ({ type, number }, line) => {
+    ({ type, number }, callConnection) => {
       const socket = sockets.at(-1);
       if (type === frameTypes.call && socket !== undefined)
-        answer({ number, socket, send: (frame) => line.send(frame, "urgent") });
+        response({ number, socket, send: (frame) => callConnection.send(frame, "urgent") });
     },
     (socket) => sockets.push(socket),
   );
@@ -52,9 +52,9 @@ async function answeredBy(answer: (asked: RequestContext) => void, clock?: Clock
 const stored = (number: number, staged = 5) => encodeMessage("answer", number, [staged]);
 
 test("Connection pool: all small calls to a peer share one connection, and responses may arrive out of order", async () => {
-  const waiting: RequestContext[] = [];
-  const { client, holder, connections } = await answeredBy((asked) => {
-    waiting.push(asked);
+  const waiting: ReceivedCall[] = [];
+  const { client, holder, connections } = await withFakePeer((received) => {
+    waiting.push(received);
     if (waiting.length < 3) return;
     for (const [at, { number, send }] of waiting.toReversed().entries())
       send(encodeMessage("answer", number, null, [Buffer.of(at)]));
@@ -66,7 +66,7 @@ test("Connection pool: all small calls to a peer share one connection, and respo
 
 test("Connection pool: a connection cut in the middle of a response fails the call, and the next call reconnects", async () => {
   let isCut = false;
-  const { store, connections } = await answeredBy(({ number, socket, send }) => {
+  const { store, connections } = await withFakePeer(({ number, socket, send }) => {
     if (isCut) return send(stored(number));
     isCut = true;
     socket.write(Buffer.concat(stored(number)).subarray(0, 11), () => socket.destroy());
@@ -79,7 +79,7 @@ test("Connection pool: a connection cut in the middle of a response fails the ca
 test("Connection pool: a late response to a timed-out call is not matched to another call", async () => {
   const clock = new ManualClock();
   let late: number | undefined;
-  const { store, connections } = await answeredBy(({ number, send }) => {
+  const { store, connections } = await withFakePeer(({ number, send }) => {
     if (late === undefined) {
       late = number;
       clock.advance(10_000);
@@ -95,17 +95,17 @@ test("Connection pool: a late response to a timed-out call is not matched to ano
 
 test("Connection pool: an unresponsive connection is closed, and the next call reconnects", async () => {
   const clock = new ManualClock();
-  const { store, connections } = await answeredBy(({ number, send }) => {
+  const { store, connections } = await withFakePeer(({ number, send }) => {
     if (connections() === 1) clock.advance(10_000);
     else send(stored(number));
   }, clock);
-  for (let asked = 0; asked < 2; asked++) await assert.rejects(store(), failsWith("peer-unreachable"));
+  for (let received = 0; received < 2; received++) await assert.rejects(store(), failsWith("peer-unreachable"));
   assert.equal(await store(), 5);
   assert.equal(connections(), 2);
 });
 
 test("Connection pool: an oversized response closes the connection", async () => {
-  const { store } = await answeredBy(({ socket }) => socket.write(Buffer.from("7fffffff09", "hex")));
+  const { store } = await withFakePeer(({ socket }) => socket.write(Buffer.from("7fffffff09", "hex")));
   await assert.rejects(store(), failsWith("peer-unreachable"));
 });
 
@@ -113,7 +113,7 @@ test("Connection pool: a read response of the wrong length is rejected, and an a
   const reader = new AbortController();
   const reason = new Error("the client went away");
   let reads = 0;
-  const { client, holder } = await answeredBy(({ number, send }) => {
+  const { client, holder } = await withFakePeer(({ number, send }) => {
     reads += 1;
     if (reads === 1) send(encodeMessage("answer", number, null, [bytes]));
     else reader.abort(reason);
@@ -127,7 +127,7 @@ test("Connection pool: a read response of the wrong length is rejected, and an a
 test("Connection pool: a connection for long calls is reused, and closed once idle", async () => {
   const clock = new ManualClock();
   const closed = Promise.withResolvers<void>();
-  const { client, holder, connections } = await answeredBy(({ number, socket, send }) => {
+  const { client, holder, connections } = await withFakePeer(({ number, socket, send }) => {
     socket.once("close", () => closed.resolve());
     send(encodeMessage("answer", number, [true]));
   }, clock);
@@ -140,7 +140,7 @@ test("Connection pool: a connection for long calls is reused, and closed once id
 });
 
 test("Connection pool: abortCalls fails pending calls, whether the peer is being dialed or is processing them", async () => {
-  const { store, client, holder } = await answeredBy(() => client.abortCalls(holder.id));
+  const { store, client, holder } = await withFakePeer(() => client.abortCalls(holder.id));
   const dialed = store();
   client.abortCalls(holder.id);
   await assert.rejects(dialed, failsWith("peer-unreachable"));
@@ -148,7 +148,7 @@ test("Connection pool: abortCalls fails pending calls, whether the peer is being
 });
 
 test("Connection pool: a call that starts in the same tick as abortCalls fails immediately", async () => {
-  const { client, holder } = await answeredBy(({ number, send }) => send(encodeMessage("answer", number, null)));
+  const { client, holder } = await withFakePeer(({ number, send }) => send(encodeMessage("answer", number, null)));
   await client.discard(holder.id, [newBlobId()]);
   const discarding = client.discard(holder.id, [newBlobId()]);
   client.abortCalls(holder.id);
@@ -181,7 +181,7 @@ test("Connection pool: a node that stops closes its connections and is then unre
 });
 
 /** A connection whose remote end the test controls, with one call that times out after ten seconds. */
-function playedCall() {
+function fakeCall() {
   const clock = new ManualClock();
   let events: ConnectionEvents | undefined;
   const connection: PeerConnection = {
@@ -193,49 +193,54 @@ function playedCall() {
     close: () => undefined,
   };
   const call = new CallConnection({ peer: "node n2", connection, kind: "shared", clock }).call("store", []);
-  const hear = (type: keyof typeof frameTypes, number: number, payload = Buffer.alloc(0)) =>
+  const receive = (type: keyof typeof frameTypes, number: number, payload = Buffer.alloc(0)) =>
     events?.frame({ type: frameTypes[type], number, payload });
-  return { clock, events: ok(events), hear, answer: awaitResponse(call, 10_000) };
+  return { clock, events: ok(events), receive, response: awaitResponse(call, 10_000) };
 }
 
 test("Connection pool: a call does not time out while its bytes are still moving, however slow the link is", async () => {
-  const { clock, events, hear, answer } = playedCall();
-  for (const moves of [() => events.drained?.(), () => hear("working", 0), () => events.receiving?.(1)])
+  const { clock, events, receive, response } = fakeCall();
+  for (const moves of [() => events.drained?.(), () => receive("working", 0), () => events.receiving?.(1)])
     for (let times = 0; times < 5; times += 1) {
       clock.advance(9_000);
       moves();
     }
   const [head, ...rest] = encodeMessage("answer", 1, "stored");
   assert.equal(head?.length, 9);
-  hear("answer", 1, Buffer.concat(rest));
-  assert.equal((await answer).args, "stored");
+  receive("answer", 1, Buffer.concat(rest));
+  assert.equal((await response).args, "stored");
 });
 
 test("Connection pool: a response queued behind a slow link extends the timeout, but a plain keep-alive does not", async () => {
-  const { clock, events, hear, answer } = playedCall();
-  const failed = assert.rejects(answer, failsWith("peer-unreachable"));
-  hear("working", 1);
+  const { clock, events, receive, response } = fakeCall();
+  const failed = assert.rejects(response, failsWith("peer-unreachable"));
+  receive("working", 1);
   clock.advance(9_000);
-  hear("working", 1, Buffer.of(1));
+  receive("working", 1, Buffer.of(1));
   clock.advance(9_000);
-  hear("working", 1);
+  receive("working", 1);
   events.drained?.(); // another call's bytes
   clock.advance(1_000);
   await failed;
 });
 
 /** Whether a call times out on a connection that accepts all bytes and never responds, while `eachSecond` runs. */
-async function isGivenUp(eachSecond: (line: CallConnection, socket: Duplex) => void): Promise<boolean> {
+async function timesOut(eachSecond: (callConnection: CallConnection, socket: Duplex) => void): Promise<boolean> {
   const clock = new ManualClock();
   const socket = new Duplex({ read: () => undefined, write: (_chunk, _encoding, taken) => taken() });
-  const line = new CallConnection({ peer: "node n2", connection: new SocketConnection(socket), kind: "shared", clock });
-  const answer = awaitResponse(line.call("store", []), 10_000);
+  const callConnection = new CallConnection({
+    peer: "node n2",
+    connection: new SocketConnection(socket),
+    kind: "shared",
+    clock,
+  });
+  const response = awaitResponse(callConnection.call("store", []), 10_000);
   let isOver = false;
-  answer.catch(() => {
+  response.catch(() => {
     isOver = true;
   });
   for (let second = 0; second < 15; second += 1) {
-    eachSecond(line, socket);
+    eachSecond(callConnection, socket);
     await new Promise(setImmediate);
     clock.advance(1_000);
   }
@@ -244,11 +249,11 @@ async function isGivenUp(eachSecond: (line: CallConnection, socket: Duplex) => v
 }
 
 test("Connection pool: sending more calls on a dead connection does not extend the timeout", async () => {
-  assert.ok(await isGivenUp((line) => line.call("store", [])));
+  assert.ok(await timesOut((callConnection) => callConnection.call("store", [])));
 });
 
 test("Connection pool: a response that trickles in byte by byte times out", async () => {
-  const answer = Buffer.concat(encodeMessage("answer", 1, "stored", [Buffer.alloc(100)]));
-  const pieces = [answer.subarray(0, 50), ...Array.from(answer.subarray(50), (byte) => Buffer.of(byte))];
-  assert.ok(await isGivenUp((_, socket) => socket.push(pieces.shift())));
+  const response = Buffer.concat(encodeMessage("answer", 1, "stored", [Buffer.alloc(100)]));
+  const pieces = [response.subarray(0, 50), ...Array.from(response.subarray(50), (byte) => Buffer.of(byte))];
+  assert.ok(await timesOut((_, socket) => socket.push(pieces.shift())));
 });

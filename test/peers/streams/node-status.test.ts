@@ -53,8 +53,12 @@ test("Statuses: fields in a newer release's format are dropped, and the rest of 
     [{ consensus: { ...status.consensus, role: "witness" } }, {}],
     [{ consensus: { ...status.consensus, followers: [follower, { ...follower, state: "asleep" }] } }, {}],
   ];
-  for (const [said, kept] of newer)
-    assert.deepEqual(decodeStatus(packr.pack({ ...status, ...said })), { ...status, ...kept }, JSON.stringify(said));
+  for (const [sentFields, kept] of newer)
+    assert.deepEqual(
+      decodeStatus(packr.pack({ ...status, ...sentFields })),
+      { ...status, ...kept },
+      JSON.stringify(sentFields),
+    );
 });
 
 test("Statuses: a status round-trips when an unlimited file system reports 8 EiB of free space", () => {
@@ -64,27 +68,27 @@ test("Statuses: a status round-trips when an unlimited file system reports 8 EiB
 });
 
 test("Statuses: the status that the leader of five busy nodes sends each second is below 1.5 KiB, traffic included", () => {
-  const most = Number.MAX_SAFE_INTEGER;
-  const matchIndex = logIndex(most);
-  const millions = emptyHistogram().map((_, place) => (place < 20 ? 5_000_000 : 0));
+  const max = Number.MAX_SAFE_INTEGER;
+  const matchIndex = logIndex(max);
+  const millions = emptyHistogram().map((_, bucket) => (bucket < 20 ? 5_000_000 : 0));
   const busy = nodeStatus(nodeId("node-number-1"), {
     api: { host: "node-number-1.cluster.example", port: 65_535 },
     match: matchIndex,
     applied: matchIndex,
-    files: most,
-    bytes: most,
-    freeBytes: most,
+    files: max,
+    bytes: max,
+    freeBytes: max,
     checkpoint: { index: matchIndex, digest: "ab".repeat(16) },
-    scrub: { roundStartedAt: most, cursor: newBlobId(), previousRoundStartedAt: most },
+    scrub: { roundStartedAt: max, cursor: newBlobId(), previousRoundStartedAt: max },
     door: { atMs: 1_234_567.89, deposits: millions, retrievals: millions },
     consensus: {
       role: "leader",
       commitIndex: matchIndex,
-      log: { entries: most, sizeBytes: most },
+      log: { entries: max, sizeBytes: max },
       syncs: { meanMs: 12.34, longestMs: 567.89 },
-      elections: { started: most, won: most },
+      elections: { started: max, won: max },
       snapshots: { serving: 2, installing: false },
-      queues: { proposals: most, reads: most, unwritten: most, unapplied: most },
+      queues: { proposals: max, reads: max, unwritten: max, unapplied: max },
       followers: [2, 3, 4, 5].map((at) => ({
         node: nodeId(`node-number-${at}`),
         matchIndex,

@@ -124,14 +124,14 @@ test("Streams: a node that is refused permanently logs the reason once", async (
   const cluster = new PeerCluster();
   const id = cluster.add("n1");
   await start(cluster, "n2", { peerEncryption: "required" });
-  const told = Promise.withResolvers<string>();
+  const logged = Promise.withResolvers<string>();
   const lines: string[] = [];
   const write = (line: string) => {
     lines.push(line);
-    told.resolve(line);
+    logged.resolve(line);
   };
   streamsOf(cluster, id, { peerEncryption: "off", logger: pino({ level: "info" }, { write }) });
-  assert.match(await told.promise, /"peer":"n2".*this port accepts only encrypted connections.*stream refused/);
+  assert.match(await logged.promise, /"peer":"n2".*this port accepts only encrypted connections.*stream refused/);
   await new Promise<void>((resolve) => systemClock.after(600, resolve)); // one more attempt
   assert.equal(lines.length, 1);
 });
@@ -143,24 +143,24 @@ test("Streams: an unreachable peer is logged once with the reason, and again whe
   server.close();
   ok(cluster.members.get(n2)).address = { host: "127.0.0.1", port };
   const clock = new ManualClock();
-  const told: string[] = [];
+  const logged: string[] = [];
   let failures = 0;
   const failedForLong = Promise.withResolvers<void>();
   const write = (line: string) => {
     const { level, msg, address, err } = JSON.parse(line);
-    if (level >= 30) told.push(err === undefined ? msg : `${msg}: ${address?.port}, ${err.code}, ${err.message}`);
+    if (level >= 30) logged.push(err === undefined ? msg : `${msg}: ${address?.port}, ${err.code}, ${err.message}`);
     if (err === undefined) return;
     if (++failures === 60) failedForLong.resolve();
     setImmediate(() => clock.advance(500));
   };
   const { events } = streamsOf(cluster, n1, { clock, logger: pino({ level: "debug" }, { write }) });
   await failedForLong.promise;
-  assert.equal(told.length, 1);
+  assert.equal(logged.length, 1);
   const where = `peer cannot be reached: ${port}, peer-unreachable, node n2: connect ECONNREFUSED`;
-  assert.ok(told[0]?.startsWith(where), told.join());
+  assert.ok(logged[0]?.startsWith(where), logged.join());
   await start(cluster, "n2");
   await events.until("connected");
-  assert.deepEqual(told.slice(1), ["peer reached again"]);
+  assert.deepEqual(logged.slice(1), ["peer reached again"]);
 });
 
 test("Streams: frames to a peer that stops reading are queued up to the limit, then dropped", async () => {
@@ -224,8 +224,8 @@ test("Streams: frames from a node are not delivered after a new incarnation has 
   one.streams.send(two.id, heartbeat(1));
   await two.events.until("frame");
   // Only n2 knows of the new incarnation. n1 acts like a process that was paused and then resumed.
-  const former = ok(cluster.members.get(one.id));
-  cluster.members.set(one.id, { ...former, incarnation: newIncarnation() });
+  const earlier = ok(cluster.members.get(one.id));
+  cluster.members.set(one.id, { ...earlier, incarnation: newIncarnation() });
   one.streams.send(two.id, heartbeat(2));
   await one.events.until("disconnected");
   assert.equal(two.events.count("frame"), 1);
@@ -235,12 +235,12 @@ test("Streams: a new stream from a peer replaces its previous stream", async () 
   const cluster = new PeerCluster();
   const n1 = cluster.add("n1");
   const two = await start(cluster, "n2");
-  const former = await dial(cluster, two, cluster.directory(n1));
-  former.write(Buffer.concat(encodeStreamFrame({ type: "ping" })));
-  await once(former, "data"); // the stream is established
-  const formerClosed = once(former, "close");
+  const earlier = await dial(cluster, two, cluster.directory(n1));
+  earlier.write(Buffer.concat(encodeStreamFrame({ type: "ping" })));
+  await once(earlier, "data"); // the stream is established
+  const earlierClosed = once(earlier, "close");
   const next = await dial(cluster, two, cluster.directory(n1));
-  await formerClosed;
+  await earlierClosed;
   next.write(Buffer.concat(encodeStreamFrame(heartbeat(3))));
   await two.events.until("frame");
 });
@@ -276,14 +276,14 @@ test("Streams: a partly received frame triggers keep-alives, so that a slow link
   const socket = await dial(cluster, two, cluster.directory(n1));
   const [head, ...rest] = encodeStreamFrame({ type: "proposals", proposals: [Buffer.alloc(100_000)] });
   socket.write(ok(head));
-  const answered = once(socket, "data");
+  const response = once(socket, "data");
   for (let at = 0; at < 3; at += 1) {
     await new Promise(setImmediate);
     clock.advance(1_000);
     socket.write(ok(rest[0]).subarray(at * 10_000, at * 10_000 + 10_000));
   }
-  const [sign] = (await answered) as [Buffer];
-  assert.equal(sign[4], frameTypes.working);
+  const [keepAlive] = (await response) as [Buffer];
+  assert.equal(keepAlive[4], frameTypes.working);
   assert.equal(two.events.count("frame"), 0);
 });
 
@@ -308,7 +308,7 @@ test("Streams: a peer's stream is closed when it leaves the directory, and diali
   await events.until("connected");
   assert.match(await metrics.metrics(), /deposito_peer_connected\{peer="n2"\} 1/);
 
-  const former = ok(cluster.members.get(two.id));
+  const earlier = ok(cluster.members.get(two.id));
   cluster.members.delete(two.id);
   clock.advance(1_000);
   assert.equal(streams.isConnected(two.id), false);
@@ -318,7 +318,7 @@ test("Streams: a peer's stream is closed when it leaves the directory, and diali
     ["connected"],
     "a local close is not reported as a disconnect",
   );
-  cluster.members.set(two.id, former);
+  cluster.members.set(two.id, earlier);
   clock.advance(1_000);
   await events.until("connected", 2);
 });
@@ -373,14 +373,14 @@ test("Streams: a handler that closes the streams gets no further frames", async 
 
 test("Streams: every status arrives unchanged, whether it is sent in full or as an update", async () => {
   const { one, two } = await connectedPair();
-  const coordinator = { atMs: 1.5, deposits: [1], retrievals: [] };
+  const traffic = { atMs: 1.5, deposits: [1], retrievals: [] };
   const statuses = [
     {},
     { freeBytes: 2 },
-    { wallMs: 5, door: coordinator },
-    { wallMs: 6, door: { ...coordinator, atMs: 2.5 }, freeBytes: 3 },
-    { wallMs: 7, door: { ...coordinator, deposits: [2] } },
-    { wallMs: 8, door: { ...coordinator, deposits: [2] } },
+    { wallMs: 5, door: traffic },
+    { wallMs: 6, door: { ...traffic, atMs: 2.5 }, freeBytes: 3 },
+    { wallMs: 7, door: { ...traffic, deposits: [2] } },
+    { wallMs: 8, door: { ...traffic, deposits: [2] } },
   ].map((fields) => nodeStatus(one.id, fields));
   for (const status of statuses) one.streams.send(two.id, { type: "status", status });
   await two.events.until("frame", statuses.length);

@@ -18,7 +18,7 @@ import { heartbeat } from "../support/streams.ts";
 const bytes = Buffer.from("these words can be read by who listens ".repeat(10_000));
 
 /** Starts n2 behind a proxy that records all traffic, and n1, which knows only the proxy's address. */
-async function overheard(encryption: { readonly n1: PeerEncryption; readonly n2: PeerEncryption }) {
+async function pairBehindProxy(encryption: { readonly n1: PeerEncryption; readonly n2: PeerEncryption }) {
   const cluster = new PeerCluster();
   cluster.add("n1");
   const holder = await start(cluster, "n2", { peerEncryption: encryption.n2 });
@@ -56,30 +56,30 @@ async function behindProxy(cluster: PeerCluster, node: TestNode, onBytes: (chunk
 /** Uses each path that carries file bytes or consensus frames once. */
 async function useAll(coordinator: TestNode, holder: TestNode): Promise<void> {
   const client = coordinator.client();
-  const facts = blobInfoOf(bytes);
-  const sink = await client.openSink(holder.id, facts.blobId);
+  const info = blobInfoOf(bytes);
+  const sink = await client.openSink(holder.id, info.blobId);
   await sink.write([bytes]);
-  await sink.commit(facts);
+  await sink.commit(info);
   const range = { start: 0, end: bytes.length };
-  assert.deepEqual(await readAll(await client.readBlob(holder.id, facts.blobId, range, neverAborted)), bytes);
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, info.blobId, range, neverAborted)), bytes);
   const small = bytes.subarray(0, 500);
-  const smallFacts = blobInfoOf(small);
-  await storeOne(client, holder.id, smallFacts, small);
+  const smallInfo = blobInfoOf(small);
+  await storeOne(client, holder.id, smallInfo, small);
   const whole = { start: 0, end: small.length };
-  assert.deepEqual(await readAll(await client.readBlob(holder.id, smallFacts.blobId, whole, neverAborted)), small);
+  assert.deepEqual(await readAll(await client.readBlob(holder.id, smallInfo.blobId, whole, neverAborted)), small);
   await coordinator.events.until("connected");
   assert.ok(coordinator.streams.send(holder.id, heartbeat(1)));
   await holder.events.until("frame");
 }
 
 test("Encryption: large blobs, small blobs and frames are unreadable on the wire", async () => {
-  const { coordinator, holder, isReadable } = await overheard({ n1: "on", n2: "on" });
+  const { coordinator, holder, isReadable } = await pairBehindProxy({ n1: "on", n2: "on" });
   await useAll(coordinator, holder);
   assert.equal(isReadable(), false);
 });
 
 test("Encryption: loopback connections are not encrypted by default", async () => {
-  const { coordinator, holder, isReadable } = await overheard({ n1: "auto", n2: "auto" });
+  const { coordinator, holder, isReadable } = await pairBehindProxy({ n1: "auto", n2: "auto" });
   await useAll(coordinator, holder);
   assert.equal(isReadable(), true);
 });
@@ -91,16 +91,16 @@ for (const [n1, n2] of [
   ["on", "required"],
 ] as const) {
   test(`Encryption: a node with "${n1}" and one with "${n2}" work together`, async () => {
-    const { coordinator, holder, isReadable } = await overheard({ n1, n2 });
+    const { coordinator, holder, isReadable } = await pairBehindProxy({ n1, n2 });
     await useAll(coordinator, holder);
     assert.equal(isReadable(), n1 !== "on");
   });
 }
 
 test("Encryption: a node that requires encryption refuses a plaintext caller and says why", async () => {
-  const { cluster, coordinator, holder } = await overheard({ n1: "off", n2: "required" });
-  const facts = blobInfoOf(bytes);
-  await assert.rejects(coordinator.client().openSink(holder.id, facts.blobId), (error: Error) => {
+  const { cluster, coordinator, holder } = await pairBehindProxy({ n1: "off", n2: "required" });
+  const info = blobInfoOf(bytes);
+  await assert.rejects(coordinator.client().openSink(holder.id, info.blobId), (error: Error) => {
     assert.match(error.message, /only encrypted connections: set the caller's peerEncryption/);
     assert.doesNotMatch(error.message, /secret/, "the secret is not the cause");
     return failsWith("not-a-member")(error);
@@ -112,29 +112,29 @@ test("Encryption: a node that requires encryption refuses a plaintext caller and
 });
 
 test("Encryption: a caller with a different secret is refused, and the error mentions the secret", async () => {
-  const { coordinator, holder } = await overheard({ n1: "on", n2: "on" });
+  const { coordinator, holder } = await pairBehindProxy({ n1: "on", n2: "on" });
   const client = coordinator.client({ secret: "the secret of others" });
-  const facts = blobInfoOf(bytes);
+  const info = blobInfoOf(bytes);
   const refused = (error: Error) => {
     assert.match(error.message, /secret/);
     return failsWith("not-a-member")(error);
   };
-  await assert.rejects(client.openSink(holder.id, facts.blobId), refused);
-  await assert.rejects(storeOne(client, holder.id, facts, bytes), refused);
+  await assert.rejects(client.openSink(holder.id, info.blobId), refused);
+  await assert.rejects(storeOne(client, holder.id, info, bytes), refused);
   assert.equal(holder.holder.blobs.size, 0);
 });
 
 test("Encryption: during a secret rotation, both secrets work in both directions", async () => {
   const cluster = new PeerCluster();
   const both = (secret: string, otherSecret: string) => ({ secret, otherSecret, peerEncryption: "required" as const });
-  const former = await start(cluster, "n1", both("the former secret", "the secret to come"));
+  const previous = await start(cluster, "n1", both("the former secret", "the secret to come"));
   const next = await start(cluster, "n2", both("the secret to come", "the former secret"));
-  await useAll(former, next);
-  await useAll(next, former);
+  await useAll(previous, next);
+  await useAll(next, previous);
 });
 
 test("Encryption: a server that presents a trusted certificate instead of the secret is rejected", async () => {
-  const { coordinator, holder, cluster } = await overheard({ n1: "on", n2: "on" });
+  const { coordinator, holder, cluster } = await pairBehindProxy({ n1: "on", n2: "on" });
   const usual = getCACertificates("default");
   setDefaultCACertificates([certificate.cert]);
   atEnd(() => setDefaultCACertificates(usual));
@@ -151,7 +151,7 @@ test("Encryption: a server that presents a trusted certificate instead of the se
 });
 
 test("Encryption: a TLS client without a key is refused", async () => {
-  const { cluster, holder } = await overheard({ n1: "on", n2: "on" });
+  const { cluster, holder } = await pairBehindProxy({ n1: "on", n2: "on" });
   const { port } = ok(cluster.members.get(holder.id)).address;
   const socket = connectEncrypted({ port, host: "127.0.0.1", rejectUnauthorized: false });
   const ended = new Promise<string>((resolve) => {
@@ -164,10 +164,10 @@ test("Encryption: a TLS client without a key is refused", async () => {
 
 test("Encryption: a TLS handshake times out even if bytes arrive, and an authenticated connection stays open", async () => {
   const clock = new ManualClock();
-  const own = new Encryption({ secret: "the secret of this group", peerEncryption: "on" });
-  const encrypted = own.createAcceptor((socket) => socket.pipe(socket), clock, 1_000);
+  const local = new Encryption({ secret: "the secret of this group", peerEncryption: "on" });
+  const encrypted = local.createAcceptor((socket) => socket.pipe(socket), clock, 1_000);
   const { port, server } = await rawServer(encrypted);
-  const member = own.connect({ host: "127.0.0.1", port });
+  const member = local.connect({ host: "127.0.0.1", port });
   atEnd(() => member.destroy());
   const echo = async (text: string) => {
     member.write(text);

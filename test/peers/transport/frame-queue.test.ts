@@ -29,7 +29,7 @@ class SlowSocket extends Duplex {
     const done = this.#done;
     this.#done = undefined;
     done?.();
-    await nextTurn();
+    await nextTick();
   }
 
   get bytes(): Buffer {
@@ -37,7 +37,7 @@ class SlowSocket extends Duplex {
   }
 }
 
-function nextTurn(): Promise<void> {
+function nextTick(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
@@ -48,7 +48,7 @@ test("Frame queue: frames queued in one tick are sent in one write", async () =>
   const queue = new FrameQueue(socket, { maxQueuedBytes: 1 << 20 });
   for (const content of [1, 2, 3]) assert.ok(queue.offer(frame(10, content), "bulk"));
   assert.equal(queue.queuedBytes, 30);
-  await nextTurn();
+  await nextTick();
   assert.deepEqual(socket.writes, [30]);
 });
 
@@ -56,11 +56,11 @@ test("Frame queue: an urgent frame overtakes queued bulk frames, but not other u
   const socket = new SlowSocket();
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
   for (let at = 0; at < 20; at += 1) queue.offer(frame(100_000, 1), "bulk");
-  await nextTurn();
+  await nextTick();
   assert.equal(socket.writes[0], 262_144, "256 KiB are written");
   queue.offer(frame(10, 2), "urgent");
   queue.offer(frame(10, 3), "urgent");
-  await nextTurn();
+  await nextTick();
   assert.equal(socket.writes.length, 1, "not while the socket is busy");
   await socket.drain();
   const next = socket.taken[1];
@@ -75,7 +75,7 @@ test("Frame queue: bulk frames wait for a later write if urgent frames fill this
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20 });
   queue.offer(frame(10, 1), "bulk");
   for (let at = 0; at < 6; at += 1) queue.offer(frame(100_000, 2), "urgent");
-  await nextTurn();
+  await nextTick();
   while (queue.queuedBytes > 0) await socket.drain();
   assert.deepEqual([socket.bytes.length, socket.bytes.indexOf(1)], [600_010, 600_000]);
 });
@@ -97,7 +97,7 @@ test("Frame queue: nothing is written to a destroyed socket, including frames al
   queue.offer(frame(10, 1), "bulk");
   socket.destroy();
   assert.equal(queue.offer(frame(10, 1), "urgent"), false);
-  await nextTurn();
+  await nextTick();
   assert.deepEqual(socket.writes, []);
 });
 
@@ -127,7 +127,7 @@ test("Frame queue: a large frame is sent in parts, interleaved with urgent frame
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, supportsParts: true });
   const large = encodeFrame("raft", 0, Buffer.alloc(600_000, 1), Buffer.alloc(7, 2));
   queue.offer(large, "bulk");
-  await nextTurn();
+  await nextTick();
   queue.offer(encodeFrame("status", 0), "urgent");
   while (queue.queuedBytes > 0) await socket.drain();
   const { frames } = new FrameDecoder().push(socket.bytes);
@@ -145,7 +145,7 @@ test("Frame queue: the send window limits bulk frames, but not urgent ones", asy
   const queue = new FrameQueue(socket, { maxQueuedBytes: 64 << 20, window, supportsParts: true });
   queue.offer(encodeFrame("raft", 0, Buffer.alloc(1 << 20)), "bulk");
   const drained = async () => {
-    for (let turn = 0; turn < 20; turn += 1) await socket.drain();
+    for (let tick = 0; tick < 20; tick += 1) await socket.drain();
     return socket.bytes.length;
   };
   const first = await drained();
@@ -155,14 +155,14 @@ test("Frame queue: the send window limits bulk frames, but not urgent ones", asy
   // The link is fast, so the window opens fully after a few pongs.
   const pings = () =>
     new FrameDecoder().push(socket.bytes).frames.filter(({ type }) => type === frameTypes.ping).length;
-  let answered = 0;
-  for (; queue.queuedBytes > 0 && answered < 20; answered += 1) {
-    assert.ok(pings() > answered, "a ping is outstanding");
+  let pongs = 0;
+  for (; queue.queuedBytes > 0 && pongs < 20; pongs += 1) {
+    assert.ok(pings() > pongs, "a ping is outstanding");
     clock.advance(1);
     queue.onPong();
     await drained();
   }
-  assert.ok(answered < 8, `${answered} pongs`);
+  assert.ok(pongs < 8, `${pongs} pongs`);
 });
 
 test("Frame queue: written() resolves once all queued frames are written or the socket is destroyed", async () => {
@@ -171,12 +171,12 @@ test("Frame queue: written() resolves once all queued frames are written or the 
   let written = 0;
   const wait = () => void queue.written().then(() => (written += 1));
   wait();
-  await nextTurn();
+  await nextTick();
   assert.equal(written, 1, "nothing was added");
   queue.add(frame(300_000, 1), "bulk");
   queue.add(frame(300_000, 1), "bulk");
   wait();
-  await nextTurn();
+  await nextTick();
   await socket.drain();
   assert.equal(written, 1, "some bytes are still queued");
   await socket.drain();
@@ -185,6 +185,6 @@ test("Frame queue: written() resolves once all queued frames are written or the 
   queue.add(frame(10, 1), "bulk");
   wait();
   socket.destroy();
-  await nextTurn();
+  await nextTick();
   assert.equal(written, 3);
 });

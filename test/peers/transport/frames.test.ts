@@ -231,7 +231,7 @@ for (const [what, bytesSent] of [
   });
 }
 
-const notUnderstood: readonly [string, Buffer][] = [
+const unknownFrames: readonly [string, Buffer][] = [
   ["of an unknown type", Buffer.from("0000000763000000000102", "hex")],
   ["with an unknown message type", patched(encoded([timeoutNow()]), (b) => b.fill(99, 9, 10), 0)],
   ["with a term beyond 2^53", patched(encoded([timeoutNow()]), (b) => b.fill(0xff, 10, 18), 0)],
@@ -268,7 +268,7 @@ function patched(whole: Buffer, change: (bytes: Buffer) => Buffer, longer: numbe
   return changed;
 }
 
-for (const [what, bytesSent] of notUnderstood)
+for (const [what, bytesSent] of unknownFrames)
   test(`Frames: a frame ${what} is skipped, and the next one is read`, () => {
     const { frames, malformed } = new StreamDecoder().push(Buffer.concat([bytesSent, encoded([timeoutNow()])]));
     assert.deepEqual({ frames, malformed }, { frames: [{ type: "unknown" }, timeoutNow()], malformed: false });

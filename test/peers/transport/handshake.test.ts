@@ -20,7 +20,7 @@ import { nodeId, ok, PeerCluster, secret } from "../support/nodes.ts";
 import { atEnd, failsWith, handshakeOf, neverAborted, rawServer, start } from "../support/pair.ts";
 import { dial, heartbeat, streamsOf } from "../support/streams.ts";
 
-const otherGroup = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
+const otherCluster = ok(parseClusterId("99999999-2222-3333-4444-555555555555"));
 
 /** A cluster of n1 and n2, in which only n2 is running. */
 async function two() {
@@ -30,16 +30,16 @@ async function two() {
 }
 
 /** n1, and a fake n2 whose connections the test handles itself. */
-async function playing(onConnection: (socket: Socket) => void) {
+async function withFakeAcceptor(onConnection: (socket: Socket) => void) {
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   const { port } = await rawServer(onConnection);
   const address = { host: "127.0.0.1", port };
   const clock = new ManualClock();
   const closing = new AbortController();
-  const own = handshakeOf(cluster.directory(n1), { secret }, clock);
+  const local = handshakeOf(cluster.directory(n1), { secret }, clock);
   const dialed = { to: n2, address, purpose: "stream", signal: closing.signal } as const;
-  return { cluster, n2, clock, closing, dial: () => dialNode(own, dialed) };
+  return { cluster, n2, clock, closing, dial: () => dialNode(local, dialed) };
 }
 
 /** Encodes a handshake message. */
@@ -56,7 +56,7 @@ test("Handshake: a wrong secret, another cluster, a previous incarnation and a w
     /is the cluster secret the same/,
   );
   const others: readonly (readonly [PeerDirectory, RegExp])[] = [
-    [cluster.directory(n1, { clusterId: otherGroup }), /another cluster/],
+    [cluster.directory(n1, { clusterId: otherCluster }), /another cluster/],
     [cluster.directory(n1, { clusterId: undefined }), /another cluster/],
     [cluster.directory(n1, { incarnation: newIncarnation() }), /not a member/],
     [cluster.directory(n1, { nodeId: nodeId("n9") }), /not a member/],
@@ -66,42 +66,42 @@ test("Handshake: a wrong secret, another cluster, a previous incarnation and a w
       dial(cluster, node, other),
       (error) => failsWith("not-a-member")(error) && why.test(String(error)),
     );
-  const own = handshakeOf(directory);
+  const local = handshakeOf(directory);
   const { address } = ok(cluster.members.get(node.id));
   const third = { to: nodeId("n3"), address, purpose: "calls", signal: neverAborted } as const;
-  await assert.rejects(dialNode(own, third), /this is node n2, not n3/);
+  await assert.rejects(dialNode(local, third), /this is node n2, not n3/);
   assert.deepEqual([node.events.all, node.fatal], [[], []]);
 });
 
 test("Handshake: the secret can be rotated node by node, and the old secret stops working after the last step", () => {
   const cluster = new PeerCluster();
   const next = "the secret from now on";
-  const at = (id: NodeId, its: { secret: string; otherSecret?: string }) =>
-    new PeerAuthenticator({ ...its, directory: cluster.directory(id) });
+  const at = (id: NodeId, secrets: { secret: string; otherSecret?: string }) =>
+    new PeerAuthenticator({ ...secrets, directory: cluster.directory(id) });
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
   // The steps: old only; old, also accepting new; new, also accepting old; new only.
   const steps = [{ secret }, { secret, otherSecret: next }, { secret: next, otherSecret: secret }, { secret: next }];
-  for (const [place, its] of steps.entries())
-    for (const [otherPlace, others] of steps.entries()) {
-      const isKnown = at(n2, others).verify(["facts"], at(n1, its).prove(["facts"]));
-      const distance = Math.abs(place - otherPlace);
-      if (distance <= 1) assert.ok(isKnown, `step ${place} to ${otherPlace}`);
+  for (const [stepIndex, secrets] of steps.entries())
+    for (const [otherStepIndex, others] of steps.entries()) {
+      const isKnown = at(n2, others).verify(["facts"], at(n1, secrets).prove(["facts"]));
+      const distance = Math.abs(stepIndex - otherStepIndex);
+      if (distance <= 1) assert.ok(isKnown, `step ${stepIndex} to ${otherStepIndex}`);
       if (distance === 3) assert.ok(!isKnown);
     }
 });
 
 test("Handshake: a proof is valid only for the exact fields and field boundaries that it covers", () => {
   const cluster = new PeerCluster();
-  const membership = new PeerAuthenticator({ secret, directory: cluster.directory(cluster.add("n1")) });
-  const proof = membership.prove(["dial", "ab", "c"]);
-  assert.equal(membership.verify(["dial", "ab", "c"], proof), true);
-  for (const facts of [
+  const authenticator = new PeerAuthenticator({ secret, directory: cluster.directory(cluster.add("n1")) });
+  const proof = authenticator.prove(["dial", "ab", "c"]);
+  assert.equal(authenticator.verify(["dial", "ab", "c"], proof), true);
+  for (const fields of [
     ["dial", "a", "bc"],
     ["dial", "abc"],
     ["accept", "ab", "c"],
   ])
-    assert.equal(membership.verify(facts, proof), false);
-  assert.equal(membership.verify(["dial", "ab", "c"], proof.subarray(1)), false);
+    assert.equal(authenticator.verify(fields, proof), false);
+  assert.equal(authenticator.verify(["dial", "ab", "c"], proof.subarray(1)), false);
 });
 
 test("Handshake: neither a replayed handshake nor a guessed proof is accepted", async () => {
@@ -146,8 +146,8 @@ test("Handshake: neither a replayed handshake nor a guessed proof is accepted", 
 test("Handshake: a malformed greeting is refused", async () => {
   const { node, directory } = await two();
   const { port } = node.server.address() as AddressInfo;
-  const membership = new PeerAuthenticator({ secret, directory });
-  const proved = (text: string) => message(membership.prove(["dial", text]), text);
+  const authenticator = new PeerAuthenticator({ secret, directory });
+  const proved = (text: string) => message(authenticator.prove(["dial", text]), text);
   for (const sent of [
     message(Buffer.alloc(proofBytes), "{}"),
     proved("{}"),
@@ -174,22 +174,24 @@ test("Handshake: an unknown connection purpose is refused by name, and an unknow
     );
   });
   const refusal = JSON.stringify({ refused: { code: "over-quota", detail: "come back tomorrow" } });
-  const { dial: dialPlayed } = await playing((socket) => socket.write(message(Buffer.alloc(proofBytes), refusal)));
-  await assert.rejects(dialPlayed(), (error) => {
+  const { dial: dialFake } = await withFakeAcceptor((socket) =>
+    socket.write(message(Buffer.alloc(proofBytes), refusal)),
+  );
+  await assert.rejects(dialFake(), (error) => {
     return failsWith("peer-unreachable")(error) && /over-quota: come back tomorrow/.test(String(error));
   });
 });
 
 test("Handshake: a dialer rejects a response that lacks a valid proof or comes from an older incarnation", async () => {
-  const answers = [
+  const responses = [
     message(Buffer.alloc(proofBytes, 1), JSON.stringify({ version: 1, nodeId: "n2", incarnation: newIncarnation() })),
     Buffer.from("HTTP/1.1 200 OK\r\n\r\n"),
     // If this unauthenticated refusal were trusted, a file would be declared lost.
     message(Buffer.alloc(proofBytes), JSON.stringify({ refused: { code: "blob-not-found", detail: "gone" } })),
   ];
-  for (const answer of answers) {
-    const { dial: dialPlayed } = await playing((socket) => socket.write(answer));
-    await assert.rejects(dialPlayed(), failsWith("not-a-member"));
+  for (const response of responses) {
+    const { dial: dialFake } = await withFakeAcceptor((socket) => socket.write(response));
+    await assert.rejects(dialFake(), failsWith("not-a-member"));
   }
   const cluster = new PeerCluster();
   const [n1, n2] = [cluster.add("n1"), cluster.add("n2")];
@@ -229,19 +231,19 @@ for (const peerEncryption of ["on", "off"] as const)
     const { port } = await rawServer((socket) =>
       socket.once("data", () => socket.end("HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")),
     );
-    const own = handshakeOf(cluster.directory(n1), { secret, peerEncryption });
+    const local = handshakeOf(cluster.directory(n1), { secret, peerEncryption });
     const dialed = { to: n2, address: { host: "127.0.0.1", port }, purpose: "stream", signal: neverAborted } as const;
-    await assert.rejects(dialNode(own, dialed), /node n2 does not speak this release's protocol/);
+    await assert.rejects(dialNode(local, dialed), /node n2 does not speak this release's protocol/);
   });
 
 test("Handshake: the dial fails if the acceptor never responds or closes immediately", async () => {
   const reached = Promise.withResolvers<void>();
-  const silent = await playing((socket) => socket.once("data", () => reached.resolve()));
-  const unanswered = assert.rejects(silent.dial(), failsWith("peer-unreachable"));
+  const silent = await withFakeAcceptor((socket) => socket.once("data", () => reached.resolve()));
+  const timedOut = assert.rejects(silent.dial(), failsWith("peer-unreachable"));
   await reached.promise;
   silent.clock.advance(3_000);
-  await unanswered;
-  const busy = await playing((socket) => socket.end());
+  await timedOut;
+  const busy = await withFakeAcceptor((socket) => socket.end());
   await assert.rejects(busy.dial(), failsWith("peer-unreachable"));
 });
 
@@ -255,9 +257,9 @@ test("Handshake: a connection attempt times out long before the handshake with a
       return socket;
     }
   })({ secret });
-  const own = { ...handshakeOf(cluster.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
+  const local = { ...handshakeOf(cluster.directory(n1), { secret }, clock), handshakeMs: 10_000, encryption };
   const address = { host: "127.0.0.1", port: 9 };
-  const dialed = dialNode(own, { to: n2, address, purpose: "calls", signal: neverAborted });
+  const dialed = dialNode(local, { to: n2, address, purpose: "calls", signal: neverAborted });
   socket.emit("connectionAttempt", address.host, address.port, 4);
   clock.advance(2_000);
   await assert.rejects(dialed, failsWith("peer-unreachable"));
@@ -265,11 +267,11 @@ test("Handshake: a connection attempt times out long before the handshake with a
 
 test("Handshake: a node that stops closes connections that are still in the handshake", async () => {
   const hungUp = Promise.withResolvers<void>();
-  const { dial: dialPlayed, closing } = await playing((socket) => {
+  const { dial: dialFake, closing } = await withFakeAcceptor((socket) => {
     socket.once("close", () => hungUp.resolve());
     socket.once("data", () => closing.abort(new Error("closed")));
   });
-  await assert.rejects(dialPlayed(), failsWith("peer-unreachable"));
+  await assert.rejects(dialFake(), failsWith("peer-unreachable"));
   await hungUp.promise;
 });
 

@@ -4,7 +4,7 @@ import { SendWindow } from "../../../node/peers/transport/send-window.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** Saturates a simulated link. Returns the worst latency of the last pings, and the throughput. */
-function over(bytesPerMs: number, roundTripMs: number, seconds = 20) {
+function simulateLink(bytesPerMs: number, roundTripMs: number, seconds = 20) {
   const clock = new ManualClock();
   const window = new SendWindow(clock, 60);
   let isFreeAtMs = 0;
@@ -42,7 +42,7 @@ for (const [rate, roundTripMs] of [
   [3000, 50],
 ] as const)
   test(`Send window: a link with ${rate} bytes/ms and a ${roundTripMs} ms round trip is mostly utilized, with little added latency`, () => {
-    const { worstMs, bytesPerMs } = over(rate, roundTripMs);
+    const { worstMs, bytesPerMs } = simulateLink(rate, roundTripMs);
     assert.ok(worstMs <= roundTripMs + 120, `${worstMs} ms`);
     assert.ok(bytesPerMs >= 0.6 * rate, `${bytesPerMs} bytes/ms`);
   });

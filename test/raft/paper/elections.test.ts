@@ -26,7 +26,7 @@ import {
 // claims.
 
 function candidateOf(voters: number): SingleCore {
-  const ids = Array.from({ length: voters }, (_, place) => node(place + 1));
+  const ids = Array.from({ length: voters }, (_, index) => node(index + 1));
   const solo = new SingleCore({ configuration: configurationOf({ voters: ids }) });
   solo.campaign();
   for (const id of ids.slice(1)) solo.receive(id, { type: "pre-vote-response", term: term(1), granted: true });
@@ -62,21 +62,21 @@ test("Raft §5.2: granting a vote resets the election timer, and refusing one do
 test("Raft §5.2: a candidate increments its term, votes for itself and requests votes from all others", () => {
   const solo = new SingleCore({ terms: [1, 4] });
   solo.campaign();
-  const stood = solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
-  assert.deepEqual(stood.hardState, { term: 5, votedFor: n1 });
-  assert.deepEqual(stood.leadership, { role: "candidate", term: 5, leader: undefined });
+  const campaignEffects = solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
+  assert.deepEqual(campaignEffects.hardState, { term: 5, votedFor: n1 });
+  assert.deepEqual(campaignEffects.leadership, { role: "candidate", term: 5, leader: undefined });
   for (const to of [n2, n3]) {
-    const { term: ofTerm, last } = only(messagesOf(stood, "vote-request", to));
+    const { term: ofTerm, last } = only(messagesOf(campaignEffects, "vote-request", to));
     assert.deepEqual({ ofTerm, last }, { ofTerm: 5, last: at(2, 4) });
   }
 });
 
 test("Raft §5.2: a node campaigns in no term below its term floor, because nodes restored from older copies may have forgotten those terms", () => {
   const solo = new SingleCore({ terms: [1, 4], termFloor: term(50) });
-  const { term: asked } = only(messagesOf(solo.campaign(), "pre-vote-request", n2));
-  assert.deepEqual([asked, solo.term], [50, 4]);
-  const stood = solo.receive(n2, { type: "pre-vote-response", term: asked, granted: true });
-  assert.deepEqual(stood.hardState, { term: 50, votedFor: n1 });
+  const { term: proposedTerm } = only(messagesOf(solo.campaign(), "pre-vote-request", n2));
+  assert.deepEqual([proposedTerm, solo.term], [50, 4]);
+  const campaignEffects = solo.receive(n2, { type: "pre-vote-response", term: proposedTerm, granted: true });
+  assert.deepEqual(campaignEffects.hardState, { term: 50, votedFor: n1 });
   const later = new SingleCore({ terms: [1, 60], termFloor: term(50) });
   assert.equal(only(messagesOf(later.campaign(), "pre-vote-request", n2)).term, 61);
 });
@@ -111,8 +111,8 @@ test("Raft §5.2: a node votes for the first candidate in a term, and repeats th
 
 test("Raft §5.2: a candidate does not vote for another candidate in its term", () => {
   const solo = candidateOf(3);
-  const answer = solo.receive(n3, voteRequest({ term: 1, last: at(9, 0) }));
-  assert.equal(only(messagesOf(answer, "vote-response")).granted, false);
+  const response = solo.receive(n3, voteRequest({ term: 1, last: at(9, 0) }));
+  assert.equal(only(messagesOf(response, "vote-response")).granted, false);
 });
 
 test("Raft §5.2: a vote survives a restart", () => {
@@ -156,8 +156,8 @@ test("Raft §5.2: a candidate rejects a leader of an older term and remains a ca
   const solo = new SingleCore({ term: 4 });
   solo.campaign();
   solo.receive(n2, { type: "pre-vote-response", term: term(5), granted: true });
-  const answer = only(messagesOf(solo.receive(n3, appendRequest({ term: 4 })), "append-response"));
-  assert.deepEqual([answer.term, answer.result.type], [5, "rejected"]);
+  const response = only(messagesOf(solo.receive(n3, appendRequest({ term: 4 })), "append-response"));
+  assert.deepEqual([response.term, response.result.type], [5, "rejected"]);
   assert.equal(solo.core.status().role, "candidate");
   solo.receive(n2, { type: "vote-response", term: term(5), granted: true });
   assert.equal(solo.core.status().role, "leader");
@@ -213,15 +213,15 @@ test("Raft §5.2: at most one leader is elected in a term (Election Safety)", ()
     const cluster = new Cluster({ voters: 5, seed });
     for (let step = 0; step < 150; step += 1) {
       // Any node may time out at any time. Messages may be reordered, duplicated or lost.
-      const impatient = [n1, n2, n3, n4, n5][Math.floor(random() * 5)] ?? n1;
+      const timedOut = [n1, n2, n3, n4, n5][Math.floor(random() * 5)] ?? n1;
       if (random() < 0.1) {
-        cluster.nowMs = Math.max(cluster.nowMs, cluster.at(impatient).alive.deadlineMs);
-        cluster.step(impatient, { type: "tick" });
+        cluster.nowMs = Math.max(cluster.nowMs, cluster.at(timedOut).alive.deadlineMs);
+        cluster.step(timedOut, { type: "tick" });
       }
-      const place = Math.floor(random() * cluster.inFlight.length);
-      const [flying] = random() < 0.2 ? cluster.inFlight.slice(place, place + 1) : cluster.inFlight.splice(place, 1);
-      if (flying !== undefined && random() < 0.9) cluster.deliver(flying);
-      if (random() < 0.5) cluster.at(impatient).sync();
+      const index = Math.floor(random() * cluster.inFlight.length);
+      const [envelope] = random() < 0.2 ? cluster.inFlight.slice(index, index + 1) : cluster.inFlight.splice(index, 1);
+      if (envelope !== undefined && random() < 0.9) cluster.deliver(envelope);
+      if (random() < 0.5) cluster.at(timedOut).sync();
       for (const { id, alive } of cluster.running) {
         const { role, term: ofTerm } = alive.status();
         if (role !== "leader") continue;

@@ -43,9 +43,9 @@ test("Learner §4.2.1: a learner does not count towards a commit", () => {
 
 test("Learner §4.2.1: a learner is not asked for votes, its votes do not count, and it never campaigns", () => {
   const candidate = new SingleCore({ configuration });
-  const asked = candidate.campaign();
+  const campaignEffects = candidate.campaign();
   for (const learner of [n4, n5]) {
-    assert.equal(messagesOf(asked, "pre-vote-request", learner).length, 0);
+    assert.equal(messagesOf(campaignEffects, "pre-vote-request", learner).length, 0);
     candidate.receive(learner, { type: "pre-vote-response", term: term(1), granted: true });
   }
   assert.equal(candidate.core.status().role, "pre-candidate");
@@ -59,8 +59,8 @@ test("Learner §4.2.1: a learner is not asked for votes, its votes do not count,
 
 test("Learner §4.2.1: a learner grants a requested vote, because it may have been promoted without knowing it", () => {
   const learner = new SingleCore({ id: n4, configuration, terms: [1] });
-  const answer = learner.receive(n2, { type: "vote-request", term: term(2), last: at(1, 1), transfer: false });
-  assert.equal(only(messagesOf(answer, "vote-response")).granted, true);
+  const response = learner.receive(n2, { type: "vote-request", term: term(2), last: at(1, 1), transfer: false });
+  assert.equal(only(messagesOf(response, "vote-response")).granted, true);
 });
 
 test("Learner §4.2.1: a learner does not count towards read confirmation or CheckQuorum", () => {
@@ -69,8 +69,8 @@ test("Learner §4.2.1: a learner does not count towards read confirmation or Che
   solo.match(n2, 1);
   solo.step({ type: "read", position: 1 });
   for (const learner of [n4, n5]) {
-    const answer = { type: "heartbeat-response", term: solo.term, round: 1 } as const;
-    assert.equal(solo.receive(learner, answer).confirmedReads.length, 0);
+    const response = { type: "heartbeat-response", term: solo.term, round: 1 } as const;
+    assert.equal(solo.receive(learner, response).confirmedReads.length, 0);
   }
   const cluster = clusterWithLeader({ configuration });
   for (const voter of [n2, n3]) cluster.cut(voter);

@@ -133,10 +133,10 @@ test("Raft §5.3: an append whose previous entry is missing or different is reje
     [at(2, 2), false],
   ] as const) {
     const solo = new SingleCore({ terms: [1, 1, 2], term: 2 });
-    const answer = solo.receive(n2, appendRequest({ term: 2, previous, entries: [] }));
-    const { result } = only(messagesOf(answer, "append-response"));
+    const response = solo.receive(n2, appendRequest({ term: 2, previous, entries: [] }));
+    const { result } = only(messagesOf(response, "append-response"));
     assert.equal(result.type, isHeld ? "matched" : "rejected", `${previous.index}@${previous.term}`);
-    assert.deepEqual([solo.core.status().last, answer.append], [at(3, 2), []]);
+    assert.deepEqual([solo.core.status().last, response.append], [at(3, 2), []]);
   }
 });
 
@@ -189,10 +189,10 @@ test("Raft §5.3: logs that diverge by sixty entries across two terms converge a
     cluster.elect(n1);
     cluster.run(2 * heartbeatMs);
     assert.deepEqual(cluster.logOf(n2), cluster.logOf(n1));
-    const refusals = cluster.sent.filter(
+    const rejections = cluster.sent.filter(
       ({ from, message }) => from === n2 && message.type === "append-response" && message.result.type === "rejected",
     );
-    assert.ok(refusals.length <= 3, `${refusals.length} rejections`);
+    assert.ok(rejections.length <= 3, `${rejections.length} rejections`);
   }
 });
 
@@ -218,16 +218,16 @@ test("Raft §5.3: all followers in figure 7 converge to the leader's log", () =>
 test("Raft §5.3: a leader never overwrites or removes entries in its own log (Leader Append-Only)", () => {
   const solo = leaderOf([1, 1, 2], { term: 4 });
   const terms = [1, 1, 2, 5];
-  const answers = [
+  const results = [
     { type: "matched", matchIndex: logIndex(1) },
     { type: "rejected", previousIndex: logIndex(3), hint: at(1, 1) },
     { type: "rejected", previousIndex: logIndex(0), hint: at(0, 0) },
     { type: "rejected", previousIndex: logIndex(99), hint: at(9, 3) },
   ] as const;
-  for (const [place, result] of answers.entries())
+  for (const [offset, result] of results.entries())
     for (const from of [n2, n3]) {
       solo.receive(from, { type: "append-response", term: solo.term, result });
-      const { append } = solo.propose(`${place}`);
+      const { append } = solo.propose(`${offset}`);
       terms.push(5);
       assert.deepEqual(
         append.map(({ index }) => index),
@@ -246,8 +246,8 @@ function leaderLogs(random: () => number): Entry[][] {
   for (let ofTerm = 1; ofTerm <= 6; ofTerm += 1) {
     const before = logs[Math.floor(random() * logs.length)] ?? [];
     const kept = before.slice(0, Math.floor(random() * (before.length + 1)));
-    const added = Array.from({ length: 1 + Math.floor(random() * 5) }, (_, place) =>
-      entry(kept.length + place + 1, ofTerm),
+    const added = Array.from({ length: 1 + Math.floor(random() * 5) }, (_, offset) =>
+      entry(kept.length + offset + 1, ofTerm),
     );
     logs.push([...kept, ...added]);
   }
@@ -273,12 +273,12 @@ test("Raft §5.3: two logs that share an entry's index and term are identical up
       );
       const [first] = effects.append;
       if (first !== undefined) held.splice(first.index - 1, Number.POSITIVE_INFINITY, ...effects.append);
-      const agreed = held.findLastIndex((each, place) => log[place]?.term === each.term);
-      for (const [place, each] of log.slice(0, agreed + 1).entries())
+      const agreed = held.findLastIndex((each, offset) => log[offset]?.term === each.term);
+      for (const [offset, each] of log.slice(0, agreed + 1).entries())
         assert.deepEqual(
-          held[place],
+          held[offset],
           each,
-          `seed ${seed}, step ${step}: differs at ${place + 1}, agrees at ${agreed + 1}`,
+          `seed ${seed}, step ${step}: differs at ${offset + 1}, agrees at ${agreed + 1}`,
         );
     }
   }

@@ -92,8 +92,8 @@ test("Raft §6: an election needs separate majorities of both configurations", (
   const solo = holding(joint);
   for (const type of ["pre-vote-response", "vote-response"] as const) {
     if (type === "pre-vote-response") {
-      const asked = solo.campaign();
-      for (const to of allNodes) assert.equal(messagesOf(asked, "pre-vote-request", to).length, 1);
+      const campaignEffects = solo.campaign();
+      for (const to of allNodes) assert.equal(messagesOf(campaignEffects, "pre-vote-request", to).length, 1);
     }
     const role = solo.core.status().role;
     for (const voter of [n4, n5]) solo.receive(voter, { type, term: term(2), granted: true });

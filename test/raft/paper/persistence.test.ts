@@ -29,9 +29,9 @@ test("Raft figure 2: a vote is sent only after it is synced", () => {
 test("Raft figure 2: a candidate requests votes only after its own vote is synced", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.campaign();
-  const stood = solo.receive(n2, { type: "pre-vote-response", term: term(2), granted: true });
-  assert.equal(stood.messages.length, 0);
-  assert.equal(messagesOf(stood, "vote-request").length, 2);
+  const campaignEffects = solo.receive(n2, { type: "pre-vote-response", term: term(2), granted: true });
+  assert.equal(campaignEffects.messages.length, 0);
+  assert.equal(messagesOf(campaignEffects, "vote-request").length, 2);
 });
 
 test("Raft figure 2: an acknowledgement is sent only after its entries are synced", () => {

@@ -25,10 +25,10 @@ const refused = (ofTerm: number) => ({ type: "pre-vote-response", term: term(ofT
 test("PreVote §9.6: a pre-candidate keeps its term and vote, and becomes a candidate once a majority grants the pre-vote", () => {
   const voters = [n1, n2, n3, n4, n5];
   const solo = new SingleCore({ terms: [1], configuration: configurationOf({ voters }) });
-  const asked = solo.campaign();
-  assert.deepEqual([asked.hardState, solo.term], [undefined, 1]);
+  const campaignEffects = solo.campaign();
+  assert.deepEqual([campaignEffects.hardState, solo.term], [undefined, 1]);
   for (const to of voters.slice(1)) {
-    const { term: ofTerm, last } = only(messagesOf(asked, "pre-vote-request", to));
+    const { term: ofTerm, last } = only(messagesOf(campaignEffects, "pre-vote-request", to));
     assert.deepEqual({ ofTerm, last }, { ofTerm: 2, last: at(1, 1) });
   }
   for (let copy = 0; copy < 3; copy += 1) solo.receive(n2, granted(2));
@@ -39,22 +39,22 @@ test("PreVote §9.6: a pre-candidate keeps its term and vote, and becomes a cand
 
 test("PreVote §9.6: a node grants a pre-vote only after an election timeout without hearing from a leader", () => {
   const solo = new SingleCore({ terms: [1] });
-  const ask = () =>
+  const requestPreVote = () =>
     only(
       messagesOf(solo.receive(n3, { type: "pre-vote-request", term: term(2), last: at(1, 1) }), "pre-vote-response"),
     );
   solo.receive(n2, heartbeat({ term: 1 }));
   solo.advance(electionTimeoutMs - 1);
-  assert.deepEqual([ask().granted, ask().term], [false, 1]);
+  assert.deepEqual([requestPreVote().granted, requestPreVote().term], [false, 1]);
   solo.advance(1);
-  assert.deepEqual([ask().granted, ask().term], [true, 2]);
+  assert.deepEqual([requestPreVote().granted, requestPreVote().term], [true, 2]);
 });
 
 test("PreVote §9.6: a leader grants no pre-vote", () => {
   const leader = new SingleCore();
   leader.lead(n2);
-  const answer = leader.receive(n3, { type: "pre-vote-request", term: term(9), last: at(9, 9) });
-  assert.equal(only(messagesOf(answer, "pre-vote-response")).granted, false);
+  const response = leader.receive(n3, { type: "pre-vote-request", term: term(9), last: at(9, 9) });
+  assert.equal(only(messagesOf(response, "pre-vote-response")).granted, false);
   assert.deepEqual([leader.core.status().role, leader.term], ["leader", 1]);
 });
 
@@ -70,8 +70,8 @@ test("PreVote §9.6: a pre-vote request does not change the recipient's state", 
 test("PreVote §9.6: a node may grant pre-votes to several candidates in one term", () => {
   const solo = new SingleCore();
   for (const candidate of [n2, n3]) {
-    const answer = solo.receive(candidate, { type: "pre-vote-request", term: term(1), last: at(0, 0) });
-    assert.equal(only(messagesOf(answer, "pre-vote-response")).granted, true);
+    const response = solo.receive(candidate, { type: "pre-vote-request", term: term(1), last: at(0, 0) });
+    assert.equal(only(messagesOf(response, "pre-vote-response")).granted, true);
   }
 });
 
@@ -98,11 +98,11 @@ test("PreVote §9.6: a granted pre-vote for a different term is ignored", () => 
 test("PreVote §9.6: a node with a stale term learns the current term from a rejection", () => {
   const ahead = new SingleCore({ term: 9 });
   const request = { type: "pre-vote-request", term: term(3), last: at(9, 9) } as const;
-  const answer = only(messagesOf(ahead.receive(n2, request), "pre-vote-response"));
-  assert.deepEqual([answer.granted, answer.term], [false, 9]);
+  const response = only(messagesOf(ahead.receive(n2, request), "pre-vote-response"));
+  assert.deepEqual([response.granted, response.term], [false, 9]);
   const behind = new SingleCore({ id: n2, term: 2 });
   behind.campaign();
-  behind.receive(n1, answer);
+  behind.receive(n1, response);
   assert.deepEqual([behind.core.status().role, behind.term], ["follower", 9]);
 });
 

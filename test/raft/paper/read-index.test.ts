@@ -39,9 +39,9 @@ function confirm(solo: SingleCore, from: typeof n2, round: number) {
 
 test("ReadIndex §6.4: a read is confirmed at the commit index only once a quorum has responded", () => {
   const solo = readyLeader();
-  const asked = solo.step({ type: "read", position: 7 });
-  assert.equal(asked.confirmedReads.length, 0);
-  const [request] = messagesOf(asked, "heartbeat-request", n2);
+  const requests = solo.step({ type: "read", position: 7 });
+  assert.equal(requests.confirmedReads.length, 0);
+  const [request] = messagesOf(requests, "heartbeat-request", n2);
   assert.ok(request !== undefined);
   assert.deepEqual(confirm(solo, n2, request.round).confirmedReads, [{ position: 7, readIndex: 1 }]);
   assert.equal(confirm(solo, n3, request.round).confirmedReads.length, 0);
@@ -124,15 +124,15 @@ test("ReadIndex §6.4: a response from before the local commit index reveals los
   const solo = new SingleCore({ terms: [1, 1, 1], commitIndex: logIndex(3) });
   solo.receive(n2, heartbeat({ term: 2 }));
   solo.step({ type: "read", position: 1 });
-  const answer = { type: "read-index-response", term: term(2), position: 1, lastIndex: logIndex(2) } as const;
-  const { committedConflict, confirmedReads, refusedReads } = solo.receive(n2, { ...answer, readIndex: logIndex(2) });
+  const response = { type: "read-index-response", term: term(2), position: 1, lastIndex: logIndex(2) } as const;
+  const { committedConflict, confirmedReads, refusedReads } = solo.receive(n2, { ...response, readIndex: logIndex(2) });
   assert.deepEqual([committedConflict, confirmedReads, refusedReads], [at(3, 1), [], [1]]);
 });
 
 test("ReadIndex §6.4: a voter's read request counts as its confirmation, which makes a majority of three with the leader", () => {
   const solo = readyLeader();
-  const answered = solo.receive(n3, { type: "read-index-request", term: solo.term, position: 5 });
-  assert.deepEqual(only(answered.messages).message, {
+  const results = solo.receive(n3, { type: "read-index-request", term: solo.term, position: 5 });
+  assert.deepEqual(only(results.messages).message, {
     type: "read-index-response",
     term: solo.term,
     position: 5,
@@ -164,15 +164,18 @@ test("ReadIndex §6.4: a read is refused immediately if no leader is known", () 
 });
 
 test("ReadIndex §6.4: a deposed leader refuses a forwarded read, and the coordinator reports the refusal", () => {
-  const former = new SingleCore({ term: 1 });
-  const answer = only(
-    messagesOf(former.receive(n2, { type: "read-index-request", term: term(1), position: 3 }), "read-index-response"),
+  const previousLeader = new SingleCore({ term: 1 });
+  const response = only(
+    messagesOf(
+      previousLeader.receive(n2, { type: "read-index-request", term: term(1), position: 3 }),
+      "read-index-response",
+    ),
   );
-  assert.equal(answer.readIndex, undefined);
+  assert.equal(response.readIndex, undefined);
   const coordinator = new SingleCore({ id: n2, term: 1 });
   coordinator.receive(n1, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 3 });
-  assert.deepEqual(coordinator.receive(n1, answer).refusedReads, [3]);
+  assert.deepEqual(coordinator.receive(n1, response).refusedReads, [3]);
 });
 
 test("ReadIndex §6.4: losing leadership refuses all pending reads, including forwarded ones", () => {
@@ -198,14 +201,14 @@ test("ReadIndex §6.4: a request without a response is retried, and the read is 
   coordinator.receive(n2, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 1 });
   const refused: number[] = [];
-  let asked = 0;
+  let requests = 0;
   for (let beats = 0; beats < 40 && refused.length === 0; beats += 1) {
     coordinator.receive(n2, heartbeat({ term: 1 }));
     const effects = coordinator.tick();
-    asked += messagesOf(effects, "read-index-request", n2).length;
+    requests += messagesOf(effects, "read-index-request", n2).length;
     refused.push(...effects.refusedReads);
   }
-  assert.ok(asked >= 25, `retried ${asked} times`);
+  assert.ok(requests >= 25, `retried ${requests} times`);
   assert.deepEqual(refused, [1]);
   assert.ok(coordinator.core.deadlineMs - coordinator.nowMs > heartbeatMs, "nothing is left to resend");
 });
@@ -214,10 +217,10 @@ test("ReadIndex §6.4: a response that takes three round trips of 400 ms is stil
   const coordinator = new SingleCore();
   coordinator.receive(n2, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 1 });
-  for (const askedMs = coordinator.nowMs; coordinator.nowMs - askedMs < 1200; coordinator.tick())
+  for (const requestedMs = coordinator.nowMs; coordinator.nowMs - requestedMs < 1200; coordinator.tick())
     coordinator.receive(n2, heartbeat({ term: 1 }));
-  const answer = { term: term(1), position: 1, readIndex: logIndex(0), lastIndex: logIndex(0) };
-  const { confirmedReads } = coordinator.receive(n2, { type: "read-index-response", ...answer });
+  const response = { term: term(1), position: 1, readIndex: logIndex(0), lastIndex: logIndex(0) };
+  const { confirmedReads } = coordinator.receive(n2, { type: "read-index-response", ...response });
   assert.deepEqual(confirmedReads, [{ position: 1, readIndex: 0 }]);
 });
 
@@ -228,13 +231,13 @@ test("ReadIndex §6.4: a duplicate request gets one response per round, and a du
   solo.receive(n3, request);
   confirm(solo, n2, 1);
   const confirmed = confirm(solo, n4, 1);
-  const answer = only(messagesOf(confirmed, "read-index-response", n3));
-  assert.deepEqual([answer.position, answer.readIndex], [4, 1]);
+  const response = only(messagesOf(confirmed, "read-index-response", n3));
+  assert.deepEqual([response.position, response.readIndex], [4, 1]);
   const coordinator = new SingleCore({ id: n3, term: 1 });
   coordinator.receive(n1, heartbeat({ term: 1 }));
   coordinator.step({ type: "read", position: 4 });
-  assert.equal(coordinator.receive(n1, answer).confirmedReads.length, 1);
-  assert.equal(coordinator.receive(n1, answer).confirmedReads.length, 0);
+  assert.equal(coordinator.receive(n1, response).confirmedReads.length, 1);
+  assert.equal(coordinator.receive(n1, response).confirmedReads.length, 0);
 });
 
 test("ReadIndex §6.4: a leader that was paused while another was elected confirms no read", () => {
@@ -256,12 +259,12 @@ test("ReadIndex §6.4: every read during a leadership transfer is either confirm
   cluster.step(n1, { type: "transfer-leadership", to: n2 });
   cluster.run(2 * electionTimeoutMs);
   assert.equal(cluster.leader?.id, n2);
-  const answered = cluster.running.flatMap(({ confirmedReads, refusedReads }) => [
+  const results = cluster.running.flatMap(({ confirmedReads, refusedReads }) => [
     ...confirmedReads.map(({ position }) => position),
     ...refusedReads,
   ]);
   assert.deepEqual(
-    answered.toSorted((a, b) => a - b),
+    results.toSorted((a, b) => a - b),
     positions,
   );
 });
@@ -284,8 +287,8 @@ test("ReadIndex §6.4: a leader refuses reads beyond its limit of pending reads"
   for (let position = 1; position <= 65_536; position += 1) solo.step({ type: "read", position });
   assert.deepEqual(solo.step({ type: "read", position: 65_537 }).refusedReads, [65_537]);
   const request = { type: "read-index-request", term: term(1), position: 1 } as const;
-  const answer = only(messagesOf(solo.receive(n3, request), "read-index-response", n3));
-  assert.equal(answer.readIndex, undefined);
+  const response = only(messagesOf(solo.receive(n3, request), "read-index-response", n3));
+  assert.equal(response.readIndex, undefined);
   solo.match(n2, 1);
   assert.equal(confirm(solo, n2, 1).confirmedReads.length, 65_536);
 });

@@ -19,17 +19,17 @@ import {
 
 /** One message of each type that carries its sender's current term. */
 function messagesOfTerm(ofTerm: number): RaftMessage[] {
-  const its = term(ofTerm);
+  const messageTerm = term(ofTerm);
   return [
     voteRequest({ term: ofTerm, last: at(0, 0) }),
-    { type: "vote-response", term: its, granted: false },
+    { type: "vote-response", term: messageTerm, granted: false },
     appendRequest({ term: ofTerm }),
-    { type: "append-response", term: its, result: { type: "matched", matchIndex: logIndex(0) } },
+    { type: "append-response", term: messageTerm, result: { type: "matched", matchIndex: logIndex(0) } },
     heartbeat({ term: ofTerm }),
-    { type: "heartbeat-response", term: its, round: 0 },
-    { type: "install-snapshot-request", term: its, snapshot: at(9, 1) },
-    { type: "read-index-request", term: its, position: 1 },
-    { type: "read-index-response", term: its, position: 1, readIndex: undefined, lastIndex: logIndex(0) },
+    { type: "heartbeat-response", term: messageTerm, round: 0 },
+    { type: "install-snapshot-request", term: messageTerm, snapshot: at(9, 1) },
+    { type: "read-index-request", term: messageTerm, position: 1 },
+    { type: "read-index-response", term: messageTerm, position: 1, readIndex: undefined, lastIndex: logIndex(0) },
   ];
 }
 

@@ -32,11 +32,11 @@ test("Transfer §3.10: a transfer to an up-to-date voter is immediate, despite t
 test("Transfer §3.10: the target campaigns immediately, skips the pre-vote, and flags its vote requests as a transfer", () => {
   const solo = new SingleCore({ terms: [1] });
   solo.receive(n2, heartbeat({ term: 1 }));
-  const stood = solo.receive(n2, { type: "timeout-now", term: term(1) });
-  assert.deepEqual(stood.hardState, { term: 2, votedFor: n1 });
-  assert.equal(messagesOf(stood, "pre-vote-request").length, 0);
+  const campaignEffects = solo.receive(n2, { type: "timeout-now", term: term(1) });
+  assert.deepEqual(campaignEffects.hardState, { term: 2, votedFor: n1 });
+  assert.equal(messagesOf(campaignEffects, "pre-vote-request").length, 0);
   assert.deepEqual(
-    messagesOf(stood, "vote-request").map((request) => [request.term, request.transfer]),
+    messagesOf(campaignEffects, "vote-request").map((request) => [request.term, request.transfer]),
     [
       [2, true],
       [2, true],
@@ -51,9 +51,9 @@ test("Transfer §3.10: a transfer vote is granted despite a live leader, but onl
   ] as const) {
     const solo = new SingleCore({ terms: [1] });
     solo.receive(n2, heartbeat({ term: 1 }));
-    const answer = solo.receive(from, voteRequest({ term: 2, last: at(1, 1), transfer: true }));
+    const response = solo.receive(from, voteRequest({ term: 2, last: at(1, 1), transfer: true }));
     assert.deepEqual(
-      messagesOf(answer, "vote-response").map(({ granted }) => granted),
+      messagesOf(response, "vote-response").map(({ granted }) => granted),
       isGranted ? [true] : [],
       from,
     );

@@ -29,7 +29,7 @@ test("Clients: the secret has 256 bits, and only its sha256 is in the catalog", 
 
 test("Clients: an unknown id, a malformed id, a wrong secret and an empty secret get the same error", async () => {
   const { service } = cluster.node(0);
-  const answers = [];
+  const errors = [];
   const attempts = [
     [cluster.client, `${cluster.secret}x`],
     [cluster.client, ""],
@@ -38,15 +38,15 @@ test("Clients: an unknown id, a malformed id, a wrong secret and an empty secret
     ["no uuid", cluster.secret],
   ] as const;
   for (const [clientId, secret] of attempts) {
-    answers.push(
+    errors.push(
       await service.authenticate({ clientId, secret }).then(
         () => assert.fail("authenticated"),
         ({ code, message }) => ({ code, message }),
       ),
     );
   }
-  assert.equal(new Set(answers.map((answer) => JSON.stringify(answer))).size, 1);
-  assert.equal(answers[0]?.code, "unauthenticated");
+  assert.equal(new Set(errors.map((error) => JSON.stringify(error))).size, 1);
+  assert.equal(errors[0]?.code, "unauthenticated");
 });
 
 test("Clients: once a rotation returns, every node rejects the old secret and accepts the new one", async () => {
@@ -72,11 +72,11 @@ test("Clients: a late retry restores neither a removed key nor a replaced secret
   const { service } = cluster.node(0);
   const { client, secret } = await service.registerClient(undefined);
   const grant = await service.authenticate({ clientId: client.clientId, secret });
-  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const credentials = deriveKeyCredentials(randomUUID(), client.clientId);
-  const { key } = await service.addKey(grant, terms, { credentials });
+  const { key } = await service.addKey(grant, settings, { credentials });
   await cluster.node(1).service.removeKey(grant, key.keyId);
-  await assert.rejects(service.addKey(grant, terms, { credentials }), { code: "invalid-header" });
+  await assert.rejects(service.addKey(grant, settings, { credentials }), { code: "invalid-header" });
   assert.deepEqual(await service.keys(grant), []);
 
   const first = await service.resetSecret(client.clientId, { secret: "first" });
@@ -95,10 +95,10 @@ test("Clients: a quota limits deposits and a disabled client cannot authenticate
   const deposit = (name: string) => cluster.deposit(1, name, someBytes(600), { grant: grantTo({ clientId }) });
   await deposit("a");
   await assert.rejects(deposit("b"), { code: "not-enough-space" });
-  let isWanted = false;
-  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, requestBody: () => void (isWanted = true) };
+  let isBodyRequested = false;
+  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, requestBody: () => void (isBodyRequested = true) };
   await assert.rejects(cluster.deposit(1, "c", new Uint8Array(), large), { code: "not-enough-space" });
-  assert.equal(isWanted, false, "an oversized body is refused before it is sent");
+  assert.equal(isBodyRequested, false, "an oversized body is refused before it is sent");
   await cluster.node(1).service.editClient(clientId, { quotaBytes: 0, isDisabled: true });
   for (const node of cluster.nodes)
     await assert.rejects(node.service.authenticate({ clientId, secret }), { code: "unauthenticated" });
@@ -140,8 +140,8 @@ test("Clients: optimistic authentication does not wait for the read barrier, and
   await assert.rejects(wrong, { code: "unauthenticated" });
 
   replication.isPartitioned = true;
-  const ahead = await service.authenticateOptimistically(credentials);
-  await assert.rejects(ahead.confirm(), { code: "no-quorum" });
+  const optimistic = await service.authenticateOptimistically(credentials);
+  await assert.rejects(optimistic.confirm(), { code: "no-quorum" });
   await cluster.node(0).service.resetSecret(client.clientId);
   replication.isPartitioned = false;
   const rotated = service.authenticateOptimistically(credentials);
@@ -162,20 +162,20 @@ test("Clients: a partitioned node refuses to list clients instead of returning s
 
 test("Clients: an operator's retry is answered from the current state, even by a lagging node", async () => {
   const { clientId } = (await cluster.node(0).service.registerClient(undefined)).client;
-  const [now, lagging] = [cluster.node(0).service, cluster.node(1)];
-  const unheard = async (change: () => Promise<unknown>) => {
+  const [upToDate, lagging] = [cluster.node(0).service, cluster.node(1)];
+  const whilePartitioned = async (change: () => Promise<unknown>) => {
     lagging.replication.isPartitioned = true;
     await change();
     lagging.replication.isPartitioned = false;
   };
-  const asker = { id: commandIdFor(randomUUID()) };
-  await now.editClient(clientId, { isDisabled: true }, asker);
-  await unheard(() => now.editClient(clientId, { isDisabled: false }));
-  assert.equal((await lagging.service.editClient(clientId, { isDisabled: true }, asker)).isDisabled, undefined);
+  const requester = { id: commandIdFor(randomUUID()) };
+  await upToDate.editClient(clientId, { isDisabled: true }, requester);
+  await whilePartitioned(() => upToDate.editClient(clientId, { isDisabled: false }));
+  assert.equal((await lagging.service.editClient(clientId, { isDisabled: true }, requester)).isDisabled, undefined);
 
   const given = { secret: deriveResetSecret(randomUUID(), clientId) };
-  await now.resetSecret(clientId, given);
-  await unheard(() => now.resetSecret(clientId));
+  await upToDate.resetSecret(clientId, given);
+  await whilePartitioned(() => upToDate.resetSecret(clientId));
   await assert.rejects(lagging.service.resetSecret(clientId, given), { message: /replaced since/ });
 });
 

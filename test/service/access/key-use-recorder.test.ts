@@ -10,9 +10,9 @@ const [minuteMs, hourMs] = [60_000, 3_600_000];
 test("Keys: the last use is recorded to the hour, with at most one command per hour across all requests and nodes", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2 });
   const { service, replication } = cluster.node(0);
-  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await service.addKey(cluster.grant, terms);
-  const told = () =>
+  const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(cluster.grant, settings);
+  const proposedUses = () =>
     cluster.nodes.flatMap((node) => node.replication.proposed.filter(({ type }) => type === "note-uses"));
   const usedAt = () => [
     readAccessKey(replication.catalog, key.keyId)?.usedAt,
@@ -28,7 +28,7 @@ test("Keys: the last use is recorded to the hour, with at most one command per h
       await cluster.until(async () => usedAt()[0] === hour, "the use is recorded");
     }
     assert.deepEqual(usedAt(), [hour, hour]);
-    assert.equal(told().length, expected);
+    assert.equal(proposedUses().length, expected);
     cluster.clock.advance(hourMs);
   }
 });

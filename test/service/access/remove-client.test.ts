@@ -6,14 +6,14 @@ import { InProcessCluster, noPreconditions } from "../../support/in-process-clus
 
 const cluster = await InProcessCluster.start({ nodes: 2 });
 
-const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+const settings = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
 
 test("Clients: removing a client deletes its files, hidden files and keys, and its secrets never work again", async () => {
   const [{ service }, other] = [cluster.node(0), cluster.node(1)];
   const credentials = { clientId: "0e0e0e0e-0000-4000-8000-000000000001", secret: "a secret" };
   const { client } = await service.registerClient("guest", { credentials });
   const grant = await service.authenticate(credentials);
-  const { key, secret } = await service.addKey(grant, terms);
+  const { key, secret } = await service.addKey(grant, settings);
   await cluster.deposit(0, "a", Buffer.from("a"), { grant });
   await cluster.deposit(0, "b", Buffer.from("b"), { grant });
   const hide = { name: parseFileName("b"), newName: hiddenName("part of an upload") };
@@ -38,9 +38,9 @@ test("Clients: a slow removal reports what is left, and the next request continu
   const grant = await service.authenticate({ clientId: client.clientId, secret });
   for (let at = 0; at < 300; at += 1) await cluster.deposit(0, `file ${at}`, Buffer.from("1"), { grant });
   for (const { replication } of cluster.nodes)
-    replication.intercept = (_, order) => {
+    replication.intercept = (_, propose) => {
       cluster.clock.advance(1500);
-      return order();
+      return propose();
     };
   const left = await service.removeClient(client.clientId);
   assert.deepEqual([left?.files, left?.bytes, left?.isDisabled], [44, 44, true]);

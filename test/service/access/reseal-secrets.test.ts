@@ -6,44 +6,44 @@ import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-const former = "the former secret of the cluster";
+const previous = "the former secret of the cluster";
 const next = "the secret of the cluster to come";
 const random = systemRandom;
 
 test("Secrets: a client's signing secret is resealed, so it survives dropping the previous cluster secret", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: previous });
   const { replication, service } = cluster.node(0);
   const { client, secret } = await service.registerClient("signs");
   const { clientId, secretHash } = client;
-  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal(client, secret);
+  const sealedSecret = await new SealedSecrets({ secret: previous, random }).seal(client, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
-  const known = () => {
+  const storedClient = () => {
     const now = readClient(replication.catalog, clientId);
     assert.ok(now);
     return now;
   };
-  const lastRound = new SealedSecrets({ secret: next, random });
-  assert.equal(await lastRound.open(known()), undefined);
+  const newSecretOnly = new SealedSecrets({ secret: next, random });
+  assert.equal(await newSecretOnly.open(storedClient()), undefined);
   service.start();
   await cluster.until(
-    async () => (await lastRound.open(known())) === secret,
+    async () => (await newSecretOnly.open(storedClient())) === secret,
     "the secret is resealed with the new cluster secret",
   );
 });
 
 test("Secrets: the signing secret of an access key is resealed too", async () => {
-  const secrets = { clusterSecret: next, otherClusterSecret: former };
+  const secrets = { clusterSecret: next, otherClusterSecret: previous };
   const cluster = await InProcessCluster.start({ nodes: 1, ...secrets });
   const { replication, service } = cluster.node(0);
-  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await service.addKey(cluster.grant, terms);
+  const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(cluster.grant, settings);
   const { keyId: clientId, secretHash } = key;
-  const sealedSecret = await new SealedSecrets({ secret: former, random }).seal({ clientId }, secret);
+  const sealedSecret = await new SealedSecrets({ secret: previous, random }).seal({ clientId }, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
-  const lastRound = new SealedSecrets({ secret: next, random });
+  const newSecretOnly = new SealedSecrets({ secret: next, random });
   const open = async () => {
     const now = readAccessKey(replication.catalog, clientId);
-    return now && (await lastRound.open({ ...now, clientId }));
+    return now && (await newSecretOnly.open({ ...now, clientId }));
   };
   assert.equal(await open(), undefined);
   service.start();
@@ -51,13 +51,13 @@ test("Secrets: the signing secret of an access key is resealed too", async () =>
 });
 
 test("Secrets: a node without a quorum stops immediately, even if secrets still have to be resealed", async () => {
-  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: former });
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: previous });
   const { replication, service } = cluster.node(0);
-  const asked = Promise.withResolvers<void>();
+  const barrierCalled = Promise.withResolvers<void>();
   replication.barrier = () => {
-    asked.resolve();
+    barrierCalled.resolve();
     return new Promise(() => undefined);
   };
   service.start();
-  await asked.promise;
+  await barrierCalled.promise;
 });

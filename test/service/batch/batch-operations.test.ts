@@ -37,16 +37,16 @@ test("Batch operations: a batch is one log entry, or one entry per file at level
 test("Batch operations: a retry that is split differently finds the stored response of each file", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { grant } = cluster;
-  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
-  const first = asked();
-  for (const some of [["a", "b"], ["c"]])
+  const context = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const first = context();
+  for (const names of [["a", "b"], ["c"]])
     await cluster.node(0).service.depositBatch(
       first,
-      some.map((name) => file(name)),
+      names.map((name) => file(name)),
     );
   const repeat = async () => {
     const results = await cluster.node(1).service.depositBatch(
-      asked(),
+      context(),
       ["b", "c", "d"].map((name) => file(name)),
     );
     return results.map((result) => ("value" in result ? result.value.outcome : result.refusal.code));
@@ -99,8 +99,8 @@ test("Batch operations: at level 2, a second change of the same kind is not mist
   const { grant } = cluster;
   const common = { name: parseFileName("a"), preconditions: noPreconditions };
   const edit = (contentType: string) => ({ type: "edit", metadata: { contentType }, ...common }) as const;
-  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
-  const editTwice = () => service.changeBatch(asked(), [edit("text/x-a"), edit("text/x-b")]);
+  const context = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const editTwice = () => service.changeBatch(context(), [edit("text/x-a"), edit("text/x-b")]);
   await service.depositBatch({ grant }, [file("a")]);
   assert.ok((await editTwice()).every((result) => "value" in result));
   assert.equal((await cluster.record(0, "a")).contentType, "text/x-b");
@@ -114,9 +114,9 @@ test("Batch operations: a quorum timeout delays a batch but fails no file, wheth
   await service.depositBatch({ grant }, [file("there")]);
   const propose = replication.propose.bind(replication);
   const isDecided = [false, true];
-  t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
+  t.mock.method(replication, "propose", async (...args: Parameters<typeof propose>) => {
     const lost = isDecided.shift();
-    const outcome = lost === false ? undefined : await propose(...order);
+    const outcome = lost === false ? undefined : await propose(...args);
     if (lost !== undefined) throw new DepositoError("no-quorum", "no majority answered in time");
     return outcome;
   });
@@ -164,8 +164,8 @@ test("Batch operations: a file that is moved before its lost response is recover
   const { grant } = cluster;
   const { service, replication } = cluster.node(0);
   const propose = replication.propose.bind(replication);
-  t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
-    await propose(...order);
+  t.mock.method(replication, "propose", async (...args: Parameters<typeof propose>) => {
+    await propose(...args);
     const change = {
       name: parseFileName("a"),
       newName: parseFileName("moved"),
@@ -192,21 +192,21 @@ test("Batch operations: if only the first of two changes to a file was applied, 
     { type: "edit", metadata: { contentType: "text/x-a" }, ...common },
     { type: "remove", ...common },
   ] as const;
-  const asked = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
+  const context = () => ({ grant, idempotency: new BatchIdempotency({ grant, key: "a key" }) });
   const propose = replication.propose.bind(replication);
   let entries = 0;
-  const lost = t.mock.method(replication, "propose", async (...order: Parameters<typeof propose>) => {
-    if (entries++ === 0) return await propose(...order);
+  const lost = t.mock.method(replication, "propose", async (...args: Parameters<typeof propose>) => {
+    if (entries++ === 0) return await propose(...args);
     throw new DepositoError("no-quorum", "no majority answered in time");
   });
-  const first = await service.changeBatch(asked(), changes);
+  const first = await service.changeBatch(context(), changes);
   assert.deepEqual(
     first.map((result) => ("value" in result ? result.value.type : result.refusal.code)),
     ["edited", "no-quorum"],
   );
   lost.mock.restore();
   // Like the client library, resend only the changes that failed.
-  const [again] = await service.changeBatch(asked(), changes.slice(1));
+  const [again] = await service.changeBatch(context(), changes.slice(1));
   assert.ok(again !== undefined && "value" in again);
   await assert.rejects(cluster.record(0, "a"), { code: "file-not-found" });
 });

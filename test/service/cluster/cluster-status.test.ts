@@ -91,7 +91,7 @@ test("Cluster status: replicas on away nodes are counted separately in placement
 
 test("Cluster status: every node reports the leader's view of follower progress, and gauges show which nodes accept data", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
-  const [leader, behind, onPar] = cluster.ids as [NodeId, NodeId, NodeId];
+  const [leader, behind, upToDate] = cluster.ids as [NodeId, NodeId, NodeId];
   for (const { replication } of cluster.nodes) replication.setLeader(leader);
   cluster.statusOverrides.set(leader, {
     match: logIndex(40),
@@ -100,7 +100,7 @@ test("Cluster status: every node reports the leader's view of follower progress,
       role: "leader",
       followers: [
         { node: behind, matchIndex: logIndex(7), state: "snapshot", isActive: false },
-        { node: onPar, matchIndex: logIndex(40), state: "replicate", isActive: true },
+        { node: upToDate, matchIndex: logIndex(40), state: "replicate", isActive: true },
       ],
     },
   });
@@ -114,14 +114,14 @@ test("Cluster status: every node reports the leader's view of follower progress,
       state: "snapshot",
       isActive: false,
     });
-    assert.deepEqual([progressOf(onPar)?.lagEntries, progressOf(leader)], [0, undefined]);
+    assert.deepEqual([progressOf(upToDate)?.lagEntries, progressOf(leader)], [0, undefined]);
   }
   const metrics = createMetrics();
   const status = await cluster.node(0).service.clusterStatus();
   registerStatusMetrics(metrics, () => status);
   const text = await metrics.metrics();
   assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${behind}"}`), 0);
-  assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${onPar}"}`), 1);
+  assert.equal(metricValue(text, `deposito_node_takes_bytes{node="${upToDate}"}`), 1);
 });
 
 test("Cluster status: noncurrent versions are counted separately from files in the totals, accounts and gauges", async () => {
@@ -132,8 +132,8 @@ test("Cluster status: noncurrent versions are counted separately from files in t
   for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "a", someBytes(sizeBytes));
   const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
   const read = async (path: string) => {
-    const answer = await fetch(`http://127.0.0.1:${api.port}${path}`, { headers: { authorization } });
-    return (await answer.json()) as {
+    const response = await fetch(`http://127.0.0.1:${api.port}${path}`, { headers: { authorization } });
+    return (await response.json()) as {
       readonly files: unknown;
       readonly bytes: unknown;
       readonly formerVersions: unknown;

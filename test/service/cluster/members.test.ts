@@ -14,22 +14,22 @@ import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const at = { host: "10.0.0.4", port: 4104 };
 
-function facts(id: NodeId): MemberInfo {
+function memberInfo(id: NodeId): MemberInfo {
   const api = { host: "0.0.0.0", port: 4004 };
   return { id, incarnation: newIncarnation(), role: "voter", zone: "d", api, peer: { host: "0.0.0.0", port: 4104 } };
 }
-const blank = (id: NodeId): Hello => blankHello(facts(id));
+const blank = (id: NodeId): Hello => blankHello(memberInfo(id));
 
 let cluster: InProcessCluster;
 beforeEach(async (t) => {
   cluster = await InProcessCluster.start({ nodes: 3 }, t);
 });
 
-function refused(promise: Promise<unknown>, code: string, says: RegExp): Promise<void> {
+function refused(promise: Promise<unknown>, code: string, message: RegExp): Promise<void> {
   return assert.rejects(promise, (error: unknown) => {
     assert.ok(error instanceof DepositoError, String(error));
     assert.equal(error.code, code, error.message);
-    assert.match(error.message, says);
+    assert.match(error.message, message);
     return true;
   });
 }
@@ -73,7 +73,7 @@ describe("adding a node", () => {
     const { service, replication } = cluster.node(0);
     const members = replication.members();
     const roster = { clusterName: "x", applied: logIndex(1), members } as unknown as Roster;
-    cluster.onHello = () => ({ self: facts(n4), roster });
+    cluster.onHello = () => ({ self: memberInfo(n4), roster });
     await refused(service.addMember(n4, at), "node-mismatch", /empty the directory/);
     const self = members.find(({ id }) => id === n3);
     assert.ok(self);
@@ -203,11 +203,11 @@ describe("a leaving node", () => {
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
     const { service, replication } = cluster.node(0);
     const gossip = { of: (node: NodeId) => ({ alive: node !== n3 }) } as unknown as Gossip;
-    const order = () => sourcesOf({ self: n4, gossip, replication }, record);
-    const first = order()[0];
+    const sources = () => sourcesOf({ self: n4, gossip, replication }, record);
+    const first = sources()[0];
     assert.ok(first !== undefined && first !== n3);
     await service.removeMember(first, { acceptLoss: false });
-    assert.deepEqual(order(), [first === n1 ? n2 : n1, first, n3]);
+    assert.deepEqual(sources(), [first === n1 ? n2 : n1, first, n3]);
   });
 });
 
@@ -247,9 +247,9 @@ describe("leadership transfer", () => {
 describe("events", () => {
   test("a listener gets the current state, then the changes, and nothing after it unsubscribes", async () => {
     const { service, replication } = cluster.node(0);
-    const told: ClusterEvent[] = [];
-    const end = service.clusterEvents((event) => told.push(event));
-    assert.deepEqual(told.splice(0), [
+    const events: ClusterEvent[] = [];
+    const unsubscribe = service.clusterEvents((event) => events.push(event));
+    assert.deepEqual(events.splice(0), [
       { type: "leader", leader: n1, term: 1 },
       { type: "repair", missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 },
       ...[n1, n2, n3].flatMap((node) => [
@@ -258,52 +258,52 @@ describe("events", () => {
       ]),
     ]);
     replication.setLeader(n3);
-    assert.deepEqual(told.splice(0), [{ type: "leader", leader: n3, term: 1 }]);
+    assert.deepEqual(events.splice(0), [{ type: "leader", leader: n3, term: 1 }]);
     cluster.takeDown(1);
     cluster.clock.advance(500);
-    assert.deepEqual(told.splice(0), [{ type: "node", node: n2, state: "down" }]);
+    assert.deepEqual(events.splice(0), [{ type: "node", node: n2, state: "down" }]);
     await service.removeMember(n3, { acceptLoss: false }).catch(() => undefined);
     cluster.bringUp(1);
     await service.removeMember(n3, { acceptLoss: false });
-    assert.ok(told.some((event) => event.type === "member" && event.node === n3 && event.membership === "leaving"));
-    end();
-    end();
-    told.splice(0);
+    assert.ok(events.some((event) => event.type === "member" && event.node === n3 && event.membership === "leaving"));
+    unsubscribe();
+    unsubscribe();
+    events.splice(0);
     replication.setLeader(n1);
     cluster.clock.advance(5000);
-    assert.deepEqual(told, []);
+    assert.deepEqual(events, []);
   });
 
   test("events report missing replicas, and the replicas that a draining node still holds", async () => {
     const { service } = cluster.node(0);
-    const told: ClusterEvent[] = [];
+    const events: ClusterEvent[] = [];
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
-    const end = service.clusterEvents((event) => told.push(event));
+    const unsubscribe = service.clusterEvents((event) => events.push(event));
     const none = { missing: 0, damaged: 0, away: 0, unplaced: 0, short: 0, atRisk: 0, unreadable: 0, lost: 0 };
     assert.deepEqual(
-      told.filter(({ type }) => type === "repair"),
+      events.filter(({ type }) => type === "repair"),
       [{ type: "repair", ...none }],
     );
     await service.drainMember(n3, { cancel: false });
-    const emptying = told.filter(({ type }) => type === "emptying");
+    const emptying = events.filter(({ type }) => type === "emptying");
     assert.deepEqual(emptying.length, 1);
     assert.ok(emptying[0]?.type === "emptying" && emptying[0].replicas.present === 1 && emptying[0].node === n3);
-    end();
+    unsubscribe();
   });
 
   test("a forgotten node is reported as removed, and is not reported to later listeners", async () => {
     const { service, replication } = cluster.node(0);
-    const told: ClusterEvent[] = [];
+    const events: ClusterEvent[] = [];
     cluster.onHello = () => blank(n4);
     await service.addMember(n4, at);
-    const end = service.clusterEvents((event) => told.push(event));
+    const unsubscribe = service.clusterEvents((event) => events.push(event));
     const life = replication.members().find(({ id }) => id === n4)?.life ?? logIndex(0);
     await service.removeMember(n4, { acceptLoss: false });
     await replication.propose({ type: "forget-member", node: n4, life });
-    assert.deepEqual(told.at(-1), { type: "member", node: n4, membership: "removed" });
+    assert.deepEqual(events.at(-1), { type: "member", node: n4, membership: "removed" });
     const later: ClusterEvent[] = [];
     service.clusterEvents((event) => later.push(event))();
     assert.ok(later.length > 0 && later.every((event) => !("node" in event && event.node === n4)));
-    end();
+    unsubscribe();
   });
 });

@@ -14,9 +14,9 @@ test("Raising the level succeeds once every node supports it, and otherwise name
     "n1" as NodeId,
     new InProcessLog(foundingOf("n1", "n2"), firstReleaseFounding),
   );
-  let last = firstLevel;
+  let maxLevel = firstLevel;
   const of = (node: NodeId) => {
-    const build = { version: "1.0.0", level: node === "n2" ? last : currentLevel };
+    const build = { version: "1.0.0", level: node === "n2" ? maxLevel : currentLevel };
     return { status: nodeStatus(node, { build }), lastSeenWallMs: 0, alive: node !== "n2" };
   };
   const options = { replication, gossip: { of } } as unknown as ServiceOptions;
@@ -24,7 +24,7 @@ test("Raising the level succeeds once every node supports it, and otherwise name
     raiseLevel(options),
     /the cluster stays at level 1, because n2 reported no support for a higher one/,
   );
-  last = currentLevel;
+  maxLevel = currentLevel;
   assert.deepEqual(await raiseLevel(options), { level: currentLevel });
   assert.deepEqual(await raiseLevel(options), { level: currentLevel }, "the level is already raised");
 });

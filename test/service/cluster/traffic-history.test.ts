@@ -10,7 +10,7 @@ import { nodeStatus } from "../../support/node-status.ts";
 const nodes = ["n1", "n2"] as NodeId[];
 
 /** Creates two nodes whose gossip arrives without delay, and the traffic history that one of them keeps. */
-function twoDoors() {
+function twoNodes() {
   const clock = new ManualClock();
   const tallies = new Map(nodes.map((id) => [id, new RequestLatencies(clock)]));
   const history = new TrafficHistory({
@@ -44,7 +44,7 @@ function twoDoors() {
 
 describe("traffic", () => {
   test("a sample has the request rate and the latencies of all nodes since the previous sample", () => {
-    const { clock, history, tally } = twoDoors();
+    const { clock, history, tally } = twoNodes();
     clock.advance(sampleEveryMs);
     for (let count = 0; count < 99; count += 1) tally("n1").recordDeposit(4);
     tally("n2").recordDeposit(400);
@@ -61,7 +61,7 @@ describe("traffic", () => {
   });
 
   test("a restarted node's reset counters do not cause a negative rate", () => {
-    const { clock, history, tallies, tally } = twoDoors();
+    const { clock, history, tallies, tally } = twoNodes();
     tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     const young = new ManualClock();
@@ -76,7 +76,7 @@ describe("traffic", () => {
   });
 
   test("the rate is not negative either if a node's restart took longer than its previous uptime", () => {
-    const { clock, history, tallies, tally } = twoDoors();
+    const { clock, history, tallies, tally } = twoNodes();
     for (let count = 0; count < 9; count += 1) tally("n2").recordDeposit(1);
     clock.advance(sampleEveryMs);
     tallies.set(nodes[1] as NodeId, new RequestLatencies(clock));
@@ -86,7 +86,7 @@ describe("traffic", () => {
   });
 
   test("15 minutes are kept, and a caller can fetch only the samples after a given time", () => {
-    const { clock, history, end } = twoDoors();
+    const { clock, history, end } = twoNodes();
     clock.advance(20 * 60_000);
     const all = history.after(undefined);
     assert.equal(all.length * sampleEveryMs, 15 * 60_000);
@@ -100,8 +100,8 @@ describe("traffic", () => {
     for (const ms of [0.3, 1, 7, 90, 2500, 30_000]) {
       const tally = new RequestLatencies(new ManualClock());
       for (let count = 0; count < 10; count += 1) tally.recordRetrieval(ms);
-      const told = latencyAt(tally.report().retrievals, 0.5);
-      assert.ok(told !== undefined && Math.abs(told / ms - 1) <= 0.2, `${ms} ms became ${told}`);
+      const reported = latencyAt(tally.report().retrievals, 0.5);
+      assert.ok(reported !== undefined && Math.abs(reported / ms - 1) <= 0.2, `${ms} ms became ${reported}`);
     }
     const extreme = new RequestLatencies(new ManualClock());
     extreme.recordDeposit(0);

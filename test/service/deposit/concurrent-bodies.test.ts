@@ -21,21 +21,21 @@ test("Deposit: only some of many concurrent large bodies are read at a time, and
     if (++writing === 64) full.resolve();
     await disk.promise;
   };
-  const begun = new Set<number>();
+  const started = new Set<number>();
   async function* watched(at: number) {
     for await (const chunk of chunksOf(someBytes(sizeBytes))) {
-      begun.add(at);
+      started.add(at);
       yield chunk;
     }
   }
   const deposits = Array.from({ length: 200 }, (_, at) => deposit(`many/${at}`, watched(at)));
   await full.promise;
-  for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
-  assert.ok(begun.size < 100, `${begun.size} of 200`);
+  for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
+  assert.ok(started.size < 100, `${started.size} of 200`);
   cluster.onCall = () => undefined;
   disk.resolve();
-  const answers = await Promise.all(deposits);
-  assert.ok(answers.every(({ outcome }) => outcome === "created"));
+  const results = await Promise.all(deposits);
+  assert.ok(results.every(({ outcome }) => outcome === "created"));
 });
 
 test("Deposit: the first of many concurrent large bodies finish long before the last are read", async () => {
@@ -44,7 +44,7 @@ test("Deposit: the first of many concurrent large bodies finish long before the 
   const [halfway, reads] = [Promise.withResolvers<void>(), new TickLimiter(systemClock)];
   let takenBytes = 0;
   // The whole body has arrived, and its chunks are read alternately with those of the other bodies.
-  async function* paced() {
+  async function* throttled() {
     for await (const chunk of chunksOf(bytes)) {
       await reads.acquire();
       takenBytes += chunk.length;
@@ -52,14 +52,14 @@ test("Deposit: the first of many concurrent large bodies finish long before the 
       yield chunk;
     }
   }
-  let ended = 0;
+  let finished = 0;
   const deposits = Array.from({ length: count }, async (_, at) => {
-    const whole = { body: paced(), hasUnreadBytes: () => true, replicas: 1 };
-    await cluster.deposit(0, `first/${at}`, bytes, whole);
-    ended += 1;
+    const options = { body: throttled(), hasUnreadBytes: () => true, replicas: 1 };
+    await cluster.deposit(0, `first/${at}`, bytes, options);
+    finished += 1;
   });
   await halfway.promise;
-  assert.ok(ended > count / 10, `${ended} of ${count} had finished`);
+  assert.ok(finished > count / 10, `${finished} of ${count} had finished`);
   await Promise.all(deposits);
 });
 
@@ -105,15 +105,15 @@ for (const { kind, type, count, calls, bytesOfEach } of [
 
 test("Deposit: a client with one large body does not wait behind hundreds of another client's bodies", async () => {
   cluster.onCall = () => new Promise((resolve) => setImmediate(resolve));
-  let ended = 0;
+  let finished = 0;
   const others = Array.from({ length: 300 }, (_, at) =>
     deposit(`crowd/${at}`, chunksOf(someBytes(sizeBytes))).then(() => {
-      ended += 1;
+      finished += 1;
     }),
   );
   const { client } = await cluster.node(0).service.registerClient("alone");
   const bytes = someBytes(sizeBytes);
   await cluster.deposit(0, "alone", bytes, { grant: grantTo(client), replicas: 1 });
-  assert.ok(ended < 150, `${ended} of 300 finished first`);
+  assert.ok(finished < 150, `${finished} of 300 finished first`);
   await Promise.all(others);
 });

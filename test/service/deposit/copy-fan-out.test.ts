@@ -14,7 +14,7 @@ const longBytes = 15 * 1024 * 1024;
 
 test("Copies: bytes in flight to a node that refuses mid-stream are still sent intact", async () => {
   const { cluster, coordinator, holder } = await pair();
-  const began = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
+  const started = Promise.withResolvers<{ readonly line: SocketConnection; readonly number: number }>();
   const arrived = Promise.withResolvers<Buffer>();
   await startFakePeer(
     cluster,
@@ -23,7 +23,7 @@ test("Copies: bytes in flight to a node that refuses mid-stream are still sent i
       if (type === frameTypes.call) return line.send(encodeFrame("piece", number), "bulk");
       if (payload.length > 1) return arrived.resolve(payload);
       line.pause();
-      began.resolve({ line, number });
+      started.resolve({ line, number });
     },
     (socket) => socket.on("close", () => arrived.reject(new Error("the connection broke"))),
   );
@@ -31,7 +31,7 @@ test("Copies: bytes in flight to a node that refuses mid-stream are still sent i
   const fanOut = new CopyFanOut();
   await fanOut.open([holder.id], 1, (node) => client.openSink(node, newBlobId()));
   await fanOut.write([Buffer.alloc(1)]);
-  const { line, number } = await began.promise;
+  const { line, number } = await started.promise;
   const bytes = randomBytes(longBytes);
   const writing = fanOut.write([markTransient(Buffer.from(bytes))]);
   line.send(encodeMessage("refusal", number, { code: "not-enough-space", detail: "full" }), "urgent");

@@ -28,12 +28,12 @@ test("Batches: concurrent deposits share one call to each holder, and keep their
     bytes: someBytes(at),
     replicas: 1 + (at % 3),
   }));
-  const answers = await Promise.all(
+  const results = await Promise.all(
     files.map(({ name, bytes, replicas }) => cluster.deposit(0, name, bytes, { replicas })),
   );
   assert.deepEqual(stores.toSorted(), cluster.ids);
   assert.deepEqual(
-    answers.map(({ record }) => record.holders.length),
+    results.map(({ record }) => record.holders.length),
     files.map(({ replicas }) => replicas),
   );
   assert.equal(await cluster.blobCount(), 60);
@@ -62,10 +62,10 @@ test("Batches: if a holder fails, each deposit that lacks copies gets them on a 
     failed ??= to;
     if (to === failed) throw unreachable(to);
   };
-  const answers = await Promise.all(
+  const results = await Promise.all(
     [1, 2, 2].map((replicas, at) => cluster.deposit(0, `f${at}`, someBytes(10), { replicas })),
   );
-  const present = answers.map(({ record }) =>
+  const present = results.map(({ record }) =>
     record.holders.filter(({ state }) => state === "present").map(({ node }) => node),
   );
   const others = cluster.ids.filter((id) => id !== failed);

@@ -13,7 +13,7 @@ afterEach(() => {
   cluster.onCall = () => undefined;
   cluster.freeBytes.clear();
   for (const at of [0, 1, 2, 3, 4]) cluster.bringUp(at);
-  for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
+  for (const { replication } of cluster.nodes) replication.intercept = (_, propose) => propose();
 });
 
 /**
@@ -94,8 +94,8 @@ for (const sizeBytes of [1000, megabyte]) {
 
   test(`Deposit: the copies of ${sizeBytes} bytes are kept if the proposal times out, because it may still be committed`, async () => {
     const blobsBefore = await cluster.blobCount();
-    cluster.node(0).replication.intercept = (_, order) => {
-      order();
+    cluster.node(0).replication.intercept = (_, propose) => {
+      propose();
       throw new DepositoError("no-quorum", "the answer was lost");
     };
     const name = `unanswered/${sizeBytes}`;
@@ -182,7 +182,7 @@ test("Deposit: the slowest holder applies backpressure to the body", async () =>
     replicas: 3,
   });
   await stalled.promise;
-  for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
+  for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
   assert.ok(sent <= 4 * megabyte, `${sent} bytes were read`);
   cluster.onCall = () => undefined;
   stall.resolve();
@@ -220,12 +220,12 @@ test("Deposit: full nodes get no new replicas, and too few other nodes mean not-
 
 test("Deposit: an entry behind the collection fence is refused, and its copies are left to garbage collection", async () => {
   const blobsBefore = await cluster.blobCount();
-  cluster.node(0).replication.intercept = async (command, order) => {
-    if (command.type !== "deposit") return order();
+  cluster.node(0).replication.intercept = async (command, propose) => {
+    if (command.type !== "deposit") return propose();
     for (const { node, life, staged } of command.copies) {
       await cluster.node(1).replication.propose({ type: "collection-fence", node, life, upTo: staged });
     }
-    return order();
+    return propose();
   };
   await assert.rejects(cluster.deposit(0, "fenced", someBytes(100), { replicas: 2 }), { code: "not-enough-nodes" });
   await assert.rejects(cluster.record(0, "fenced"), { code: "file-not-found" });
@@ -249,23 +249,23 @@ test("Deposit: a large file is streamed in constant memory", async () => {
 
 test("Deposit: when many clients disconnect at once, only a few deposits are aborted per event loop tick", async () => {
   const count = 20;
-  const left = Promise.withResolvers<void>();
+  const disconnected = Promise.withResolvers<void>();
   let sent = 0;
   async function* broken(): AsyncGenerator<Uint8Array> {
     yield someBytes(200_000);
     sent += 1;
-    await left.promise;
+    await disconnected.promise;
     throw new DepositoError("upload-aborted", "the client went away");
   }
-  let turn = 0;
+  let tick = 0;
   let isOver = false;
   const next = (): void => {
-    turn += 1;
+    tick += 1;
     if (!isOver) setImmediate(next);
   };
-  const abortsInTurn = new Map<number, number>();
+  const abortsPerTick = new Map<number, number>();
   cluster.onCall = ({ type }) => {
-    if (type === "abort") abortsInTurn.set(turn, (abortsInTurn.get(turn) ?? 0) + 1);
+    if (type === "abort") abortsPerTick.set(tick, (abortsPerTick.get(tick) ?? 0) + 1);
   };
   const deposits = Array.from({ length: count }, (_, at) =>
     cluster.deposit(0, `left/${at}`, new Uint8Array(), { replicas: 3, body: broken(), declaredBytes: 300_000 }),
@@ -273,10 +273,10 @@ test("Deposit: when many clients disconnect at once, only a few deposits are abo
   const ended = Promise.all(deposits.map((each) => assert.rejects(each, { code: "upload-aborted" })));
   while (sent < count) await new Promise((resolve) => setImmediate(resolve));
   next();
-  left.resolve();
+  disconnected.resolve();
   await ended;
   isOver = true;
-  const aborts = [...abortsInTurn.values()];
+  const aborts = [...abortsPerTick.values()];
   // Each deposit is aborted on three nodes.
   assert.equal(
     aborts.reduce((sum, each) => sum + each),

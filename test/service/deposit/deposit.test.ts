@@ -96,16 +96,16 @@ test("Deposit: identical bytes are acknowledged before a client that expects 100
 
 test("Deposit: a client that expects 100-continue is asked exactly once for new bytes", async () => {
   const bytes = someBytes(500_000);
-  let asked = 0;
+  let requested = 0;
   const { outcome } = await cluster.deposit(2, "asked", bytes, {
     declaredSha256: sha256Of(bytes),
     expectsContinue: true,
     requestBody: () => {
-      asked += 1;
+      requested += 1;
     },
   });
   assert.equal(outcome, "created");
-  assert.equal(asked, 1);
+  assert.equal(requested, 1);
 });
 
 test("Deposit: a declared digest that matches the existing file is still checked against the body", async () => {
@@ -202,10 +202,10 @@ for (const sizeBytes of [1000, 200_000]) {
     await cluster.deposit(0, name, someBytes(10), { replicas: 1 });
     const blobsBefore = await cluster.blobCount();
     const { replication } = cluster.node(1);
-    replication.intercept = async (_, order) => {
+    replication.intercept = async (_, propose) => {
       replication.intercept = (_command, next) => next();
       await cluster.setReplicas(name, 3);
-      return order();
+      return propose();
     };
     const { outcome, record } = await cluster.deposit(1, name, bytes);
     assert.deepEqual([outcome, record.replicas], ["replaced", 3]);
@@ -234,9 +234,9 @@ test("Deposit: a request that is aborted before it is proposed deposits nothing 
   const { grant } = await cluster
     .node(0)
     .service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
-  const ahead = { grant, confirm: async () => undefined };
+  const optimistic = { grant, confirm: async () => undefined };
   for (const bytes of [someBytes(1000), someBytes(200_000), same])
-    for (const context of [{}, ahead])
+    for (const context of [{}, optimistic])
       await assert.rejects(cluster.deposit(0, "given-up", bytes, { replicas: 2, isAborted, ...context }), {
         code: "upload-aborted",
       });
@@ -254,7 +254,7 @@ test("Deposit: a body in one-byte chunks is stored intact, in few writes", async
 });
 
 /** Deposits four chunks, and returns how many bytes of each are still in memory afterwards. */
-async function leftOfChunks(name: string): Promise<readonly number[]> {
+async function remainingChunkBytes(name: string): Promise<readonly number[]> {
   const bytes = someBytes(400_000);
   const chunks = Array.from({ length: 4 }, (_, at) => {
     const chunk = Buffer.allocUnsafeSlow(100_000);
@@ -270,34 +270,34 @@ async function leftOfChunks(name: string): Promise<readonly number[]> {
 }
 
 test("Deposit: the memory of a chunk is freed as soon as it has been written", async () => {
-  assert.deepEqual(await leftOfChunks("passed"), [0, 0, 0, 0]);
+  assert.deepEqual(await remainingChunkBytes("passed"), [0, 0, 0, 0]);
 });
 
 test("Deposit: a chunk that may still be in flight to a failed node is not freed", async () => {
-  let isGivenUp = false;
+  let hasFailed = false;
   cluster.onCall = ({ type, from, to }) => {
-    if (isGivenUp || type !== "write" || to === from) return;
-    isGivenUp = true;
+    if (hasFailed || type !== "write" || to === from) return;
+    hasFailed = true;
     throw unreachable(to);
   };
-  assert.deepEqual(await leftOfChunks("given up"), [100_000, 0, 0, 0]);
+  assert.deepEqual(await remainingChunkBytes("given up"), [100_000, 0, 0, 0]);
 });
 
 test("Deposit: concurrent syncs of large bodies are limited, so that no deposit waits behind all the others", async () => {
   const [synced, comeFirst] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  let begun = 0;
+  let started = 0;
   cluster.onCall = ({ type }) => {
     if (type !== "commit") return;
-    begun += 1;
-    if (begun === 64) comeFirst.resolve();
+    started += 1;
+    if (started === 64) comeFirst.resolve();
     return synced.promise;
   };
   const deposits = Array.from({ length: 100 }, (_, at) =>
     cluster.deposit(0, `many/${at}`, someBytes(70_000), { replicas: 1 }),
   );
   await comeFirst.promise;
-  for (let turn = 0; turn < 1000; turn++) await new Promise((resolve) => setImmediate(resolve));
-  assert.equal(begun, 64);
+  for (let tick = 0; tick < 1000; tick++) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(started, 64);
   synced.resolve();
   await Promise.all(deposits);
   cluster.onCall = () => undefined;

@@ -20,7 +20,7 @@ for (const sizeBytes of [10_000, 100_000])
     const cluster = await InProcessCluster.start({ nodes: 3 });
     const bytes = someBytes(sizeBytes);
     const sha256 = hash("sha256", bytes);
-    const whole = t.mock.method(crypto, "hash");
+    const oneShot = t.mock.method(crypto, "hash");
     const update = t.mock.method(Hash.prototype, "update");
     syncBuiltinESMExports();
     t.after(() => {
@@ -29,7 +29,7 @@ for (const sizeBytes of [10_000, 100_000])
     });
     const { record } = await cluster.deposit(0, "small", bytes, { replicas: 3 });
     const hashed = [
-      ...whole.mock.calls.map(({ arguments: [, data] }) => Buffer.byteLength(data)),
+      ...oneShot.mock.calls.map(({ arguments: [, data] }) => Buffer.byteLength(data)),
       ...update.mock.calls.map(({ arguments: [data] }) => Buffer.byteLength(data)),
     ];
     const hashedBytes = hashed.filter((length) => length > 5_000).reduce((sum, length) => sum + length, 0);

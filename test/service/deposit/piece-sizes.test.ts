@@ -35,14 +35,14 @@ test("Deposit: only a few of a client's bodies use large pieces at a time, and t
   const resume = Promise.withResolvers<void>();
   const paused: Promise<unknown>[] = [];
   for (let at = 0; at < 6; at++) {
-    const begun = Promise.withResolvers<void>();
+    const started = Promise.withResolvers<void>();
     const body = (async function* () {
-      begun.resolve();
+      started.resolve();
       await resume.promise;
       yield bytes.subarray(0, 100_000);
     })();
     paused.push(cluster.deposit(0, `paused/${at}`, bytes, { body, declaredBytes: 100_000, replicas: 1 }));
-    await begun.promise;
+    await started.promise;
   }
   assert.ok(Math.max(...(await piecesOf("beside", bytes))) <= 256 * 1024);
   resume.resolve();

@@ -19,32 +19,32 @@ for (const sizeBytes of [1000, 400_000])
           [0, 1, 2, 3, 4].find((at) => !dead.includes(at)) ?? assert.fail("no node is left to coordinate");
         await assert.rejects(cluster.retrieve(coordinator, "again"), { code: "not-enough-nodes" });
         const declaredSha256 = sha256Of(bytes);
-        const answer = await cluster.deposit(coordinator, "again", bytes, {
+        const result = await cluster.deposit(coordinator, "again", bytes, {
           replicas,
           expectsContinue,
           declaredSha256,
         });
-        assert.equal(answer.outcome, "unchanged");
-        assert.equal(answer.record.version, record.version);
+        assert.equal(result.outcome, "unchanged");
+        assert.equal(result.record.version, record.version);
         assert.ok((await cluster.retrieve(coordinator, "again")).equals(bytes));
       });
 
 test("Deposit: received bytes are kept if a concurrent request deposited the same bytes and its holder died", async () => {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const bytes = someBytes(400_000);
-  const [begun, goOn] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [started, resume] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   async function* slowly() {
     yield bytes.subarray(0, 200_000);
-    begun.resolve();
-    await goOn.promise;
+    started.resolve();
+    await resume.promise;
     yield bytes.subarray(200_000);
   }
   const slow = cluster.deposit(0, "twice", bytes, { replicas: 1, body: slowly() });
-  await begun.promise;
+  await started.promise;
   const { record } = await cluster.deposit(1, "twice", bytes, { replicas: 1 });
   assert.equal(record.holders[0]?.node, cluster.ids[1]);
   cluster.takeDown(1);
-  goOn.resolve();
+  resume.resolve();
   assert.equal((await slow).outcome, "unchanged");
   assert.ok((await cluster.retrieve(0, "twice")).equals(bytes));
 });
@@ -55,12 +55,12 @@ for (const replicas of [1, 3])
     for (const dead of [1, 2]) {
       const cluster = await InProcessCluster.start({ nodes: 3 });
       const { replication } = cluster.node(0);
-      replication.intercept = async (_, order) => {
+      replication.intercept = async (_, propose) => {
         replication.intercept = (__, again) => again();
         const { record } = await cluster.deposit(dead, "twice", bytes, { replicas });
         assert.ok(record.holders.some(({ node }) => node === cluster.ids[dead]));
         cluster.takeDown(dead);
-        return order();
+        return propose();
       };
       const { record } = await cluster.deposit(0, "twice", bytes, { replicas: 1 });
       assert.equal(record.replicas, 1);
@@ -77,9 +77,9 @@ test("Deposit: identical bytes that a holder has are neither requested nor store
     for (const at of [0, 1, 2]) {
       const requestBody = () => assert.fail("the body was requested");
       const awaited = { expectsContinue: true, declaredSha256, requestBody };
-      const answer = await cluster.deposit(at, `f${sizeBytes}`, bytes, awaited);
-      assert.equal(answer.outcome, "unchanged");
-      assert.deepEqual(answer.record, record);
+      const result = await cluster.deposit(at, `f${sizeBytes}`, bytes, awaited);
+      assert.equal(result.outcome, "unchanged");
+      assert.deepEqual(result.record, record);
     }
   }
 });
@@ -89,12 +89,12 @@ test("Deposit: computed attributes are evaluated once, even if the deposit is pr
   const bytes = someBytes(1000);
   await cluster.deposit(0, "summed", bytes);
   const { replication } = cluster.node(0);
-  let orders = 0;
+  let proposals = 0;
   // The first proposal is refused as if the stored bytes had just been lost.
-  replication.intercept = (_, order) => (++orders === 1 ? { type: "bytes-needed" } : order());
+  replication.intercept = (_, propose) => (++proposals === 1 ? { type: "bytes-needed" } : propose());
   const sum = createHash("md5").update(bytes);
   const computedAttributes = () => ({ s3Tag: sum.digest("hex") });
   const { record } = await cluster.deposit(0, "summed", bytes, { computedAttributes });
-  assert.equal(orders, 2);
+  assert.equal(proposals, 2);
   assert.equal(record.attributes?.s3Tag, createHash("md5").update(bytes).digest("hex"));
 });

@@ -15,23 +15,23 @@ for (const sizeBytes of [1000, 400_000])
     const holder = cluster.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
     const coordinator = holder === 0 ? 1 : 0;
     const { service } = cluster.node(coordinator);
-    const standing = async () => {
+    const health = async () => {
       const { state, remedy } = service.health(await cluster.record(coordinator, "only"));
       return [state, remedy];
     };
-    assert.deepEqual(await standing(), ["safe", undefined]);
+    assert.deepEqual(await health(), ["safe", undefined]);
     cluster.takeDown(holder);
-    assert.deepEqual(await standing(), ["unreachable", "return-node"]);
+    assert.deepEqual(await health(), ["unreachable", "return-node"]);
     await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "not-enough-nodes" });
     await service.removeMember(cluster.node(holder).id, { acceptLoss: true });
-    assert.deepEqual(await standing(), ["lost", "deposit"]);
+    assert.deepEqual(await health(), ["lost", "deposit"]);
     await assert.rejects(cluster.retrieve(coordinator, "only"), { code: "file-lost" });
     while (!(await service.clusterStatus()).risk.isExact);
     const { short, atRisk, unreadable, lost } = (await service.clusterStatus()).risk;
     assert.deepEqual([short, atRisk, unreadable, lost], [1, 0, 1, 1]);
     const declaredSha256 = sha256Of(bytes);
     await cluster.deposit(coordinator, "only", bytes, { expectsContinue: true, declaredSha256 });
-    assert.deepEqual(await standing(), ["safe", undefined]);
+    assert.deepEqual(await health(), ["safe", undefined]);
     assert.ok((await cluster.retrieve(coordinator, "only")).equals(bytes));
   });
 

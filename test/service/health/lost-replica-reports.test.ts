@@ -16,7 +16,7 @@ test("Reconcile: a lost replica is reported at once despite a repair backlog, so
   await cluster.untilReplicated("large", 3);
   await lose(record.blob.blobId);
   // The repair throttle delays the next replica by twenty seconds.
-  for (let turn = 0; turn < 10; turn++) {
+  for (let tick = 0; tick < 10; tick++) {
     cluster.clock.advance(100);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }

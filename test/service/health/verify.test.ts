@@ -10,17 +10,17 @@ test("Verify: a corrupted replica is reported as damaged, and a replica on an un
   const { record } = await cluster.deposit(0, "rot", someBytes(1000), { replicas: 3 });
   const { service } = cluster.node(0);
   const [first = "", second = "", third = ""] = cluster.ids;
-  const look = async () => {
+  const verify = async () => {
     const { health } = await cluster.advanceUntilSettled(service.verify(record, new AbortController().signal));
     const { state, placement } = health;
     return { state, ...Object.fromEntries(placement.map((each) => [each.node, each.state])) };
   };
-  assert.deepEqual(await look(), { state: "safe", [first]: "present", [second]: "present", [third]: "present" });
+  assert.deepEqual(await verify(), { state: "safe", [first]: "present", [second]: "present", [third]: "present" });
   flipReplicaByte(await locateBlob(cluster.node(1).dataDir, record.blob.blobId), headerBytes + 500);
   assert.equal(service.health(record).state, "safe", "the replica has not been read yet");
-  assert.deepEqual(await look(), { state: "short", [first]: "present", [second]: "damaged", [third]: "present" });
+  assert.deepEqual(await verify(), { state: "short", [first]: "present", [second]: "damaged", [third]: "present" });
   cluster.takeDown(2);
-  assert.deepEqual(await look(), { state: "at-risk", [first]: "present", [second]: "damaged", [third]: "away" });
+  assert.deepEqual(await verify(), { state: "at-risk", [first]: "present", [second]: "damaged", [third]: "away" });
 });
 
 test("Verify: reports the current state of a file that is replaced or relocated during the check", async () => {
@@ -67,11 +67,13 @@ test("Verify: a file is reported as lost only if every member confirms that it h
   const { blob, holders } = record;
   const namedAt = cluster.ids.findIndex((id) => id === holders[0]?.node);
   const hasAt = (namedAt + 1) % 3;
-  const [named, has, asked] = [cluster.node(namedAt), cluster.node(hasAt), cluster.node((namedAt + 2) % 3)];
+  const [named, has, coordinator] = [cluster.node(namedAt), cluster.node(hasAt), cluster.node((namedAt + 2) % 3)];
   await has.holder.pull(named.id, blob);
   await named.holder.discard([blob.blobId]);
   const state = async () => {
-    const { health } = await cluster.advanceUntilSettled(asked.service.verify(record, new AbortController().signal));
+    const { health } = await cluster.advanceUntilSettled(
+      coordinator.service.verify(record, new AbortController().signal),
+    );
     return [health.state, health.remedy];
   };
   assert.deepEqual(await state(), ["at-risk", "wait"], "a node outside the placement has the blob, as after a restore");

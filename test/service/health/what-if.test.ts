@@ -7,7 +7,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
 
-const foresee = (nodes: readonly NodeId[], grant?: Grant) =>
+const whatIf = (nodes: readonly NodeId[], grant?: Grant) =>
   cluster.node(0).service.whatIf({ grant, nodes, isAborted: () => false });
 
 test("What if: files with no holder left are unreadable, files with one left are at risk, and a client sees only its own", async () => {
@@ -22,16 +22,16 @@ test("What if: files with no holder left are unreadable, files with one left are
   const { client } = await cluster.node(0).service.registerClient("another");
   const others = cluster.ids.filter((id) => id !== single);
 
-  const own = await foresee([single], cluster.grant);
+  const own = await whatIf([single], cluster.grant);
   assert.deepEqual([own.hasMajority, own.names], [true, ["photos/single"]]);
   assert.deepEqual(own.files, { short: 3, atRisk: 0, unreadable: 1, lost: 0 });
   assert.deepEqual(own.folders.get("photos/"), { short: 2, atRisk: 0, unreadable: 1, lost: 0 });
 
-  const two = await foresee(others, cluster.grant);
+  const two = await whatIf(others, cluster.grant);
   assert.deepEqual([two.hasMajority, two.names], [false, []]);
   assert.deepEqual(two.files, { short: 2, atRisk: 2, unreadable: 0, lost: 0 });
-  assert.deepEqual(await foresee(others), { hasMajority: false, files: two.files, folders: new Map(), names: [] });
-  assert.equal((await foresee([n1, n2, n3])).files.unreadable, 3);
-  assert.equal((await foresee([n1, n2, n3], grantTo(client))).files.short, 0);
-  await assert.rejects(foresee(["n9" as NodeId]), { code: "node-not-found" });
+  assert.deepEqual(await whatIf(others), { hasMajority: false, files: two.files, folders: new Map(), names: [] });
+  assert.equal((await whatIf([n1, n2, n3])).files.unreadable, 3);
+  assert.equal((await whatIf([n1, n2, n3], grantTo(client))).files.short, 0);
+  await assert.rejects(whatIf(["n9" as NodeId]), { code: "node-not-found" });
 });

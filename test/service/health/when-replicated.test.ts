@@ -26,16 +26,16 @@ function wait(record: FileRecord, signal = new AbortController().signal) {
   return cluster.node(0).service.whenReplicated(record, { withinMs: 5000, signal });
 }
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const tick = () => new Promise((resolve) => setImmediate(resolve));
 
 /** Whether `promise` is still pending after all ready callbacks have run. */
 async function isPending(promise: Promise<unknown>): Promise<boolean> {
   const pending = Symbol("pending");
-  await turn();
-  return (await Promise.race([promise, turn().then(() => pending)])) === pending;
+  await tick();
+  return (await Promise.race([promise, tick().then(() => pending)])) === pending;
 }
 
-async function make(record: FileRecord): Promise<void> {
+async function reportReplicasMade(record: FileRecord): Promise<void> {
   const { blobId } = record.blob;
   for (const { node, state } of record.holders) {
     if (state !== "missing") continue;
@@ -50,7 +50,7 @@ describe("waiting for replication", () => {
     const record = await raised(3);
     const waited = wait(record);
     assert.ok(await isPending(waited));
-    await make(record);
+    await reportReplicasMade(record);
     assert.deepEqual(
       (await waited).holders.map(({ state }) => state),
       ["present", "present", "present"],
@@ -94,22 +94,22 @@ describe("waiting for replication", () => {
 
 describe("file events", () => {
   test("a client gets replication progress only for its own files, and nothing after it unsubscribes", async () => {
-    const [told, foreign]: [FileEvent[], FileEvent[]] = [[], []];
+    const [events, foreign]: [FileEvent[], FileEvent[]] = [[], []];
     const { service } = cluster.node(0);
-    const end = service.fileEvents(cluster.grant, (event) => told.push(event));
+    const unsubscribe = service.fileEvents(cluster.grant, (event) => events.push(event));
     service.fileEvents(grantTo({ clientId: newClientId() }), (event) => foreign.push(event));
     const record = await raised(3);
-    await make(record);
+    await reportReplicasMade(record);
     const { name, version } = record;
     const event = { type: "file", name, version, replicas: 3 };
-    assert.deepEqual(told, [
+    assert.deepEqual(events, [
       { ...event, present: 1, missing: 2, state: "at-risk" },
       { ...event, present: 2, missing: 1, state: "short" },
       { ...event, present: 3, missing: 0, state: "safe" },
     ]);
-    end();
+    unsubscribe();
     await edit(record, 1);
-    assert.equal(told.length, 3);
+    assert.equal(events.length, 3);
     assert.deepEqual(foreign, []);
   });
 });

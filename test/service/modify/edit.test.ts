@@ -6,11 +6,11 @@ import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-p
 
 const cluster = await InProcessCluster.start({ nodes: 4 });
 
-function edit(name: string, terms: FileMetadata, coordinator = 1) {
+function edit(name: string, metadata: FileMetadata, coordinator = 1) {
   return cluster.node(coordinator).service.edit({
     grant: cluster.grant,
     name: parseFileName(name),
-    metadata: pickMetadata(terms),
+    metadata: pickMetadata(metadata),
     preconditions: noPreconditions,
   });
 }

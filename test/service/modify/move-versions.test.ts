@@ -91,9 +91,9 @@ test("Move of an S3 version: a node that does not know yet that versioning is en
   const source = await put("late/a", someBytes(10));
   const { replication } = cluster.node(1);
   const propose = replication.propose.bind(replication);
-  const once = async (order: Parameters<typeof propose>[0]) => {
+  const once = async (proposal: Parameters<typeof propose>[0]) => {
     await service.rules.set(grant, "late/", { s3Versions: "enabled" });
-    return await propose(order);
+    return await propose(proposal);
   };
   t.mock.method(replication, "propose", once, { times: 1 });
   const moved = await move("late/a", "late/c", {}, 1);
@@ -116,15 +116,15 @@ test("Move of an S3 version: the coordinator sends the bytes if the holders cann
 
 test("Move of an S3 version: a retry is idempotent, alone and in a batch", async (t) => {
   const { cluster, service, grant, put, move, blobsOf } = await start(t);
-  const commands = () => new RequestIdempotency({ grant, name: parseFileName("b/a"), operation: "edit", key: "k" });
-  const many = () =>
+  const idempotency = () => new RequestIdempotency({ grant, name: parseFileName("b/a"), operation: "edit", key: "k" });
+  const moveInBatch = () =>
     service.changeBatch({ grant, idempotency: new BatchIdempotency({ grant, key: "k" }) }, [
       { type: "edit", ...names("b/x", "b/y") },
     ]);
   for (const at of [0, 2]) {
     for (const name of ["b/a", "b/x"]) await put(name, someBytes(10 + at));
-    assert.equal((await move("b/a", "b/c", { idempotency: commands() }, at)).blob.sizeBytes, 10);
-    assert.ok((await many()).every((result) => "value" in result));
+    assert.equal((await move("b/a", "b/c", { idempotency: idempotency() }, at)).blob.sizeBytes, 10);
+    assert.ok((await moveInBatch()).every((result) => "value" in result));
   }
   for (const name of ["b/a", "b/x"]) assert.equal((await cluster.record(0, name)).blob.sizeBytes, 12);
   for (const name of ["b/c", "b/y"]) assert.equal((await blobsOf(name)).length, 1);

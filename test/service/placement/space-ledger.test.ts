@@ -17,11 +17,11 @@ function request(name: string, metadata: FileMetadata): EditRequest {
   return { grant: cluster.grant, name: parseFileName(name), metadata, preconditions: noPreconditions };
 }
 
-/** Deposits a file with one replica, leaves `roomBytes` available on every other node, and returns those nodes. */
-async function depositAlone(name: string, roomBytes: number): Promise<readonly NodeId[]> {
+/** Deposits a file with one replica, leaves `availableBytes` available on every other node, and returns those nodes. */
+async function depositAlone(name: string, availableBytes: number): Promise<readonly NodeId[]> {
   const { record } = await cluster.deposit(0, name, someBytes(sizeBytes), { replicas: 1 });
   const others = cluster.ids.filter((id) => id !== record.holders[0]?.node);
-  for (const id of others) cluster.freeBytes.set(id, minFreeBytes + roomBytes);
+  for (const id of others) cluster.freeBytes.set(id, minFreeBytes + availableBytes);
   return others;
 }
 
@@ -50,17 +50,17 @@ test("Admission: pending replicas reserve space, whether they are in the catalog
   for (const id of cluster.ids) if (id !== first && id !== second) cluster.freeBytes.set(id, 0);
   const { service, replication } = cluster.node(0);
   const { holders } = await cluster.record(0, "g");
-  const ordered = Promise.withResolvers<void>();
-  replication.intercept = async (_, order) => {
-    await ordered.promise;
-    return order();
+  const canPropose = Promise.withResolvers<void>();
+  replication.intercept = async (_, propose) => {
+    await canPropose.promise;
+    return propose();
   };
   const raised = service.edit(request("f", { replicas: 3 }));
   const isOn = (id: NodeId) => holders.some(({ node }) => node === id);
   const more = isOn(first) || isOn(second) ? 2 : 3;
   const refusal = { code: "not-enough-space", message: /has space for 0 after its pending replicas/ };
   await assert.rejects(service.edit(request("g", { replicas: more })), refusal);
-  ordered.resolve();
+  canPropose.resolve();
   await raised;
   await assert.rejects(service.edit(request("g", { replicas: more })), refusal);
 });

@@ -8,36 +8,36 @@ import { sha256Of } from "../../support/sha256.ts";
 
 describe("Blob cache", () => {
   test("returns the cached bytes even if the source buffer is reused", () => {
-    const recent = new BlobCache(1 << 20);
+    const cache = new BlobCache(1 << 20);
     const [blobId, buffer] = [newBlobId(), someBytes(1000)];
     const bytes = Buffer.from(buffer);
-    recent.put(blobId, buffer);
+    cache.put(blobId, buffer);
     buffer.fill(0);
-    assert.ok(bytes.equals(recent.get(blobId) ?? Buffer.alloc(0)));
-    assert.equal(recent.get(newBlobId()), undefined);
+    assert.ok(bytes.equals(cache.get(blobId) ?? Buffer.alloc(0)));
+    assert.equal(cache.get(newBlobId()), undefined);
   });
 
   test("drops bytes that were corrupted in memory instead of returning them", () => {
-    const recent = new BlobCache(1 << 20);
+    const cache = new BlobCache(1 << 20);
     const blobId = newBlobId();
-    recent.put(blobId, someBytes(1000));
-    const kept = recent.get(blobId) ?? assert.fail("not cached");
+    cache.put(blobId, someBytes(1000));
+    const kept = cache.get(blobId) ?? assert.fail("not cached");
     kept[500] = (kept[500] ?? 0) ^ 1;
-    assert.equal(recent.get(blobId), undefined);
-    recent.put(blobId, someBytes(1000));
-    assert.notEqual(recent.get(blobId), undefined);
+    assert.equal(cache.get(blobId), undefined);
+    cache.put(blobId, someBytes(1000));
+    assert.notEqual(cache.get(blobId), undefined);
   });
 
   test("stays within its capacity, and keeps frequently read blobs", () => {
-    const recent = new BlobCache(100_000);
+    const cache = new BlobCache(100_000);
     const hot = newBlobId();
-    recent.put(hot, someBytes(1000));
+    cache.put(hot, someBytes(1000));
     const others = Array.from({ length: 500 }, () => newBlobId());
     for (const blobId of others) {
-      recent.put(blobId, someBytes(1000));
-      assert.notEqual(recent.get(hot), undefined);
+      cache.put(blobId, someBytes(1000));
+      assert.notEqual(cache.get(hot), undefined);
     }
-    const kept = others.filter((blobId) => recent.get(blobId) !== undefined).length;
+    const kept = others.filter((blobId) => cache.get(blobId) !== undefined).length;
     assert.ok(kept > 20 && kept * 1000 <= 100_000, `${kept} cached`);
   });
 
@@ -82,9 +82,9 @@ describe("A node with a blob cache", () => {
       bytes,
     });
     const blobs = [small(good, sha256Of(good)), small(bad, sha256Of(good))];
-    const recent = new BlobCache(1 << 20);
-    await withBlobCache(service.peerHolder, recent).storeSmall(blobs);
-    const kept = blobs.map(({ info }) => recent.get(info.blobId));
+    const cache = new BlobCache(1 << 20);
+    await withBlobCache(service.peerHolder, cache).storeSmall(blobs);
+    const kept = blobs.map(({ info }) => cache.get(info.blobId));
     assert.deepEqual(kept, [good, undefined]);
   });
 

@@ -15,7 +15,7 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 
 const clientId = newClientId();
 const everything = { prefix: "", delimiter: undefined, after: undefined, limit: 1000 };
-type RequestContext = Partial<{
+type ListOverrides = Partial<{
   prefix: string;
   delimiter: string | undefined;
   after: string | undefined;
@@ -26,69 +26,69 @@ type RequestContext = Partial<{
 
 test("List: names are sorted by their UTF-8 bytes, not by UTF-16", async () => {
   const catalog = catalogOf(["a", "\u{1f600}", "\uff5e", "é", "Z"]);
-  assert.deepEqual(namesOf(await ask(catalog, {})), ["Z", "a", "é", "\uff5e", "\u{1f600}"]);
+  assert.deepEqual(namesOf(await listPage(catalog, {})), ["Z", "a", "é", "\uff5e", "\u{1f600}"]);
 });
 
 test("List: names with a common prefix up to the delimiter form one group, sorted among the names", async () => {
   const catalog = catalogOf(["a", "b/1", "b/2", "b/c/3", "b0", "c/1"]);
-  const page = await ask(catalog, { delimiter: "/" });
+  const page = await listPage(catalog, { delimiter: "/" });
   assert.deepEqual([namesOf(page), page.prefixes, page.next], [["a", "b0"], ["b/", "c/"], undefined]);
-  const inside = await ask(catalog, { delimiter: "/", prefix: "b/" });
+  const inside = await listPage(catalog, { delimiter: "/", prefix: "b/" });
   assert.deepEqual([namesOf(inside), inside.prefixes], [["b/1", "b/2"], ["b/c/"]]);
 });
 
 test("List: a page that ends with a group continues after the whole group", async () => {
   const catalog = catalogOf(["a/1", "a/2", "b"]);
-  const first = await ask(catalog, { delimiter: "/", limit: 1 });
+  const first = await listPage(catalog, { delimiter: "/", limit: 1 });
   assert.deepEqual([first.prefixes, first.next], [["a/"], "a/"]);
-  const second = await ask(catalog, { delimiter: "/", limit: 1, after: "a/" });
+  const second = await listPage(catalog, { delimiter: "/", limit: 1, after: "a/" });
   assert.deepEqual([namesOf(second), second.prefixes, second.next], [["b"], [], undefined]);
 });
 
 test("List: a page that ends with the last entry has no next cursor", async () => {
-  const page = await ask(catalogOf(["a", "b"]), { limit: 2 });
+  const page = await listPage(catalogOf(["a", "b"]), { limit: 2 });
   assert.equal(page.next, undefined);
 });
 
 test("List: another client's files are never listed", async () => {
   const catalog = catalogOf(["mine"]);
   write(catalog, newClientId(), "theirs");
-  assert.deepEqual(namesOf(await ask(catalog, {})), ["mine"]);
+  assert.deepEqual(namesOf(await listPage(catalog, {})), ["mine"]);
 });
 
 test("List: only a few of many concurrent lists are decoded per event loop tick", async () => {
   let due: (() => void)[] = [];
-  const turns = new TickLimiter({ ...systemClock, defer: (task) => due.push(task) });
+  const ticks = new TickLimiter({ ...systemClock, defer: (task) => due.push(task) });
   const catalog = catalogOf(Array.from({ length: 300 }, (_, at) => `${at}`));
-  const lists = Array.from({ length: 10 }, () => list(catalog, turns, { grant: grantTo({ clientId }), ...everything }));
+  const lists = Array.from({ length: 10 }, () => list(catalog, ticks, { grant: grantTo({ clientId }), ...everything }));
   let listed = 0;
   for (const each of lists) each.then(({ records }) => (listed += records.length)).catch(assert.fail);
-  const partsEachTurn: number[] = [];
+  const partsPerTick: number[] = [];
   while (listed < 300 * lists.length) {
     await new Promise((resolve) => setImmediate(resolve)); // runs everything that needs no limiter slot
     const parts = due;
     due = [];
     for (const part of parts) part();
-    partsEachTurn.push(parts.length);
+    partsPerTick.push(parts.length);
   }
-  assert.equal(Math.max(...partsEachTurn), 4);
+  assert.equal(Math.max(...partsPerTick), 4);
   assert.equal(
-    partsEachTurn.reduce((sum, parts) => sum + parts),
+    partsPerTick.reduce((sum, parts) => sum + parts),
     lists.length,
   );
 });
 
 test("List: reading stops when the request is aborted", async () => {
   const catalog = catalogOf(Array.from({ length: 2000 }, (_, at) => `${at}`));
-  let turns = 0;
-  const isAborted = () => ++turns === 1;
-  await assert.rejects(ask(catalog, { isAborted, limit: 2000 }), { code: "upload-aborted" });
-  assert.deepEqual([turns, catalog.rowsRead], [1, 1024]);
+  let ticks = 0;
+  const isAborted = () => ++ticks === 1;
+  await assert.rejects(listPage(catalog, { isAborted, limit: 2000 }), { code: "upload-aborted" });
+  assert.deepEqual([ticks, catalog.rowsRead], [1, 1024]);
 });
 
 test("List: a group of 20,000 files costs one seek, not 20,000 rows", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
-  const page = await ask(catalog, { delimiter: "/" });
+  const page = await listPage(catalog, { delimiter: "/" });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], ["z"]]);
   assert.ok(catalog.rowsRead < 500, `${catalog.rowsRead} rows were read`);
 });
@@ -99,7 +99,7 @@ test("List: a page of folders reads few rows of each large folder, and many smal
     const inside = Array.from({ length: filesInEach }, (_, at) => at);
     const catalog = catalogOf(folders.flatMap((folder) => inside.map((at) => `${folder}${at}`)));
     let reads = 0;
-    const page = await ask(catalog, { delimiter: "/", isAborted: () => (reads += 1) === 0 });
+    const page = await listPage(catalog, { delimiter: "/", isAborted: () => (reads += 1) === 0 });
     assert.deepEqual(page.prefixes, folders);
     return { reads, rows: catalog.rowsRead };
   };
@@ -111,7 +111,7 @@ test("List: a page of folders reads few rows of each large folder, and many smal
 test("List: plain files are read in large batches, even with a delimiter", async () => {
   const catalog = catalogOf(Array.from({ length: 3000 }, (_, at) => `${at}`));
   let reads = 0;
-  const page = await ask(catalog, { delimiter: "/", limit: 3000, isAborted: () => (reads += 1) === 0 });
+  const page = await listPage(catalog, { delimiter: "/", limit: 3000, isAborted: () => (reads += 1) === 0 });
   assert.equal(page.records.length, 3000);
   assert.ok(reads < 10, `${reads} reads`);
 });
@@ -126,7 +126,7 @@ test("List: a search matches the names of files and folders at any depth, ignori
     "a/le Ca\u0302t/y",
     "câta",
   ]);
-  const found = await ask(catalog, { delimiter: "/", search: "cat" });
+  const found = await listPage(catalog, { delimiter: "/", search: "cat" });
   assert.deepEqual(
     [found.prefixes, namesOf(found)],
     [
@@ -134,9 +134,9 @@ test("List: a search matches the names of files and folders at any depth, ignori
       ["a/cat.txt", "câta"],
     ],
   );
-  const inside = await ask(catalog, { delimiter: "/", search: "cat", prefix: "a/" });
+  const inside = await listPage(catalog, { delimiter: "/", search: "cat", prefix: "a/" });
   assert.deepEqual([inside.prefixes, namesOf(inside)], [["a/le Ca\u0302t/"], ["a/cat.txt"]]);
-  assert.deepEqual(namesOf(await ask(catalog, { search: "CATS" })), ["Cats/1", "Cats/2"]);
+  assert.deepEqual(namesOf(await listPage(catalog, { search: "CATS" })), ["Cats/1", "Cats/2"]);
 });
 
 test("List: a search continues where its page ended, however few matches the page had", async () => {
@@ -146,8 +146,8 @@ test("List: a search continues where its page ended, however few matches the pag
     const found: string[] = [];
     let after: string | undefined;
     do {
-      const asked = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: "found", after, limit };
-      const page = await search(catalog, new TickLimiter(systemClock), asked, 1024);
+      const query = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: "found", after, limit };
+      const page = await search(catalog, new TickLimiter(systemClock), query, 1024);
       found.push(...page.prefixes);
       after = page.next;
     } while (after !== undefined);
@@ -157,7 +157,7 @@ test("List: a search continues where its page ended, however few matches the pag
 
 test("List: a search skips the contents of a matching folder", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
-  const page = await ask(catalog, { delimiter: "/", search: "/" });
+  const page = await listPage(catalog, { delimiter: "/", search: "/" });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], []]);
   assert.ok(catalog.rowsRead < 3000, `${catalog.rowsRead} rows were read`);
 });
@@ -193,11 +193,11 @@ test("List: following next visits every entry once, in order, whatever the page 
       fc.integer({ min: 1, max: 5 }),
       async (names, delimiter, limit) => {
         const catalog = catalogOf(names);
-        const whole = await ask(catalog, { delimiter });
+        const whole = await listPage(catalog, { delimiter });
         const visited = { records: [] as string[], prefixes: [] as string[] };
         let after: string | undefined;
         do {
-          const page = await ask(catalog, { delimiter, limit, after });
+          const page = await listPage(catalog, { delimiter, limit, after });
           assert.ok(page.records.length + page.prefixes.length <= limit);
           visited.records.push(...namesOf(page));
           visited.prefixes.push(...page.prefixes);
@@ -241,8 +241,8 @@ function naiveList(
   };
 }
 
-function ask(catalog: MapCatalog, asked: RequestContext): Promise<ListPage> {
-  return list(catalog, new TickLimiter(systemClock), { grant: grantTo({ clientId }), ...everything, ...asked });
+function listPage(catalog: MapCatalog, query: ListOverrides): Promise<ListPage> {
+  return list(catalog, new TickLimiter(systemClock), { grant: grantTo({ clientId }), ...everything, ...query });
 }
 
 function namesOf({ records }: ListPage): string[] {

@@ -60,12 +60,12 @@ test("Usage: each file is counted exactly once, wherever the pages end", async (
       anyFiles,
       fc.integer({ min: 1, max: 3 }),
       fc.integer({ min: 1, max: 5 }),
-      async (names, limit, most) => {
+      async (names, limit, maxFiles) => {
         const catalog = catalogOf(names.map((name, at) => ({ name, bytes: 2 ** at, replicas: 1 })));
         let [files, bytes, inFolders] = [0, 0, 0];
         for (let after: string | undefined, isFirst = true; isFirst || after !== undefined; isFirst = false) {
-          const page = await usage(optionsFor(catalog), { ...request, limit, after }, most);
-          assert.ok(page.folders.length <= limit && page.files <= most);
+          const page = await usage(optionsFor(catalog), { ...request, limit, after }, maxFiles);
+          assert.ok(page.folders.length <= limit && page.files <= maxFiles);
           files += page.files;
           bytes += page.bytes;
           for (const folder of page.folders) inFolders += folder.files;

@@ -7,17 +7,17 @@ import { InProcessCluster, noPreconditions } from "../../support/in-process-clus
 
 test("Retries: a request is idempotent even if the cluster's level was raised in between", async () => {
   const cluster = await InProcessCluster.start({ nodes: 2, level: 2 });
-  const ask = (at: number, fingerprint: string) => {
+  const send = (at: number, fingerprint: string) => {
     const request = { grant: cluster.grant, name: parseFileName("a"), operation: "deposit", key: "the key" } as const;
     return cluster.deposit(at, "a", Buffer.from("bytes"), {
       idempotency: new RequestIdempotency({ ...request, fingerprint }),
     });
   };
-  const first = await ask(0, "create only");
-  assert.deepEqual((await ask(1, "create only")).record, first.record);
+  const first = await send(0, "create only");
+  assert.deepEqual((await send(1, "create only")).record, first.record);
   await cluster.node(0).replication.propose({ type: "raise-level", level: currentLevel });
   const newer = await cluster.deposit(0, "a", Buffer.from("newer"));
-  assert.deepEqual((await ask(1, "create only")).record, first.record);
+  assert.deepEqual((await send(1, "create only")).record, first.record);
   assert.equal((await cluster.record(0, "a")).version, newer.record.version);
 });
 

@@ -8,27 +8,27 @@ import { grantTo } from "../../support/grants.ts";
 
 test("Retries: a deposit keeps its stored response even if restoring its lost bytes is refused", () => {
   const catalog = new TestCatalog();
-  const asked = () =>
+  const newIdempotency = () =>
     new RequestIdempotency({
       grant: grantTo({ clientId: ann }),
       name: parseFileName("a"),
       operation: "deposit",
       key: "k",
     });
-  const first = asked();
-  const order = (command: Command) => {
+  const first = newIdempotency();
+  const apply = (command: Command) => {
     const [result] = catalog.applyEntries([
       catalog.entry({ ...command, storesResponse: true } as Command, first.next()),
     ]).results;
     assert.ok(result);
     return result.outcome;
   };
-  order(deposit("one", 1, [n1, n2]));
+  apply(deposit("one", 1, [n1, n2]));
   catalog.apply(deposit("two", 2, [n1, n2]));
-  const isOver = order(deposit("one", 3, [n1, n2], { preconditions: ifMatch('"one"') }));
-  assert.equal(refusal(isOver), "precondition-failed");
+  const restoreOutcome = apply(deposit("one", 3, [n1, n2], { preconditions: ifMatch('"one"') }));
+  assert.equal(refusal(restoreOutcome), "precondition-failed");
 
-  const former = asked().storedResponse(catalog);
-  assert.ok(former?.type === "deposited");
-  assert.equal(former.how, "created");
+  const stored = newIdempotency().storedResponse(catalog);
+  assert.ok(stored?.type === "deposited");
+  assert.equal(stored.how, "created");
 });

@@ -28,46 +28,46 @@ afterEach(() => {
 const createOnly = { ...noPreconditions, ifNoneMatch: { type: "any" } } as const;
 
 /** Authenticates optimistically, as a coordinator does for a known client. `barriers` counts the read barriers. */
-async function provenAt(at: number) {
+async function optimisticContext(at: number) {
   const { service } = cluster.node(at);
-  const ahead = await service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
-  const asked = {
+  const optimistic = await service.authenticateOptimistically({ clientId: cluster.client, secret: cluster.secret });
+  const context = {
     barriers: 0,
-    grant: ahead.grant,
+    grant: optimistic.grant,
     confirm: () => {
-      asked.barriers += 1;
-      return ahead.confirm();
+      context.barriers += 1;
+      return optimistic.confirm();
     },
   };
-  return asked;
+  return context;
 }
 
-/** Runs `act` on a node that has missed the changes of `meanwhile`. Returns its result and the read barrier count. */
-async function unaware<T>(
-  meanwhile: () => Promise<unknown>,
-  act: (asked: Awaited<ReturnType<typeof provenAt>>) => Promise<T>,
-): Promise<{ readonly answer: T; readonly barriers: number }> {
-  const asked = await provenAt(1);
+/** Runs `act` on a node that has missed the changes of `missedChange`. Returns its result and the read barrier count. */
+async function onStaleNode<T>(
+  missedChange: () => Promise<unknown>,
+  act: (context: Awaited<ReturnType<typeof optimisticContext>>) => Promise<T>,
+): Promise<{ readonly result: T; readonly barriers: number }> {
+  const context = await optimisticContext(1);
   const { replication } = cluster.node(1);
   replication.isPartitioned = true;
   try {
-    await meanwhile();
+    await missedChange();
   } finally {
     replication.isPartitioned = false;
   }
-  return { answer: await act(asked), barriers: asked.barriers };
+  return { result: await act(context), barriers: context.barriers };
 }
 
-async function depositUnaware(
-  meanwhile: () => Promise<unknown>,
+async function depositOnStaleNode(
+  missedChange: () => Promise<unknown>,
   name: string,
   bytes: Uint8Array,
   more: TestDeposit = {},
 ): Promise<DepositResult & { readonly barriers: number }> {
-  const { answer, barriers } = await unaware(meanwhile, (asked) =>
-    cluster.deposit(1, name, bytes, { ...asked, ...more }),
+  const { result, barriers } = await onStaleNode(missedChange, (context) =>
+    cluster.deposit(1, name, bytes, { ...context, ...more }),
   );
-  return { ...answer, barriers };
+  return { ...result, barriers };
 }
 
 const statesOf = ({ record }: DepositResult) => record.holders.map(({ state }) => state);
@@ -83,22 +83,22 @@ for (const how of ["without a key", "with a key"])
     for (const outcome of ["created", "replaced"]) {
       const bytes = someBytes(1000);
       const idempotency = how === "with a key" ? keyed(name, randomUUID()) : undefined;
-      const asked = await provenAt(1);
-      const answer = await cluster.deposit(1, name, bytes, { ...asked, idempotency, replicas: 3 });
-      assert.deepEqual([answer.outcome, asked.barriers], [outcome, 0]);
-      assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
+      const context = await optimisticContext(1);
+      const result = await cluster.deposit(1, name, bytes, { ...context, idempotency, replicas: 3 });
+      assert.deepEqual([result.outcome, context.barriers], [outcome, 0]);
+      assert.deepEqual(statesOf(result), ["present", "present", "present"]);
       for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, name)).equals(bytes));
     }
   });
 
 test("Optimistic changes: an edit and a removal need no read barrier", async () => {
   await cluster.deposit(0, "changed", someBytes(10));
-  const [name, asked] = [parseFileName("changed"), await provenAt(1)];
+  const [name, context] = [parseFileName("changed"), await optimisticContext(1)];
   const edit = { name, metadata: { replicas: 3 }, preconditions: noPreconditions };
-  assert.equal((await cluster.node(1).service.edit({ ...edit, ...asked })).replicas, 3);
-  await cluster.node(1).service.remove(name, { ...noPreconditions, ...asked });
+  assert.equal((await cluster.node(1).service.edit({ ...edit, ...context })).replicas, 3);
+  await cluster.node(1).service.remove(name, { ...noPreconditions, ...context });
   await assert.rejects(cluster.record(0, "changed"), { code: "file-not-found" });
-  assert.equal(asked.barriers, 0);
+  assert.equal(context.barriers, 0);
 });
 
 test("Optimistic changes: a retry is idempotent on a node that missed the first attempt", async () => {
@@ -108,7 +108,7 @@ test("Optimistic changes: a retry is idempotent on a node that missed the first 
   const deposit = async () => {
     first = await cluster.deposit(0, name, bytes, { idempotency: keyed(name, key) });
   };
-  const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key) });
+  const again = await depositOnStaleNode(deposit, name, bytes, { idempotency: keyed(name, key) });
   assert.deepEqual([again.outcome, again.record], [first?.outcome, first?.record]);
   assert.equal(await cluster.blobCount(), blobsBefore + 2, "the retry's copies are deleted");
 });
@@ -118,7 +118,7 @@ test("Optimistic changes: a retry of a large deposit gets the stored response, a
     const [name, key, bytes] = [randomUUID(), randomUUID(), someBytes(100_000)];
     const blobsBefore = await cluster.blobCount();
     const deposit = () => cluster.deposit(0, name, bytes, { idempotency: keyed(name, key), preconditions });
-    const again = await depositUnaware(deposit, name, bytes, { idempotency: keyed(name, key), preconditions });
+    const again = await depositOnStaleNode(deposit, name, bytes, { idempotency: keyed(name, key), preconditions });
     assert.deepEqual([again.outcome, await cluster.blobCount()], ["created", blobsBefore + 2]);
   }
 });
@@ -131,7 +131,7 @@ test("Optimistic changes: a retry on a stale node restores bytes whose only hold
     assert.equal(record.holders[0]?.node, cluster.ids[0]);
     cluster.takeDown(0);
   };
-  const again = await depositUnaware(depositAndEnd, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
+  const again = await depositOnStaleNode(depositAndEnd, name, bytes, { idempotency: keyed(name, key), replicas: 1 });
   assert.equal(again.outcome, "created");
   assert.ok((await cluster.retrieve(2, name)).equals(bytes));
 });
@@ -145,7 +145,7 @@ test("Optimistic changes: a retry is decided again on a node that missed a trans
     const command = { type: "edit", ...tooMany, ranking: [], preconditions: noPreconditions, requester } as const;
     assert.equal((await cluster.node(0).replication.propose(command)).type, "refused");
   };
-  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
+  const { outcome } = await depositOnStaleNode(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "replaced");
 });
 
@@ -157,7 +157,7 @@ test("Optimistic changes: a retry is also decided again if its node learns of a 
     await cluster.node(0).replication.propose({ ...command, requester: { id: keyed(name, key).next() } });
     cluster.onCall = () => cluster.node(1).replication.catchUp();
   };
-  const { outcome } = await depositUnaware(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
+  const { outcome } = await depositOnStaleNode(refuse, name, someBytes(11), { idempotency: keyed(name, key) });
   assert.equal(outcome, "created");
 });
 
@@ -165,24 +165,24 @@ test("Optimistic changes: a refusal based on local state is rechecked after the 
   await cluster.deposit(0, "free again", someBytes(10));
   const remove = () =>
     cluster.node(0).service.remove(parseFileName("free again"), { ...noPreconditions, grant: cluster.grant });
-  const { outcome, barriers } = await depositUnaware(remove, "free again", someBytes(11), {
+  const { outcome, barriers } = await depositOnStaleNode(remove, "free again", someBytes(11), {
     preconditions: createOnly,
   });
   assert.deepEqual([outcome, barriers], ["created", 1]);
-  const { answer } = await unaware(
+  const { result } = await onStaleNode(
     () => cluster.deposit(0, "new there", someBytes(10)),
-    (asked) => {
+    (context) => {
       const edit = { grant: cluster.grant, name: parseFileName("new there"), metadata: { replicas: 3 } };
-      return cluster.node(1).service.edit({ ...edit, preconditions: noPreconditions, ...asked });
+      return cluster.node(1).service.edit({ ...edit, preconditions: noPreconditions, ...context });
     },
   );
-  assert.equal(answer.replicas, 3);
+  assert.equal(result.replicas, 3);
 });
 
 test("Optimistic changes: the log refuses a precondition that held only in stale state, and the copies are deleted", async () => {
   const blobsBefore = await cluster.blobCount();
-  const standing = () => cluster.deposit(0, "taken", someBytes(10), { replicas: 2 });
-  const refused = depositUnaware(standing, "taken", someBytes(11), { preconditions: createOnly });
+  const createExisting = () => cluster.deposit(0, "taken", someBytes(10), { replicas: 2 });
+  const refused = depositOnStaleNode(createExisting, "taken", someBytes(11), { preconditions: createOnly });
   await assert.rejects(refused, { code: "precondition-failed" });
   assert.equal(await cluster.blobCount(), blobsBefore + 2);
 });
@@ -195,10 +195,10 @@ test("Optimistic changes: a deposit over a file that the node has missed behaves
     ["unheard", someBytes(11), "replaced"],
     ["unheard-same", bytes, "unchanged"],
   ] as const) {
-    const answer = await depositUnaware(() => cluster.deposit(0, name, bytes, chosen), name, second);
-    assert.deepEqual([answer.outcome, answer.barriers], [outcome, 1]);
-    assert.deepEqual([answer.record.contentType, answer.record.replicas], [chosen.contentType, 3]);
-    assert.deepEqual(statesOf(answer), ["present", "present", "present"]);
+    const result = await depositOnStaleNode(() => cluster.deposit(0, name, bytes, chosen), name, second);
+    assert.deepEqual([result.outcome, result.barriers], [outcome, 1]);
+    assert.deepEqual([result.record.contentType, result.record.replicas], [chosen.contentType, 3]);
+    assert.deepEqual(statesOf(result), ["present", "present", "present"]);
   }
   const replacedLater = 3;
   assert.equal(await cluster.blobCount(), blobsBefore + 6 + replacedLater, "the unneeded copies are deleted");
@@ -212,9 +212,9 @@ test("Optimistic changes: an explicit content type is kept until its file is rem
     cluster
       .node(0)
       .service.edit({ ...edited, metadata: { contentType: "text/markdown" }, preconditions: noPreconditions });
-  assert.equal((await depositUnaware(choose, "typed", someBytes(10))).record.contentType, "text/markdown");
+  assert.equal((await depositOnStaleNode(choose, "typed", someBytes(10))).record.contentType, "text/markdown");
   const remove = () => cluster.node(0).service.remove(edited.name, { ...noPreconditions, grant: cluster.grant });
-  const { record } = await depositUnaware(remove, "typed", text);
+  const { record } = await depositOnStaleNode(remove, "typed", text);
   assert.equal(record.contentType, "text/plain; charset=utf-8");
 });
 
@@ -226,7 +226,7 @@ test("Optimistic changes: the content type is detected from the new bytes, even 
   ] as const) {
     await cluster.deposit(0, name, Buffer.from("text"));
     const replace = () => cluster.deposit(0, name, Buffer.from("ff00ff", "hex"));
-    const { record } = await depositUnaware(replace, name, Buffer.from("other text"), { preconditions });
+    const { record } = await depositOnStaleNode(replace, name, Buffer.from("other text"), { preconditions });
     assert.equal(record.contentType, text, name);
   }
 });
@@ -234,14 +234,14 @@ test("Optimistic changes: the content type is detected from the new bytes, even 
 test("Optimistic changes: a retry succeeds if the first node failed after its optimistic proposal was refused", async () => {
   const [name, key, bytes] = ["guessed", randomUUID(), someBytes(11)];
   const { replication } = cluster.node(1);
-  replication.intercept = (_, order) => {
-    order();
+  replication.intercept = (_, propose) => {
+    propose();
     throw new DepositoError("upload-aborted", "the node is gone");
   };
-  const standing = () => cluster.deposit(0, name, someBytes(10));
-  const lost = depositUnaware(standing, name, bytes, { idempotency: keyed(name, key) });
+  const createExisting = () => cluster.deposit(0, name, someBytes(10));
+  const lost = depositOnStaleNode(createExisting, name, bytes, { idempotency: keyed(name, key) });
   await assert.rejects(lost, { code: "upload-aborted" });
-  replication.intercept = (_, order) => order();
+  replication.intercept = (_, propose) => propose();
   const again = await cluster.deposit(2, name, bytes, { idempotency: keyed(name, key) });
   assert.equal(again.outcome, "replaced");
 });
@@ -250,13 +250,16 @@ test("Optimistic changes: a retry succeeds if the other attempt's optimistic pro
   const [name, key, bytes] = [parseFileName("guessed late"), randomUUID(), someBytes(11)];
   await cluster.deposit(0, name, Buffer.from("text"));
   const { replication } = cluster.node(1);
-  t.after(() => (replication.intercept = (_, order) => order()));
+  t.after(() => (replication.intercept = (_, propose) => propose()));
   replication.intercept = async (command) => {
-    replication.intercept = (_, order) => order();
+    replication.intercept = (_, propose) => propose();
     const guess = { ...command, preconditions: createOnly, requester: { id: keyed(name, key).next() } };
     return await cluster.node(0).replication.propose(guess);
   };
-  const again = await cluster.deposit(1, name, bytes, { ...(await provenAt(1)), idempotency: keyed(name, key) });
+  const again = await cluster.deposit(1, name, bytes, {
+    ...(await optimisticContext(1)),
+    idempotency: keyed(name, key),
+  });
   assert.equal(again.outcome, "replaced");
 });
 
@@ -267,8 +270,8 @@ test("Optimistic changes: while an older release may serve a retry, no proposal 
   catalog.write([{ key: levelKey, value: encodeLevel(2) }]);
   const before = proposed.length;
   const more = { idempotency: keyed("mixed", randomUUID()) };
-  const standing = () => cluster.deposit(0, "mixed", someBytes(10));
-  const { outcome, barriers } = await depositUnaware(standing, "mixed", someBytes(11), more);
+  const createExisting = () => cluster.deposit(0, "mixed", someBytes(10));
+  const { outcome, barriers } = await depositOnStaleNode(createExisting, "mixed", someBytes(11), more);
   assert.deepEqual([outcome, barriers, proposed.length - before], ["replaced", 1, 1]);
 });
 
@@ -277,7 +280,7 @@ test("Optimistic changes: too few copies for an outdated replica count do not fa
   cluster.onCall = ({ type, to }) => {
     if (type === "store" && to !== cluster.node(1).id) throw unreachable(to);
   };
-  const { record } = await depositUnaware(() => cluster.setReplicas("shrinks", 1), "shrinks", someBytes(11));
+  const { record } = await depositOnStaleNode(() => cluster.setReplicas("shrinks", 1), "shrinks", someBytes(11));
   assert.deepEqual([record.replicas, record.blob.sizeBytes], [1, 11]);
 });
 
@@ -293,17 +296,21 @@ test("Optimistic changes: a secret whose replacement the node missed deposits no
     confirmed += 1;
     return confirm();
   };
-  const asked = { grant, confirm: counted };
+  const context = { grant, confirm: counted };
   replication.isPartitioned = false;
-  await assert.rejects(cluster.deposit(1, "too late", someBytes(10), asked), { code: "unauthenticated" });
+  await assert.rejects(cluster.deposit(1, "too late", someBytes(10), context), { code: "unauthenticated" });
   assert.equal(confirmed, 1);
   assert.equal(await cluster.blobCount(), blobsBefore);
 });
 
 test("Optimistic changes: a large body is not requested before the read barrier", async () => {
   const confirm = () => Promise.reject(new DepositoError("no-quorum", "no node answers"));
-  const asked = { ...(await provenAt(0)), confirm, requestBody: () => assert.fail("the body was requested") };
-  await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), asked), { code: "no-quorum" });
+  const context = {
+    ...(await optimisticContext(0)),
+    confirm,
+    requestBody: () => assert.fail("the body was requested"),
+  };
+  await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), context), { code: "no-quorum" });
 });
 
 test("Optimistic changes: a copy on a node that turns out to be leaving is made again on a remaining node", async () => {
@@ -311,6 +318,10 @@ test("Optimistic changes: a copy on a node that turns out to be leaving is made 
   // With so little space, this node is hardly ever chosen while there is another.
   cluster.freeBytes.set(stays, minFreeBytes + 100_000);
   const removal = { type: "remove-member", node: leaves, acceptLoss: true } as const;
-  const { record } = await depositUnaware(() => cluster.node(0).replication.propose(removal), "stays", someBytes(10));
+  const { record } = await depositOnStaleNode(
+    () => cluster.node(0).replication.propose(removal),
+    "stays",
+    someBytes(10),
+  );
   assert.deepEqual(record.holders.map(({ node, state }) => `${node} ${state}`).sort(), ["n1 present", "n2 present"]);
 });

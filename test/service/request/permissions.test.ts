@@ -6,14 +6,14 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 test("Keys: the refusal of a limited key names the action and the credentials that allow it", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
-  const terms = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
-  const { key } = await service.addKey(cluster.grant, terms);
+  const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
+  const { key } = await service.addKey(cluster.grant, settings);
   const grant = grantOf(replication.catalog, key.keyId);
   const refused: readonly (readonly [asked: () => Promise<unknown>, what: RegExp])[] = [
-    [() => service.addKey(grant, terms), /not manage keys: use the client's own secret/],
+    [() => service.addKey(grant, settings), /not manage keys: use the client's own secret/],
     [() => service.rules.list(grant), /not see or change the rules of folders: use/],
     [() => service.rules.set(grant, "", { keepFormerMs: 0 }), /not see or change the rules of folders: use/],
     [() => service.publications.list(grant), /not publish folders: use/],
   ];
-  for (const [asked, message] of refused) await assert.rejects(asked(), { code: "forbidden", message });
+  for (const [call, message] of refused) await assert.rejects(call(), { code: "forbidden", message });
 });

@@ -17,7 +17,12 @@ const cluster = await InProcessCluster.start({ nodes: 3 });
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
 /** Creates the idempotency state that the API derives from `Idempotency-Key` for each attempt. */
-function commands(name: string, operation: RequestIdentity["operation"], key: string, grant: Grant = cluster.grant) {
+function idempotencyOf(
+  name: string,
+  operation: RequestIdentity["operation"],
+  key: string,
+  grant: Grant = cluster.grant,
+) {
   return new RequestIdempotency({ grant, name: parseFileName(name), operation, key });
 }
 
@@ -28,12 +33,12 @@ function deposit(
   key: string,
   preconditions: Preconditions = noPreconditions,
 ) {
-  return cluster.deposit(at, name, bytes, { idempotency: commands(name, "deposit", key), preconditions });
+  return cluster.deposit(at, name, bytes, { idempotency: idempotencyOf(name, "deposit", key), preconditions });
 }
 
 function remove(at: number, name: string, key: string, preconditions: Preconditions = noPreconditions) {
-  const terms = { ...preconditions, idempotency: commands(name, "remove", key) };
-  return cluster.node(at).service.remove(parseFileName(name), { ...terms, grant: cluster.grant });
+  const options = { ...preconditions, idempotency: idempotencyOf(name, "remove", key) };
+  return cluster.node(at).service.remove(parseFileName(name), { ...options, grant: cluster.grant });
 }
 
 function edit(at: number, name: string, key: string, replicas: number) {
@@ -42,7 +47,7 @@ function edit(at: number, name: string, key: string, replicas: number) {
     name: parseFileName(name),
     metadata: { replicas },
     preconditions: noPreconditions,
-    idempotency: commands(name, "edit", key),
+    idempotency: idempotencyOf(name, "edit", key),
   });
 }
 
@@ -66,7 +71,7 @@ for (const [size, sizeBytes] of Object.entries({ small: 10, large: 200_000 })) {
   test(`Retries: a ${size} deposit with different bytes is refused, even if neither size nor digest is declared`, async () => {
     const [name, key] = [`${size}/undeclared`, randomUUID()];
     await deposit(0, name, someBytes(sizeBytes), key);
-    const other = { declaredBytes: undefined, idempotency: commands(name, "deposit", key) };
+    const other = { declaredBytes: undefined, idempotency: idempotencyOf(name, "deposit", key) };
     await assert.rejects(cluster.deposit(1, name, someBytes(sizeBytes + 1), other), { code: "digest-mismatch" });
   });
 }
@@ -75,7 +80,7 @@ test("Retries: a replica count change gets the stored response, even if the coun
   const [key, bytes] = [randomUUID(), Buffer.from("bytes")];
   await cluster.deposit(0, "counted", bytes);
   const recount = (at: number) =>
-    cluster.deposit(at, "counted", bytes, { replicas: 3, idempotency: commands("counted", "deposit", key) });
+    cluster.deposit(at, "counted", bytes, { replicas: 3, idempotency: idempotencyOf("counted", "deposit", key) });
   const first = await recount(0);
   const { version } = await cluster.setReplicas("counted", 1);
   const again = await recount(1);
@@ -129,7 +134,7 @@ test("Retries: a key is refused with different bytes, but can be reused for othe
   assert.equal((await deposit(1, "another", Buffer.from("bytes"), key)).outcome, "created");
   const { client } = await cluster.node(0).service.registerClient("another");
   const grant = grantTo(client);
-  const theirs = { grant, idempotency: commands("keyed", "deposit", key, grant) };
+  const theirs = { grant, idempotency: idempotencyOf("keyed", "deposit", key, grant) };
   assert.equal((await cluster.deposit(1, "keyed", Buffer.from("theirs"), theirs)).outcome, "created");
   await remove(1, "keyed", key);
   await assert.rejects(cluster.record(0, "keyed"), { code: "file-not-found" });
@@ -139,8 +144,8 @@ test("Retries: a key is refused with a different replica count or content type, 
   const [name, bytes] = ["terms", Buffer.from("bytes")];
   const chosen = { replicas: 2, contentType: "text/markdown" };
   const key = randomUUID();
-  const send = (at: number, terms: { readonly replicas?: number; readonly contentType?: string }) =>
-    cluster.deposit(at, name, bytes, { ...terms, idempotency: commands(name, "deposit", key) });
+  const send = (at: number, options: { readonly replicas?: number; readonly contentType?: string }) =>
+    cluster.deposit(at, name, bytes, { ...options, idempotency: idempotencyOf(name, "deposit", key) });
   const first = await send(0, chosen);
   for (const other of [{ replicas: 3 }, { contentType: "text/plain" }, { ...chosen, replicas: 1 }])
     await assert.rejects(send(1, other), {
@@ -168,56 +173,56 @@ test("Retries: a deposit that was refused before it was proposed is decided agai
 
 for (const sizeBytes of [10, 200_000])
   test(`Retries: a deposit of ${sizeBytes} B restores its lost bytes, and changes nothing else`, async () => {
-    const own = await InProcessCluster.start({ nodes: 3 });
+    const isolated = await InProcessCluster.start({ nodes: 3 });
     const [key, bytes] = [randomUUID(), someBytes(sizeBytes)];
     const send = (at: number) => {
-      const again = { idempotency: commands("lost", "deposit", key, own.grant), preconditions: createOnly };
-      return own.deposit(at, "lost", bytes, { ...again, replicas: 1, contentType: "text/x-first" });
+      const again = { idempotency: idempotencyOf("lost", "deposit", key, isolated.grant), preconditions: createOnly };
+      return isolated.deposit(at, "lost", bytes, { ...again, replicas: 1, contentType: "text/x-first" });
     };
     const { record } = await send(0);
-    const edited = { grant: own.grant, name: record.name, preconditions: noPreconditions };
-    await own.node(0).service.edit({ ...edited, metadata: { contentType: "text/x-edited" } });
-    const holder = own.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
-    own.takeDown(holder);
+    const edited = { grant: isolated.grant, name: record.name, preconditions: noPreconditions };
+    await isolated.node(0).service.edit({ ...edited, metadata: { contentType: "text/x-edited" } });
+    const holder = isolated.ids.indexOf(record.holders[0]?.node ?? assert.fail("no holder"));
+    isolated.takeDown(holder);
     const coordinator = (holder + 1) % 3;
     assert.equal((await send(coordinator)).outcome, "created", "the stored response");
-    assert.ok((await own.retrieve(coordinator, "lost")).equals(bytes));
-    assert.equal((await own.record(coordinator, "lost")).contentType, "text/x-edited");
-    const { version } = await own.record(coordinator, "lost");
+    assert.ok((await isolated.retrieve(coordinator, "lost")).equals(bytes));
+    assert.equal((await isolated.record(coordinator, "lost")).contentType, "text/x-edited");
+    const { version } = await isolated.record(coordinator, "lost");
     assert.equal((await send((holder + 2) % 3)).outcome, "created");
-    assert.equal((await own.record(coordinator, "lost")).version, version);
+    assert.equal((await isolated.record(coordinator, "lost")).version, version);
   });
 
 for (const sizeBytes of [10, 200_000])
   test(`Retries: ${sizeBytes} different bytes with the same key do not replace lost bytes`, async () => {
-    const own = await InProcessCluster.start({ nodes: 3 });
+    const isolated = await InProcessCluster.start({ nodes: 3 });
     const key = randomUUID();
     const send = (at: number) =>
-      own.deposit(at, "lost", someBytes(sizeBytes), {
+      isolated.deposit(at, "lost", someBytes(sizeBytes), {
         replicas: 1,
-        idempotency: commands("lost", "deposit", key, own.grant),
+        idempotency: idempotencyOf("lost", "deposit", key, isolated.grant),
       });
     const { record } = await send(0);
-    own.takeDown(0);
-    assert.equal(record.holders[0]?.node, own.ids[0]);
-    const blobsBefore = await own.blobCount();
+    isolated.takeDown(0);
+    assert.equal(record.holders[0]?.node, isolated.ids[0]);
+    const blobsBefore = await isolated.blobCount();
     await assert.rejects(send(1), { code: "digest-mismatch" });
-    assert.equal((await own.record(1, "lost")).blob.sha256, record.blob.sha256);
-    assert.equal(await own.blobCount(), blobsBefore);
+    assert.equal((await isolated.record(1, "lost")).blob.sha256, record.blob.sha256);
+    assert.equal(await isolated.blobCount(), blobsBefore);
   });
 
 test("Retries: a deposit gets the stored response if its file is replaced while the lost bytes are resent", async () => {
-  const own = await InProcessCluster.start({ nodes: 3 });
+  const isolated = await InProcessCluster.start({ nodes: 3 });
   const [key, bytes] = [randomUUID(), someBytes(200_000)];
-  const asked = () => ({ replicas: 1, idempotency: commands("lost", "deposit", key, own.grant) });
-  const first = await own.deposit(0, "lost", bytes, asked());
-  own.takeDown(0);
+  const options = () => ({ replicas: 1, idempotency: idempotencyOf("lost", "deposit", key, isolated.grant) });
+  const first = await isolated.deposit(0, "lost", bytes, options());
+  isolated.takeDown(0);
   async function* body() {
-    await own.deposit(2, "lost", Buffer.from("newer"));
+    await isolated.deposit(2, "lost", Buffer.from("newer"));
     yield bytes;
   }
-  assert.deepEqual((await own.deposit(1, "lost", bytes, { ...asked(), body: body() })).record, first.record);
-  assert.equal((await own.retrieve(1, "lost")).toString(), "newer");
+  assert.deepEqual((await isolated.deposit(1, "lost", bytes, { ...options(), body: body() })).record, first.record);
+  assert.equal((await isolated.retrieve(1, "lost")).toString(), "newer");
 });
 
 test("Retries: the response shows the current placement, not the original one", async () => {
@@ -240,7 +245,7 @@ test("Retries: of two concurrent deposits with one key, the one with different b
     return { type: "deposited", how, record };
   };
   await assert.rejects(deposit(1, "two", Buffer.from("other bytes"), key), { code: "digest-mismatch" });
-  replication.intercept = (_, order) => order();
+  replication.intercept = (_, propose) => propose();
 });
 
 test("Retries: of two concurrent edits with one key, the one with a different change is refused", async () => {
@@ -248,13 +253,13 @@ test("Retries: of two concurrent edits with one key, the one with a different ch
   await cluster.deposit(0, "edits", Buffer.from("bytes"));
   replication.intercept = async () => ({ type: "edited", record: await edit(0, "edits", key, 3) });
   await assert.rejects(edit(1, "edits", key, 1), { code: "precondition-failed" });
-  replication.intercept = (_, order) => order();
+  replication.intercept = (_, propose) => propose();
 });
 
 test("Retries: a deposit that gets the bytes-needed outcome of another node's attempt fails, and can be retried", async () => {
   const [key, { replication }] = [randomUUID(), cluster.node(1)];
   replication.intercept = () => ({ type: "bytes-needed" });
   await assert.rejects(deposit(1, "asked", Buffer.from("bytes"), key), { code: "no-quorum" });
-  replication.intercept = (_, order) => order();
+  replication.intercept = (_, propose) => propose();
   assert.equal((await deposit(1, "asked", Buffer.from("bytes"), key)).outcome, "created");
 });

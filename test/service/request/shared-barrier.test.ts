@@ -5,27 +5,27 @@ import { SharedBarrier } from "../../../node/service/request/shared-barrier.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 /** Creates a shared barrier whose underlying barrier calls the test can observe and settle. */
-function asked() {
+function controlledBarrier() {
   const clock = new ManualClock();
-  const questions: PromiseWithResolvers<void>[] = [];
+  const calls: PromiseWithResolvers<void>[] = [];
   const barrier = () => {
-    const question = Promise.withResolvers<void>();
-    questions.push(question);
-    return question.promise;
+    const call = Promise.withResolvers<void>();
+    calls.push(call);
+    return call.promise;
   };
   /** Waits for the next barrier call. */
   const next = async () => {
-    const count = questions.length;
-    while (questions.length === count) await turn();
-    return questions[count] as PromiseWithResolvers<void>;
+    const count = calls.length;
+    while (calls.length === count) await tick();
+    return calls[count] as PromiseWithResolvers<void>;
   };
-  return { clock, questions, next, shared: new SharedBarrier({ clock, barrier }) };
+  return { clock, calls, next, shared: new SharedBarrier({ clock, barrier }) };
 }
 
-const turn = () => new Promise((resolve) => setImmediate(resolve));
+const tick = () => new Promise((resolve) => setImmediate(resolve));
 
 test("Shared barrier: requests of the same tick share a barrier, and later requests get a new one", async () => {
-  const { next, shared } = asked();
+  const { next, shared } = controlledBarrier();
   const passing = [shared.pass(), shared.pass()];
   const first = await next();
   let hasPassed = false;
@@ -41,29 +41,29 @@ test("Shared barrier: requests of the same tick share a barrier, and later reque
 });
 
 test("Shared barrier: after a slow barrier with several requests, the next one collects requests for 1 ms", async () => {
-  const { clock, questions, next, shared } = asked();
-  const answered = async (requests: number, tookMs: number) => {
+  const { clock, calls, next, shared } = controlledBarrier();
+  const passBarrier = async (requests: number, tookMs: number) => {
     const passing = Array.from({ length: requests }, () => shared.pass());
-    const question = await next();
+    const call = await next();
     clock.advance(tookMs);
-    question.resolve();
+    call.resolve();
     await Promise.all(passing);
   };
-  await answered(2, 0.5);
-  await answered(1, 5); // a lone client is never delayed
-  await answered(2, 5);
+  await passBarrier(2, 0.5);
+  await passBarrier(1, 5); // a lone client is never delayed
+  await passBarrier(2, 5);
   const passing = [shared.pass()];
-  for (let turns = 0; turns < 5; turns++) await turn();
+  for (let ticks = 0; ticks < 5; ticks++) await tick();
   passing.push(shared.pass());
-  assert.equal(questions.length, 3);
+  assert.equal(calls.length, 3);
   clock.advance(1);
-  assert.equal(questions.length, 4);
-  questions[3]?.resolve();
+  assert.equal(calls.length, 4);
+  calls[3]?.resolve();
   await Promise.all(passing);
 });
 
 test("Shared barrier: all waiters fail without a quorum, and the next request gets a new barrier", async () => {
-  const { next, shared } = asked();
+  const { next, shared } = controlledBarrier();
   const passing = [shared.pass(), shared.pass()];
   (await next()).reject(new DepositoError("no-quorum", "no node answers"));
   for (const each of passing) await assert.rejects(each, { code: "no-quorum" });

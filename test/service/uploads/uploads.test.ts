@@ -27,12 +27,12 @@ afterEach(() => {
   cluster.onCall = () => undefined;
   cluster.freeBytes.clear();
   for (const at of [0, 1, 2]) cluster.bringUp(at);
-  for (const { replication } of cluster.nodes) replication.intercept = (_, order) => order();
+  for (const { replication } of cluster.nodes) replication.intercept = (_, propose) => propose();
 });
 
 const createOnly: Preconditions = { ifMatch: undefined, ifNoneMatch: { type: "any" } };
 
-function begin(at: number, name: string, sizeBytes: number, more: Partial<UploadInfo> = {}): Promise<UploadState> {
+function create(at: number, name: string, sizeBytes: number, more: Partial<UploadInfo> = {}): Promise<UploadState> {
   return cluster.uploadsAt(at).create({
     clientId: cluster.client,
     name: parseFileName(name),
@@ -57,7 +57,7 @@ function append(at: number, upload: UploadState, offset: number, bytes: Uint8Arr
 
 test("Upload: starts on one node, continues on any other, and finishes as a deposit", async () => {
   const bytes = someBytes(500_000);
-  const upload = await begin(0, "anywhere", bytes.length, { replicas: 3 });
+  const upload = await create(0, "anywhere", bytes.length, { replicas: 3 });
   assert.equal(nodeOfUpload(keyOf(upload).uploadId), cluster.ids[0]);
   assert.equal((await append(1, upload, 0, bytes.subarray(0, 200_000))).offset, 200_000);
   assert.equal((await cluster.uploadsAt(2).status(keyOf(upload))).offset, 200_000);
@@ -73,7 +73,7 @@ test("Upload: starts on one node, continues on any other, and finishes as a depo
 
 test("Upload: the node that holds the upload hard-links it into its replica, and the other nodes write theirs", async () => {
   const bytes = someBytes(500_000);
-  await append(0, await begin(0, "linked", bytes.length, { replicas: 3 }), 0, bytes);
+  await append(0, await create(0, "linked", bytes.length, { replicas: 3 }), 0, bytes);
   const { blobId } = (await cluster.record(0, "linked")).blob;
   const replicas = await Promise.all(
     cluster.nodes.map(async ({ dataDir }) => (await replicasIn(dataDir)).find((each) => each.blobId === blobId)),
@@ -86,7 +86,7 @@ test("Upload: the node that holds the upload hard-links it into its replica, and
 
 test("Upload: a restart after damage does not modify a file that an earlier attempt may have hard-linked", async () => {
   const bytes = someBytes(1000);
-  const upload = await begin(0, "begun-again", bytes.length);
+  const upload = await create(0, "begun-again", bytes.length);
   await append(0, upload, 0, bytes.subarray(0, 999));
   const [path, linked] = [
     join(cluster.node(0).dataDir, "uploads", upload.uploadId),
@@ -100,7 +100,7 @@ test("Upload: a restart after damage does not modify a file that an earlier atte
 });
 
 test("Upload: is unreachable while its node is down, and not found once the node is marked as away", async () => {
-  const upload = await begin(1, "stranded", 10);
+  const upload = await create(1, "stranded", 10);
   cluster.takeDown(1);
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-unreachable" });
   const member = readMember(cluster.node(0).replication.catalog, cluster.ids[1]!);
@@ -129,52 +129,52 @@ test("Upload: a client's unfinished uploads stay within its quota, whichever nod
         { offset, checksum: undefined, bytes: chunksOf(someBytes(bytes)) },
       );
   const full = { code: "not-enough-space", message: /unfinished uploads use/ };
-  const [one, other] = [await begin(0, "one", 900, { clientId }), await begin(1, "other", 900, { clientId })];
+  const [one, other] = [await create(0, "one", 900, { clientId }), await create(1, "other", 900, { clientId })];
   const parts = await Promise.allSettled([partOf(one, 0, 600), partOf(other, 0, 600)]);
   assert.deepEqual(parts.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
-  await assert.rejects(begin(2, "third", 500, { clientId }), full);
-  const begun = parts[0]?.status === "fulfilled" ? { upload: one, name: "one" } : { upload: other, name: "other" };
-  const anew = await begin(2, begun.name, 900, { clientId });
-  await assert.rejects(partOf(begun.upload, 600, 300), { code: "upload-not-found" });
-  assert.equal((await partOf(anew, 0, 900)).end?.type, "deposited");
+  await assert.rejects(create(2, "third", 500, { clientId }), full);
+  const accepted = parts[0]?.status === "fulfilled" ? { upload: one, name: "one" } : { upload: other, name: "other" };
+  const restarted = await create(2, accepted.name, 900, { clientId });
+  await assert.rejects(partOf(accepted.upload, 600, 300), { code: "upload-not-found" });
+  assert.equal((await partOf(restarted, 0, 900)).end?.type, "deposited");
 });
 
 test("Upload: a deposit that would be refused is reported before any byte is sent", async () => {
   await cluster.deposit(0, "taken", Buffer.from("taken"));
-  await assert.rejects(begin(0, "taken", 10, { preconditions: createOnly }), { code: "precondition-failed" });
-  await assert.rejects(begin(0, "many", 10, { replicas: 4 }), { code: "replicas-out-of-range" });
-  await assert.rejects(begin(0, "large", 1024 ** 3 + 1), { code: "file-too-large" });
+  await assert.rejects(create(0, "taken", 10, { preconditions: createOnly }), { code: "precondition-failed" });
+  await assert.rejects(create(0, "many", 10, { replicas: 4 }), { code: "replicas-out-of-range" });
+  await assert.rejects(create(0, "large", 1024 ** 3 + 1), { code: "file-too-large" });
 });
 
 test("Upload: a full node passes the upload to another node, and it is refused if all nodes are full", async () => {
   const [first] = cluster.ids;
   cluster.freeBytes.set(first!, minFreeBytes + 5);
-  assert.notEqual(nodeOfUpload(keyOf(await begin(0, "elsewhere", 1000)).uploadId), first);
+  assert.notEqual(nodeOfUpload(keyOf(await create(0, "elsewhere", 1000)).uploadId), first);
   for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 5);
-  await assert.rejects(begin(0, "nowhere", 1000), { code: "not-enough-space" });
+  await assert.rejects(create(0, "nowhere", 1000), { code: "not-enough-space" });
 });
 
 test("Upload: is refused if its node must also store a replica and has no space for both", async () => {
   const [first, second, third] = cluster.ids;
   for (const id of [second, third]) cluster.freeBytes.set(id!, minFreeBytes + 5);
   cluster.freeBytes.set(first!, minFreeBytes + 15_000);
-  const terms = { replicas: 1 };
-  await assert.rejects(begin(0, "twice", 10_000, terms), { code: "not-enough-space", message: /in one request/ });
-  assert.equal((await cluster.deposit(0, "twice", someBytes(10_000), terms)).outcome, "created");
+  const settings = { replicas: 1 };
+  await assert.rejects(create(0, "twice", 10_000, settings), { code: "not-enough-space", message: /in one request/ });
+  assert.equal((await cluster.deposit(0, "twice", someBytes(10_000), settings)).outcome, "created");
   cluster.freeBytes.set(second!, minFreeBytes + 10_000);
-  assert.equal((await begin(0, "once", 10_000, terms)).offset, 0, "the second node can store the replica");
+  assert.equal((await create(0, "once", 10_000, settings)).offset, 0, "the second node can store the replica");
 });
 
 test("Upload: a deposit whose response was lost is recognised on retry, even if it was create-only", async () => {
   const bytes = Buffer.from("0123456789");
-  const upload = await begin(0, "once", bytes.length, { preconditions: createOnly });
-  cluster.node(0).replication.intercept = (_, order) => {
-    order();
+  const upload = await create(0, "once", bytes.length, { preconditions: createOnly });
+  cluster.node(0).replication.intercept = (_, propose) => {
+    propose();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   const lost = await append(0, upload, 0, bytes);
   assert.deepEqual([lost.end?.type, lost.offset], ["refused", 9]);
-  cluster.node(0).replication.intercept = (_, order) => order();
+  cluster.node(0).replication.intercept = (_, propose) => propose();
   const { version } = await cluster.record(0, "once");
   const { end } = await append(0, upload, 9, bytes.subarray(9));
   assert.deepEqual(end?.type === "deposited" && [end.outcome, end.version], ["created", version]);
@@ -182,13 +182,13 @@ test("Upload: a deposit whose response was lost is recognised on retry, even if 
 
 test("Upload: retrying a deposit whose response was lost creates no second file if the first was renamed", async () => {
   const bytes = Buffer.from("0123456789");
-  const upload = await begin(0, "draft", bytes.length);
-  cluster.node(0).replication.intercept = (_, order) => {
-    order();
+  const upload = await create(0, "draft", bytes.length);
+  cluster.node(0).replication.intercept = (_, propose) => {
+    propose();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   await append(0, upload, 0, bytes);
-  cluster.node(0).replication.intercept = (_, order) => order();
+  cluster.node(0).replication.intercept = (_, propose) => propose();
   const [name, newName] = [parseFileName("draft"), parseFileName("final")];
   const request = { grant: cluster.grant, name, newName, metadata: {}, preconditions: noPreconditions };
   await cluster.node(1).service.edit(request);
@@ -199,24 +199,24 @@ test("Upload: retrying a deposit whose response was lost creates no second file 
 for (const can of ["write", "add"] as const)
   test(`Upload: retrying a deposit whose response and replica were both lost stores the bytes again, with ${can} permission`, async () => {
     const bytes = Buffer.from("0123456789");
-    const terms = { label: undefined, can, folder: "", endsAt: undefined };
-    const { key } = await cluster.node(0).service.addKey(cluster.grant, terms);
+    const settings = { label: undefined, can, folder: "", endsAt: undefined };
+    const { key } = await cluster.node(0).service.addKey(cluster.grant, settings);
     const name = `lost/${can}`;
     // This makes the replica go to a different node than the upload.
     cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
-    const facts = { clientId: key.keyId, owner: cluster.client, preconditions: createOnly, replicas: 1 };
-    const { uploadId } = await begin(0, name, bytes.length, facts);
+    const info = { clientId: key.keyId, owner: cluster.client, preconditions: createOnly, replicas: 1 };
+    const { uploadId } = await create(0, name, bytes.length, info);
     const send = (offset: number) => {
       const part = { offset, checksum: undefined, bytes: chunksOf(bytes.subarray(offset)) };
       return cluster.uploadsAt(0).append({ clientId: key.keyId, uploadId: uploadId as UploadId }, part);
     };
     const { replication } = cluster.node(0);
-    replication.intercept = (_, order) => {
-      order();
+    replication.intercept = (_, propose) => {
+      propose();
       throw new DepositoError("no-quorum", "the answer was lost");
     };
     await send(0);
-    replication.intercept = (_, order) => order();
+    replication.intercept = (_, propose) => propose();
     const { holders } = await cluster.record(0, name);
     cluster.takeDown(cluster.ids.indexOf(holders[0]?.node ?? assert.fail("no holder")));
     assert.equal((await send(9)).end?.type, "deposited");
@@ -228,13 +228,13 @@ test("Upload: retrying a deposit whose response was lost does not restore a file
   const { grant } = cluster;
   await service.rules.set(grant, "ended/", { keepFormerMs: 1e9 });
   cluster.freeBytes.set(cluster.node(0).id, minFreeBytes + 100);
-  const upload = await begin(0, "ended/a", 10, { replicas: 1 });
-  replication.intercept = (_, order) => {
-    order();
+  const upload = await create(0, "ended/a", 10, { replicas: 1 });
+  replication.intercept = (_, propose) => {
+    propose();
     throw new DepositoError("no-quorum", "the answer was lost");
   };
   await append(0, upload, 0, Buffer.from("0123456789"));
-  replication.intercept = (_, order) => order();
+  replication.intercept = (_, propose) => propose();
   const { holders } = await cluster.record(0, "ended/a");
   await service.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
   const member = replication.members().find(({ id }) => id === holders[0]?.node) ?? assert.fail("no holder");
@@ -248,7 +248,7 @@ test("Upload: retrying a deposit whose response was lost does not restore a file
 });
 
 test("Upload: another file that took the name in the meantime is not mistaken for the upload's own deposit", async () => {
-  const upload = await begin(0, "raced", 4, { preconditions: createOnly });
+  const upload = await create(0, "raced", 4, { preconditions: createOnly });
   await cluster.deposit(1, "raced", Buffer.from("four"));
   const { end } = await append(0, upload, 0, Buffer.from("four"));
   assert.equal(end?.type === "refused" && end.code, "precondition-failed");
@@ -260,7 +260,7 @@ test("Upload: with a declared digest, identical bytes are not stored again", asy
   await cluster.deposit(0, "same", bytes);
   const blobsBefore = await cluster.blobCount();
   cluster.calls.length = 0;
-  const { end } = await append(0, await begin(0, "same", bytes.length, { sha256 }), 0, bytes);
+  const { end } = await append(0, await create(0, "same", bytes.length, { sha256 }), 0, bytes);
   assert.equal(end?.type === "deposited" && end.outcome, "unchanged");
   assert.ok(
     cluster.calls.every(({ type }) => type === "read"),
@@ -273,13 +273,13 @@ test("Upload: a declared digest that matches the existing file is still checked 
   const bytes = someBytes(1000);
   const sha256 = sha256Of(bytes);
   await cluster.deposit(0, "covered", bytes);
-  const { end } = await append(0, await begin(0, "covered", bytes.length, { sha256 }), 0, someBytes(1000));
+  const { end } = await append(0, await create(0, "covered", bytes.length, { sha256 }), 0, someBytes(1000));
   assert.equal(end?.type === "refused" && end.code, "digest-mismatch");
 });
 
 test("Upload: disk damage is detected before anything is deposited, and the client resends the bytes", async () => {
   const bytes = someBytes(100_000);
-  const upload = await begin(0, "damaged", bytes.length);
+  const upload = await create(0, "damaged", bytes.length);
   await append(0, upload, 0, bytes.subarray(0, 50_000));
   await flipByte(systemDisk, join(cluster.node(0).dataDir, "uploads", upload.uploadId), 32 * 1024 + 10_000);
   await assert.rejects(append(0, upload, 50_000, bytes.subarray(50_000)), { code: "upload-conflict" });
@@ -290,7 +290,7 @@ test("Upload: disk damage is detected before anything is deposited, and the clie
 });
 
 test("Upload: a status request interrupts a stalled part, and the bytes received so far are kept", async () => {
-  const upload = await begin(0, "hanging", 10);
+  const upload = await create(0, "hanging", 10);
   const uploads = cluster.uploadsAt(0);
   const arrived = Promise.withResolvers<void>();
   async function* hanging(): AsyncGenerator<Uint8Array> {
@@ -300,16 +300,16 @@ test("Upload: a status request interrupts a stalled part, and the bytes received
   }
   const part = uploads.append(keyOf(upload), { offset: 0, checksum: undefined, bytes: hanging() });
   await arrived.promise;
-  let told: UploadState | undefined;
-  void uploads.status(keyOf(upload)).then((state) => (told = state));
-  await cluster.until(() => told !== undefined, "the status request returns");
-  assert.equal(told?.offset, 4);
+  let reported: UploadState | undefined;
+  void uploads.status(keyOf(upload)).then((state) => (reported = state));
+  await cluster.until(() => reported !== undefined, "the status request returns");
+  assert.equal(reported?.offset, 4);
   assert.equal((await part).offset, 4);
   assert.equal((await append(0, upload, 4, Buffer.from("456789"))).end?.type, "deposited");
 });
 
 test("Upload: a checksummed part that is interrupted after its last byte but before its end is discarded", async () => {
-  const upload = await begin(0, "checked", 10);
+  const upload = await create(0, "checked", 10);
   await append(0, upload, 0, Buffer.from("01"));
   const uploads = cluster.uploadsAt(0);
   const rest = Buffer.from("23456789");
@@ -322,10 +322,10 @@ test("Upload: a checksummed part that is interrupted after its last byte but bef
   }
   const part = uploads.append(keyOf(upload), { offset: 2, checksum, bytes: endless() });
   await arrived.promise;
-  let told: UploadState | undefined;
-  void uploads.status(keyOf(upload)).then((state) => (told = state));
-  await cluster.until(() => told !== undefined, "the status request returns");
-  assert.deepEqual([told?.offset, told?.end], [2, undefined]);
+  let reported: UploadState | undefined;
+  void uploads.status(keyOf(upload)).then((state) => (reported = state));
+  await cluster.until(() => reported !== undefined, "the status request returns");
+  assert.deepEqual([reported?.offset, reported?.end], [2, undefined]);
   assert.equal((await part).offset, 2);
   assert.equal(
     (await uploads.append(keyOf(upload), { offset: 2, checksum, bytes: chunksOf(rest) })).end?.type,
@@ -334,16 +334,16 @@ test("Upload: a checksummed part that is interrupted after its last byte but bef
 });
 
 test("Upload: a status request during the deposit returns immediately, with the last byte still outstanding", async () => {
-  const upload = await begin(0, "slowly", 10);
-  const asked = Promise.withResolvers<void>();
+  const upload = await create(0, "slowly", 10);
+  const proposed = Promise.withResolvers<void>();
   const decided = Promise.withResolvers<void>();
-  cluster.node(0).replication.intercept = async (_, order) => {
-    asked.resolve();
+  cluster.node(0).replication.intercept = async (_, propose) => {
+    proposed.resolve();
     await decided.promise;
-    return order();
+    return propose();
   };
   const last = append(0, upload, 0, Buffer.from("0123456789"));
-  await asked.promise;
+  await proposed.promise;
   assert.equal((await cluster.uploadsAt(0).status(keyOf(upload))).offset, 9);
   const again = append(0, upload, 9, Buffer.from("9"));
   decided.resolve();
@@ -355,22 +355,22 @@ test("Upload: a status request during the deposit returns immediately, with the 
 async function depositing(upload: UploadState, bytes: Uint8Array) {
   const left = new AbortController();
   const arrived = Promise.withResolvers<void>();
-  const goingOn = Promise.withResolvers<void>();
+  const resumed = Promise.withResolvers<void>();
   cluster.onCall = ({ type }) => {
     if (type !== "store") return undefined;
     arrived.resolve();
-    return goingOn.promise;
+    return resumed.promise;
   };
   const part = { offset: 0, checksum: undefined, bytes: chunksOf(bytes), signal: left.signal };
   const ended = cluster.uploadsAt(1).append(keyOf(upload), part);
   ended.catch(() => undefined); // the test checks the result
   await arrived.promise;
-  return { ended, leave: () => left.abort(), goOn: () => goingOn.resolve() };
+  return { ended, leave: () => left.abort(), goOn: () => resumed.resolve() };
 }
 
 test("Upload: nothing is proposed if the client disconnects before the copies are stored, and a retry deposits the file", async () => {
   const bytes = Buffer.from("0123456789");
-  const upload = await begin(0, "forsaken", bytes.length);
+  const upload = await create(0, "forsaken", bytes.length);
   const { ended, leave, goOn } = await depositing(upload, bytes);
   leave();
   goOn();
@@ -381,7 +381,7 @@ test("Upload: nothing is proposed if the client disconnects before the copies ar
 
 test("Upload: the deposit is not aborted if the client reconnects while the copies are being stored", async () => {
   const bytes = Buffer.from("0123456789");
-  const upload = await begin(0, "back", bytes.length);
+  const upload = await create(0, "back", bytes.length);
   const { ended, leave, goOn } = await depositing(upload, bytes);
   leave();
   const again = append(2, upload, 9, bytes.subarray(9));
@@ -392,7 +392,7 @@ test("Upload: the deposit is not aborted if the client reconnects while the copi
 
 test("Upload: a removed upload does not overwrite a later deposit", async () => {
   const bytes = Buffer.from("0123456789");
-  const upload = await begin(0, "removed", bytes.length);
+  const upload = await create(0, "removed", bytes.length);
   const { ended, goOn } = await depositing(upload, bytes);
   const removed = cluster.uploadsAt(2).remove(keyOf(upload));
   await cluster.uploadsAt(2).status(keyOf(upload)); // ensures that the removal has arrived
@@ -405,11 +405,11 @@ test("Upload: a removed upload does not overwrite a later deposit", async () => 
 });
 
 test("Upload: an abandoned upload expires, and an active one does not", async () => {
-  const [left, goesOn] = [await begin(0, "left", 10), await begin(0, "goes-on", 10)];
+  const [left, active] = [await create(0, "left", 10), await create(0, "goes-on", 10)];
   const uploads = cluster.uploadsAt(0);
   assert.equal(left.expiresAt, cluster.clock.wallMs() + 3_600_000);
   cluster.clock.advance(3_000_000);
-  await append(0, goesOn, 0, Buffer.from("01"));
+  await append(0, active, 0, Buffer.from("01"));
   cluster.clock.advance(1_000_000);
   const isGone = () =>
     uploads.status(keyOf(left)).then(
@@ -420,18 +420,18 @@ test("Upload: an abandoned upload expires, and an active one does not", async ()
     cluster.clock.advance(10_000);
     return isGone();
   }, "the abandoned upload expires");
-  assert.equal((await uploads.status(keyOf(goesOn))).offset, 2);
+  assert.equal((await uploads.status(keyOf(active))).offset, 2);
   const names = await systemDisk.names(join(cluster.node(0).dataDir, "uploads"));
-  assert.ok(!names.includes(left.uploadId) && names.includes(goesOn.uploadId));
+  assert.ok(!names.includes(left.uploadId) && names.includes(active.uploadId));
 });
 
 test("Upload: the uploads of a removed client or key are deleted before they expire", async () => {
   const { service, dataDir } = cluster.node(0);
   const { client } = await service.registerClient(undefined);
-  const terms = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
-  const { key } = await service.addKey(cluster.grant, terms);
+  const settings = { label: undefined, can: "write", folder: "", endsAt: undefined } as const;
+  const { key } = await service.addKey(cluster.grant, settings);
   const [stays, ...left] = await Promise.all(
-    [cluster.client, client.clientId, key.keyId].map((clientId) => begin(0, "left", 10, { clientId })),
+    [cluster.client, client.clientId, key.keyId].map((clientId) => create(0, "left", 10, { clientId })),
   );
   const onDisk = async (uploads: readonly (UploadState | undefined)[]) => {
     const names = await systemDisk.names(join(dataDir, "uploads"));
@@ -447,14 +447,14 @@ test("Upload: the uploads of a removed client or key are deleted before they exp
 });
 
 test("Upload: expiry depends on elapsed time, and ignores jumps of the wall clock", async (t) => {
-  const upload = await begin(0, "jumped", 10);
+  const upload = await create(0, "jumped", 10);
   await append(0, upload, 0, Buffer.from("01234567"));
   const wallMs = cluster.clock.wallMs.bind(cluster.clock);
   const jump = t.mock.method(cluster.clock, "wallMs", () => wallMs() + 365 * 86_400_000);
   const minutes = async (count: number) => {
     for (let minute = 0; minute < count; minute += 1) {
       cluster.clock.advance(60_000);
-      for (let turn = 0; turn < 50; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+      for (let tick = 0; tick < 50; tick += 1) await new Promise((resolve) => setImmediate(resolve));
     }
   };
   await minutes(50);

@@ -20,7 +20,7 @@ const later = { afterMs: longMs, replicas: 1 as ReplicaCount };
 type Costs = Readonly<Record<string, string>>;
 
 /** One node with a few files, and a folder with any number of noncurrent versions and deleted files. */
-class Past {
+class HistoryFixture {
   readonly cluster: InProcessCluster;
   #blobs = 1000;
 
@@ -28,13 +28,13 @@ class Past {
     this.cluster = cluster;
   }
 
-  static async start(): Promise<Past> {
+  static async start(): Promise<HistoryFixture> {
     const cluster = await InProcessCluster.start({ nodes: 1 });
     await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: longMs, later });
     await cluster.node(0).service.rules.set(cluster.grant, bucket, { s3Versions: "enabled" });
     for (const name of [replaced, `${folder}2`, `${folder}z/3`, versioned])
       await cluster.deposit(0, name, Buffer.from(name));
-    return new Past(cluster);
+    return new HistoryFixture(cluster);
   }
 
   async grow({ versions, deleted }: { readonly versions: number; readonly deleted: number }): Promise<void> {
@@ -42,7 +42,7 @@ class Past {
     for (let at = 0; at < deleted; at++) {
       const name = `${folder}deleted ${this.#blobs}`;
       await this.#put(name);
-      await this.#order(remove({ ...this.#now, name }));
+      await this.#propose(remove({ ...this.#now, name }));
     }
   }
 
@@ -58,15 +58,15 @@ class Past {
       alive: true,
     });
     const leader = { cluster: replication, gossipOf, limits: { minFreeBytes: 0 }, clock };
-    const rounds = async (walk: LifecycleScanner | VersionExpiry) => {
+    const runPass = async (walk: LifecycleScanner | VersionExpiry) => {
       while (await walk.step());
     };
     const name = parseFileName(`${folder}new`);
-    const measured = async (asked: Readonly<Record<string, () => Promise<unknown>>>) => {
+    const measured = async (operations: Readonly<Record<string, () => Promise<unknown>>>) => {
       const costs: Record<string, string> = {};
-      for (const [what, ask] of Object.entries(asked)) {
+      for (const [what, operation] of Object.entries(operations)) {
         const [rows, gets] = [catalog.rowsRead, catalog.gets];
-        await ask();
+        await operation();
         costs[what] = `${catalog.rowsRead - rows} rows, ${catalog.gets - gets} gets`;
       }
       return costs;
@@ -81,7 +81,7 @@ class Past {
         "an account": () => service.account(grant),
         "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),
         "a removal": () => service.remove(name, { grant, ...noPreconditions }),
-        "a lifecycle pass": () => rounds(new LifecycleScanner(leader)),
+        "a lifecycle pass": () => runPass(new LifecycleScanner(leader)),
       }),
       ofPast: await measured({
         "a page of the history of a name": () =>
@@ -94,7 +94,7 @@ class Past {
         "S3 versions by folders": () => service.versions.s3.list({ ...page, delimiter: "/" }),
         "an S3 delete marker": () => service.versions.s3.marker(grant, parseFileName(versioned)),
         "a new S3 version": () => this.#put(versioned),
-        "an expiry pass that removes nothing": () => rounds(new VersionExpiry(leader)),
+        "an expiry pass that removes nothing": () => runPass(new VersionExpiry(leader)),
       }),
     };
   }
@@ -105,21 +105,21 @@ class Past {
 
   async #put(name: string): Promise<void> {
     const blob = ++this.#blobs;
-    await this.#order(deposit(`${blob}`, blob, [n1], { ...this.#now, name }));
+    await this.#propose(deposit(`${blob}`, blob, [n1], { ...this.#now, name }));
   }
 
-  async #order(command: Command): Promise<void> {
+  async #propose(command: Command): Promise<void> {
     const outcome = await this.cluster.node(0).replication.propose(command);
     assert.notEqual(outcome.type, "refused", JSON.stringify(outcome));
   }
 }
 
 test("History costs: lists, deposits and background passes read the same amount, however many versions and deleted files exist", async () => {
-  const past = await Past.start();
-  const without = await past.costs();
-  await past.grow({ versions: 300, deleted: 300 });
-  const some = await past.costs();
+  const history = await HistoryFixture.start();
+  const without = await history.costs();
+  await history.grow({ versions: 300, deleted: 300 });
+  const some = await history.costs();
   assert.deepEqual(some.ofFiles, without.ofFiles);
-  await past.grow({ versions: examples(700, 10_000), deleted: examples(1500, 100_000) });
-  assert.deepEqual(await past.costs(), some);
+  await history.grow({ versions: examples(700, 10_000), deleted: examples(1500, 100_000) });
+  assert.deepEqual(await history.costs(), some);
 });

@@ -21,7 +21,7 @@ async function start(t: TestContext, level?: number) {
     clock.advance(1000);
     return await act();
   };
-  const asked = (name: string) => ({ grant, name: parseFileName(name), preconditions: noPreconditions });
+  const requestFor = (name: string) => ({ grant, name: parseFileName(name), preconditions: noPreconditions });
   return {
     cluster,
     service,
@@ -30,7 +30,7 @@ async function start(t: TestContext, level?: number) {
     put: (name: string, text = name) =>
       later(() => cluster.deposit(0, name, Buffer.from(text), { isNewVersion: true })),
     move: (from: string, to: string) =>
-      later(() => service.edit({ ...asked(from), metadata: {}, newName: parseFileName(to) })),
+      later(() => service.edit({ ...requestFor(from), metadata: {}, newName: parseFileName(to) })),
     remove: (name: string) => later(() => service.remove(parseFileName(name), { grant, ...noPreconditions })),
     revert: (folder: string, to: number, more: Partial<RevertFolderRequest> = {}) =>
       later(() => service.versions.revertFolder({ grant, folder, to, after: undefined, isDryRun: false, ...more })),

@@ -48,8 +48,8 @@ test("Locks: a purge removes all noncurrent versions except the locked ones, and
     code: "forbidden",
     message: `2 locked versions stay, the last until ${new Date(until).toISOString()}, 1 of them until the client ends their legal hold: all other versions were removed`,
   });
-  const asked = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
-  assert.equal((await versions.list(asked)).versions.length, 3, "including the current version");
+  const request = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
+  assert.equal((await versions.list(request)).versions.length, 3, "including the current version");
 });
 
 test("Locks: a retried deletion of a locked version is refused again", async () => {

@@ -53,8 +53,8 @@ test("S3 versions: a write without a version id replaces the `null` version thro
   for (const content of ["two", "three"]) await put(file, content);
   await remove(file, { ...noPreconditions, grant });
   assert.equal((await versions.s3.find(grant, file, { type: "null" }))?.type, "marker");
-  const asked = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
-  const first = (await versions.list(asked)).versions.at(-1)?.record;
+  const request = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
+  const first = (await versions.list(request)).versions.at(-1)?.record;
   assert.ok(first);
   await versions.revert({ grant, isAborted, name: file, version: originOf(first).version });
   assert.equal((await cluster.retrieve(0, file)).toString(), "zero");
@@ -80,8 +80,8 @@ test("S3 versions: a folder revert copies versions, and keeps the current bytes 
   cluster.clock.advance(1000);
   await switchTo("back/", "suspended", null);
   const later = [await put("back/a", "now"), await put("back/b", "now")];
-  const asked = { grant, folder: "back/", to, isDryRun: false, after: undefined, isAborted };
-  const { lost, reverted, removed } = await versions.revertFolder(asked);
+  const request = { grant, folder: "back/", to, isDryRun: false, after: undefined, isAborted };
+  const { lost, reverted, removed } = await versions.revertFolder(request);
   assert.deepEqual({ lost, reverted, removed }, { lost: [], reverted: ["back/a"], removed: ["back/b"] });
   assert.equal((await cluster.retrieve(0, "back/a")).toString(), "then");
   for (const { name: file, blob, updatedAt } of [then, ...later]) {
@@ -92,7 +92,7 @@ test("S3 versions: a folder revert copies versions, and keeps the current bytes 
       "the version keeps its id and its time",
     );
   }
-  assert.deepEqual((await versions.revertFolder(asked)).reverted, [], "the copy counts as identical to its source");
+  assert.deepEqual((await versions.revertFolder(request)).reverted, [], "the copy counts as identical to its source");
 });
 
 test("S3 versions: a folder revert that removes a file does not destroy its `null` version", async () => {
@@ -106,8 +106,8 @@ test("S3 versions: a folder revert that removes a file does not destroy its `nul
   cluster.clock.advance(1000);
   await put("spared/a", "one");
   await switchTo("spared/", "suspended");
-  const asked = { grant, folder: "spared/", to, isDryRun: false, after: undefined, isAborted };
-  assert.equal((await versions.revertFolder(asked)).removed.length, 1);
+  const request = { grant, folder: "spared/", to, isDryRun: false, after: undefined, isAborted };
+  assert.equal((await versions.revertFolder(request)).removed.length, 1);
   const asHistory = { grant, of: { name: name("spared/a") }, onlyRemoved: false, after: undefined, limit: 9 };
   const kept = (await versions.list(asHistory)).versions.map(({ record }) => record.s3Version);
   assert.deepEqual(kept, ["own", "own"]);

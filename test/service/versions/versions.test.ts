@@ -29,8 +29,8 @@ function remove(name: string): Promise<unknown> {
 }
 
 async function bytesOf(name: string, at: number, grant = cluster.grant): Promise<string> {
-  const place = { name: parseFileName(name), version: version(at) };
-  const { record, read } = await cluster.node(2).service.versions.retrieve(grant, place);
+  const ref = { name: parseFileName(name), version: version(at) };
+  const { record, read } = await cluster.node(2).service.versions.retrieve(grant, ref);
   return String(await collect(read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal)));
 }
 
@@ -38,7 +38,7 @@ function listed(of: VersionsRequest["of"], more: Partial<VersionsRequest> = {}, 
   const request = { grant, of, onlyRemoved: false, after: undefined, limit: 1000, ...more };
   return cluster.node(0).service.versions.list(request);
 }
-async function placesOf(...args: Parameters<typeof listed>): Promise<readonly string[]> {
+async function refsOf(...args: Parameters<typeof listed>): Promise<readonly string[]> {
   return (await listed(...args)).versions.map(
     ({ record }) => `${versionRefOf(record).name} ${versionRefOf(record).version}`,
   );
@@ -72,7 +72,7 @@ test("Versions: a list continues where the previous page ended", async () => {
   const [a1, a2, a3] = await put("pages/a", "1", "2", "3");
   const [b1] = await put("pages/b", "1", "2");
   const all = [`pages/a ${a2}`, `pages/a ${a1}`, `pages/b ${b1}`];
-  assert.deepEqual(await placesOf({ prefix: "pages/" }), all);
+  assert.deepEqual(await refsOf({ prefix: "pages/" }), all);
   for (const [of, expected] of [
     [{ prefix: "pages/" }, all],
     [{ name: parseFileName("pages/a") }, [`pages/a ${a3}`, ...all.slice(0, 2)]],
@@ -92,10 +92,10 @@ test("Versions: the trash lists the last version of each file that was removed a
   const [, gone] = await put("trash/gone", "1", "2");
   const [back] = await put("trash/back", "1");
   for (const name of ["trash/gone", "trash/back"]) await remove(name);
-  const trash = () => placesOf({ prefix: "trash/" }, { onlyRemoved: true });
+  const trash = () => refsOf({ prefix: "trash/" }, { onlyRemoved: true });
   assert.deepEqual(await trash(), [`trash/back ${back}`, `trash/gone ${gone}`]);
-  const place = { name: parseFileName("trash/back"), version: version(back ?? 0) };
-  await cluster.node(1).service.versions.revert({ grant: cluster.grant, ...place });
+  const ref = { name: parseFileName("trash/back"), version: version(back ?? 0) };
+  await cluster.node(1).service.versions.revert({ grant: cluster.grant, ...ref });
   assert.deepEqual(await trash(), [`trash/gone ${gone}`]);
   assert.equal(String(await cluster.retrieve(0, "trash/back")), "1");
 });
@@ -107,10 +107,10 @@ test("Versions: the trash lists a file behind an S3 delete marker, even if its l
   await rules.set(cluster.grant, "bin/", { s3Versions: "suspended" });
   const [last] = await put("bin/a", "last");
   await remove("bin/a");
-  assert.deepEqual(await placesOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${last}`]);
-  const place = { name: parseFileName("bin/a"), version: version(last ?? 0) };
-  await cluster.node(0).service.versions.remove({ grant: cluster.grant, ...place, isAborted: () => false });
-  assert.deepEqual(await placesOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${kept}`]);
+  assert.deepEqual(await refsOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${last}`]);
+  const ref = { name: parseFileName("bin/a"), version: version(last ?? 0) };
+  await cluster.node(0).service.versions.remove({ grant: cluster.grant, ...ref, isAborted: () => false });
+  assert.deepEqual(await refsOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${kept}`]);
 });
 
 test("Versions: a revert restores a noncurrent version, and keeps the version that it replaces", async () => {
@@ -229,20 +229,20 @@ test("Versions: a key sees only the versions in its folder, and needs write perm
   const [one = 0] = await put("a/x", "one", "two");
   await put("b/x", "one", "two");
   const [reading, adding, writing] = [await keyFor("read", "a/"), await keyFor("add", ""), await keyFor("write", "a/")];
-  assert.deepEqual(await placesOf({ prefix: "" }, {}, reading), [`a/x ${one}`]);
+  assert.deepEqual(await refsOf({ prefix: "" }, {}, reading), [`a/x ${one}`]);
   assert.equal(await bytesOf("a/x", one, reading), "one");
   const { versions } = cluster.node(0).service;
-  const place = { name: parseFileName("a/x"), version: version(one) };
+  const ref = { name: parseFileName("a/x"), version: version(one) };
   const others = { name: parseFileName("b/x"), version: undefined };
   for (const grant of [reading, adding]) {
-    await assert.rejects(versions.revert({ grant, ...place }), { code: "forbidden" });
-    await assert.rejects(versions.remove({ grant, isAborted: undefined, ...place }), { code: "forbidden" });
+    await assert.rejects(versions.revert({ grant, ...ref }), { code: "forbidden" });
+    await assert.rejects(versions.remove({ grant, isAborted: undefined, ...ref }), { code: "forbidden" });
   }
   await assert.rejects(versions.remove({ grant: writing, isAborted: undefined, ...others }), {
     code: "file-not-found",
   });
-  await versions.remove({ grant: writing, isAborted: undefined, ...place });
-  assert.deepEqual(await placesOf({ prefix: "a/" }), []);
+  await versions.remove({ grant: writing, isAborted: undefined, ...ref });
+  assert.deepEqual(await refsOf({ prefix: "a/" }), []);
 });
 
 test("Versions: a cursor that points before the folder starts at the folder", async () => {
@@ -258,7 +258,7 @@ test("Versions: a cursor that points before the folder starts at the folder", as
   );
   const request = { grant, folder: "d/", isAborted: undefined, after: after.name, isDryRun: false, to: beforeMs };
   const { reverted } = counted(await cluster.node(0).service.versions.revertFolder(request));
-  assert.deepEqual([reverted, await placesOf({ prefix: "c/" })], [1, [`c/gone ${away}`]]);
+  assert.deepEqual([reverted, await refsOf({ prefix: "c/" })], [1, [`c/gone ${away}`]]);
 });
 
 test("Versions: purged versions free their disk space", async () => {
@@ -266,43 +266,43 @@ test("Versions: purged versions free their disk space", async () => {
   await remove("freed");
   const name = parseFileName("freed");
   const blobs = (await listed({ name })).versions.map(({ record }) => record.blob.blobId);
-  const isThere = async () => {
+  const replicaCounts = async () => {
     const onDisks = (await Promise.all([0, 1, 2].map((at) => cluster.blobsOn(at)))).flat();
     return blobs.map((blob) => onDisks.filter(({ blobId }) => blobId === blob).length);
   };
-  assert.deepEqual(await isThere(), [2, 2, 2]);
+  assert.deepEqual(await replicaCounts(), [2, 2, 2]);
   await cluster
     .node(0)
     .service.versions.remove({ grant: cluster.grant, isAborted: undefined, name, version: undefined });
-  await cluster.until(async () => (await isThere()).every((count) => count === 0), "their replicas are deleted");
+  await cluster.until(async () => (await replicaCounts()).every((count) => count === 0), "their replicas are deleted");
 });
 
 test("Versions: an add-only key cannot evict versions by filling the quota, however it deposits", async () => {
-  const own = await InProcessCluster.start({ nodes: 1 });
-  const { service } = own.node(0);
-  await service.rules.set(own.grant, "", { keepFormerMs: 7 * dayMs });
-  await service.editClient(own.client, { quotaBytes: 1000 });
-  for (const byte of [1, 2]) await own.deposit(0, "a", Buffer.alloc(400, byte));
-  const terms = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
-  const { key, secret } = await service.addKey(own.grant, terms);
+  const isolated = await InProcessCluster.start({ nodes: 1 });
+  const { service } = isolated.node(0);
+  await service.rules.set(isolated.grant, "", { keepFormerMs: 7 * dayMs });
+  await service.editClient(isolated.client, { quotaBytes: 1000 });
+  for (const byte of [1, 2]) await isolated.deposit(0, "a", Buffer.alloc(400, byte));
+  const settings = { label: undefined, can: "add", folder: "", endsAt: undefined } as const;
+  const { key, secret } = await service.addKey(isolated.grant, settings);
   const grant = await service.authenticate({ clientId: key.keyId, secret });
   const full = { code: "not-enough-space", message: /400 in noncurrent versions, which this key may not evict/ };
-  await assert.rejects(own.deposit(0, "b", Buffer.alloc(201), { grant }), full);
+  await assert.rejects(isolated.deposit(0, "b", Buffer.alloc(201), { grant }), full);
   const upload = { ...noPreconditions, preconditions: noPreconditions, name: parseFileName("b"), metadata: "" };
-  const facts = { sizeBytes: 201, sha256: undefined, contentType: undefined, replicas: undefined };
-  await assert.rejects(service.uploads.create(grant, { ...upload, ...facts }), full);
+  const info = { sizeBytes: 201, sha256: undefined, contentType: undefined, replicas: undefined };
+  await assert.rejects(service.uploads.create(grant, { ...upload, ...info }), full);
   // Two concurrent deposits: only the log sees both.
-  const both = ["c", "d"].map((name) => own.deposit(0, name, Buffer.alloc(150, name), { grant }));
+  const both = ["c", "d"].map((name) => isolated.deposit(0, name, Buffer.alloc(150, name), { grant }));
   const settled = await Promise.allSettled(both);
   assert.deepEqual(settled.map(({ status }) => status).toSorted(), ["fulfilled", "rejected"]);
-  await own.deposit(0, "e", Buffer.alloc(300), { grant: own.grant });
+  await isolated.deposit(0, "e", Buffer.alloc(300), { grant: isolated.grant });
 });
 
 test("Versions: two nodes that run the same revert request restore each file once", async (t) => {
   for (const name of ["race/a", "race/b"]) await put(name, "old");
   const to = cluster.clock.wallMs();
   for (const name of ["race/a", "race/b"]) await put(name, "new");
-  const asked = (folder: string) => {
+  const request = (folder: string) => {
     const idempotency = new BatchIdempotency({ grant: cluster.grant, key: "one request" });
     return { grant: cluster.grant, folder, to, after: undefined, isDryRun: false, isAborted: undefined, idempotency };
   };
@@ -312,10 +312,10 @@ test("Versions: two nodes that run the same revert request restore each file onc
     first.mock.restore();
     // The other node knows only one of the files, and its entry is committed first.
     const decided = t.mock.method(other.replication, "propose");
-    await other.service.versions.revertFolder(asked("race/a"));
+    await other.service.versions.revertFolder(request("race/a"));
     return await decided.mock.calls[0]?.result;
   });
-  assert.equal((await service.versions.revertFolder(asked("race/"))).reverted.length, 2);
+  assert.equal((await service.versions.revertFolder(request("race/"))).reverted.length, 2);
   assert.deepEqual(
     await Promise.all(["race/a", "race/b"].map(async (name) => String(await cluster.retrieve(2, name)))),
     ["old", "old"],

@@ -36,7 +36,7 @@ export class DiskSession implements StorageDisk {
   /** Waits for the operation's latency, then applies the effect. */
   perform<T>(operation: DiskOperation, effect: () => T): Promise<T> {
     if (this.isCrashed) return new Promise<never>(() => undefined);
-    const { clock, latency, random, slowness: latencyFactor } = this.machine;
+    const { clock, latency, random, latencyFactor } = this.machine;
     return new Promise((resolve, reject) => {
       clock.after(latencyFactor * drawLatency(latency[operation], random), () => {
         if (this.isCrashed) return;
@@ -318,8 +318,8 @@ export class DiskSession implements StorageDisk {
 
   /** @throws a system error if a read failure is injected for the path */
   #requireReadable(path: string): void {
-    if (this.machine.refusals.size === 0) return;
-    for (const [part, code] of this.machine.refusals) {
+    if (this.machine.readFailures.size === 0) return;
+    for (const [part, code] of this.machine.readFailures) {
       if (!path.includes(part)) continue;
       this.machine.events.record("read-refused");
       throw systemError(code, `read, ${path}`);

@@ -9,7 +9,7 @@ import type { FileTree } from "./file-tree.ts";
 import type { Inode } from "./simulated-directory.ts";
 
 /** Observes a process's deletions and LevelDB writes. */
-export interface DiskWitness {
+export interface DiskObserver {
   /** Called before a file is deleted. */
   removing(path: string): void;
   removed(path: string): void;
@@ -23,14 +23,14 @@ export interface Machine {
   readonly tree: FileTree;
   readonly faults: ArmedFaults;
   /** Injected read failures: maps a path substring to a system error code. */
-  readonly refusals: Map<string, string>;
+  readonly readFailures: Map<string, string>;
   readonly events: DiskEvents;
   readonly latency: DiskLatency;
   /** The factor applied to every latency. */
-  slowness: number;
+  latencyFactor: number;
   /** The size at which a LevelDB starts a new write-ahead log file. */
   readonly walBytes: number;
-  readonly witness: DiskWitness;
+  readonly witness: DiskObserver;
   /** Folders that are locked. */
   readonly locked: Set<Inode>;
 }

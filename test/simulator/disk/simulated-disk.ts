@@ -8,7 +8,7 @@ import { ArmedFaults } from "./disk-faults.ts";
 import { type DiskLatency, defaultLatency } from "./disk-latency.ts";
 import { DiskSession } from "./disk-session.ts";
 import { FileTree, sizeOf } from "./file-tree.ts";
-import type { DiskWitness, Machine } from "./machine.ts";
+import type { DiskObserver, Machine } from "./machine.ts";
 import type { Inode, SimulatedDirectory } from "./simulated-directory.ts";
 import type { SimulatedFile } from "./simulated-file.ts";
 import type { SimulatedLevelDb } from "./simulated-leveldb.ts";
@@ -22,7 +22,7 @@ export interface SimulatedDiskOptions {
   readonly latency?: Partial<DiskLatency>;
   /** The capacity for files and rows; unlimited by default. */
   readonly capacityBytes?: number;
-  readonly observer?: Partial<DiskWitness>;
+  readonly observer?: Partial<DiskObserver>;
   /** The size of a LevelDB's write-ahead log files. A full file is flushed to a table after a delay. */
   readonly walBytes?: number;
 }
@@ -68,9 +68,9 @@ export class SimulatedDisk {
       witness: { removing: () => undefined, removed: () => undefined, writingRows: () => undefined, ...observer },
       tree: new FileTree(),
       faults: new ArmedFaults(),
-      refusals: new Map(),
+      readFailures: new Map(),
       events: this.events,
-      slowness: 1,
+      latencyFactor: 1,
       locked: new Set(),
     };
     if (capacityBytes !== undefined) this.#machine.tree.capacityBytes = capacityBytes;
@@ -116,11 +116,11 @@ export class SimulatedDisk {
 
   /** Fails reads of paths that contain `path` with `code`, until `restoreReads`. No data is lost. */
   failReads(path: string, code: string): void {
-    this.#machine.refusals.set(path, code);
+    this.#machine.readFailures.set(path, code);
   }
 
   restoreReads(): void {
-    this.#machine.refusals.clear();
+    this.#machine.readFailures.clear();
   }
 
   /**
@@ -163,7 +163,7 @@ export class SimulatedDisk {
 
   /** Sets the factor applied to every latency. */
   slowDown(times: number): void {
-    this.#machine.slowness = times;
+    this.#machine.latencyFactor = times;
   }
 
   /** All files and LevelDBs, sorted by path. */

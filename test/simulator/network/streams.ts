@@ -27,18 +27,18 @@ export class SimulatedStreams implements AcceptingPeerStreams {
     this.#hosts = hosts;
     this.#process = process;
     const { events } = options;
-    const note = (what: string, peer: NodeId) => hosts.trace.record(what, process.node, peer);
+    const traceEvent = (what: string, peer: NodeId) => hosts.trace.record(what, process.node, peer);
     this.#streams = new SocketPeerStreams(
       {
         ...options,
         events: {
           frame: (from, frame) => process.run(() => events.frame(from, frame)),
           connected: (peer) => {
-            note("connected", peer);
+            traceEvent("connected", peer);
             events.connected(peer);
           },
           disconnected: (peer) => {
-            note("disconnected", peer);
+            traceEvent("disconnected", peer);
             events.disconnected(peer);
           },
           silent: (peer) => events.silent(peer),

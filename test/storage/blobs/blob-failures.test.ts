@@ -17,13 +17,13 @@ import { blobOf, readBack, rejectsWith, stream } from "./builders.ts";
 
 // How the blob store handles disk errors.
 
-const isShelf = (path: string) => /\/blobs\/[0-9a-f]{2}$/.test(path);
+const isShard = (path: string) => /\/blobs\/[0-9a-f]{2}$/.test(path);
 
 onEachDisk((newLocation) => {
   async function opened(): Promise<BlobHarness & { readonly disk: SpyDisk }> {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
     return { ...(await blobHarness({ dataDir: path, disk, segments: onlyFiles })), disk };
   }
 
@@ -72,7 +72,7 @@ onEachDisk((newLocation) => {
     const blob = blobOf(10);
     await harness.store.store([blob]);
     const { names } = harness.disk;
-    harness.disk.names = (path) => (isShelf(path) ? Promise.reject(systemError("EMFILE")) : names(path));
+    harness.disk.names = (path) => (isShard(path) ? Promise.reject(systemError("EMFILE")) : names(path));
     const store = await harness.reopen();
     await store.counted;
     harness.disk.names = names;
@@ -105,15 +105,15 @@ onEachDisk((newLocation) => {
   });
 
   test("blob failure: blobs that could not be counted are counted once the disk recovers", async () => {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
     const clock = new ManualClock();
     const harness = await blobHarness({ dataDir: path, disk, segments: onlyFiles, clock });
     const [unlisted, unsized] = [blobOf(10), blobOf(20)];
     await harness.store.store([unlisted, unsized]);
     const { names, sizeAt } = disk;
-    const isIn = (folder: string) => isShelf(folder) && unlisted.info.blobId.startsWith(folder.slice(-2));
+    const isIn = (folder: string) => isShard(folder) && unlisted.info.blobId.startsWith(folder.slice(-2));
     disk.names = (folder) => (isIn(folder) ? Promise.reject(systemError("EMFILE")) : names(folder));
     disk.sizeAt = (file) => (file.endsWith(unsized.info.blobId) ? Promise.reject(systemError("EIO")) : sizeAt(file));
     const store = await harness.reopen();
@@ -128,9 +128,9 @@ onEachDisk((newLocation) => {
   });
 
   test("blob failure: small blobs are counted exactly once after the segment index becomes readable again", async () => {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
     const clock = new ManualClock();
     const harness = await blobHarness({ dataDir: path, disk, segments: tinySegments, clock });
     // More than one page of the index.
@@ -154,9 +154,9 @@ onEachDisk((newLocation) => {
   });
 
   test("blob failure: a damaged segment index is fatal, and the next start rebuilds it", async () => {
-    const { path: dataDir, disk: bare } = await newLocation();
-    await bare.makeDirectory(dataDir);
-    const disk = spyDisk(bare);
+    const { path: dataDir, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(dataDir);
+    const disk = spyDisk(innerDisk);
     const failed: unknown[] = [];
     const harness = await blobHarness({ dataDir, disk, onFatal: (error) => failed.push(error) });
     const blob = blobOf(10);
@@ -179,33 +179,33 @@ onEachDisk((newLocation) => {
   });
 
   test("blob failure: a publish that is batched with a failing count still succeeds and is synced", async () => {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
-    const parent = await bare.open(path, "read");
-    const shelfPath = join(path, "ab");
-    await disk.makeDirectory(shelfPath);
-    const about = { disk, failStop: new FailStop(), metrics: createBlobMetrics(undefined) };
-    const shelf = new Shard({ ...about, path: shelfPath, parent, smallBytes: 0 });
-    await shelf.openExisting();
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
+    const parent = await innerDisk.open(path, "read");
+    const shardPath = join(path, "ab");
+    await disk.makeDirectory(shardPath);
+    const dependencies = { disk, failStop: new FailStop(), metrics: createBlobMetrics(undefined) };
+    const shard = new Shard({ ...dependencies, path: shardPath, parent, smallBytes: 0 });
+    await shard.openExisting();
     const stagePath = join(path, "staged");
-    bare.close(await bare.create(stagePath));
+    innerDisk.close(await innerDisk.create(stagePath));
     disk.names = () => Promise.reject(systemError("EMFILE"));
-    const published = shelf.publish([{ blobId: newBlobId(), stagePath, sizeBytes: 0 }]);
+    const published = shard.publish([{ blobId: newBlobId(), stagePath, sizeBytes: 0 }]);
     await rejectsWith(
       "storage-unreadable",
-      shelf.count(() => false),
+      shard.count(() => false),
     );
     await published;
     assert.equal(disk.done.at(-1)?.operation, "sync-directory");
-    await shelf.close();
-    bare.close(parent);
+    await shard.close();
+    innerDisk.close(parent);
   });
 
   test("blob failure: if creating a segment runs out of file descriptors, the next write creates it", async () => {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
     const { store, close } = await blobHarness({ dataDir: path, disk, segments: tinySegments });
     const blob = blobOf(10);
     disk.before = ({ operation, path: opened }) => {
@@ -237,16 +237,16 @@ onEachDisk((newLocation) => {
 
   test("blob usage: the total is exact even if blobs are stored and removed during the count", async () => {
     const harness = await opened();
-    const onShelf = (size: number) => {
+    const inLastShard = (size: number) => {
       const blob = blobOf(size);
       return { ...blob, info: { ...blob.info, blobId: `ff${blob.info.blobId.slice(2)}` as BlobId } };
     };
-    const [kept, removed] = [onShelf(100), onShelf(1000)];
+    const [kept, removed] = [inLastShard(100), inLastShard(1000)];
     await harness.store.store([kept, removed]);
     const gate = Promise.withResolvers<void>();
     const { names } = harness.disk;
     harness.disk.names = async (path) => {
-      if (isShelf(path)) await gate.promise;
+      if (isShard(path)) await gate.promise;
       return await names(path);
     };
     // Shard ff is counted last; a blob in shard 00 blocks the count before that.
@@ -254,7 +254,7 @@ onEachDisk((newLocation) => {
     const early = { ...other, info: { ...other.info, blobId: `00${other.info.blobId.slice(2)}` as BlobId } };
     await harness.store.store([early]);
     const store = await harness.reopen();
-    await store.store([onShelf(30), kept]);
+    await store.store([inLastShard(30), kept]);
     await store.remove([removed.info.blobId]);
     assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
     assert.equal(store.isCounted, false);
@@ -266,9 +266,9 @@ onEachDisk((newLocation) => {
   });
 
   test("blob failure: a disk failure is reported once, and all later writes are rejected", async () => {
-    const { path: dataDir, disk: bare } = await newLocation();
-    await bare.makeDirectory(dataDir);
-    const disk = spyDisk(bare);
+    const { path: dataDir, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(dataDir);
+    const disk = spyDisk(innerDisk);
     const failed: unknown[] = [];
     const harness = await blobHarness({ dataDir, disk, onFatal: (error) => failed.push(error) });
     const { store } = harness;
@@ -289,9 +289,9 @@ onEachDisk((newLocation) => {
     ["the segment compactor", ({ operation, path }) => operation === "unlink" && path.includes("segments")],
   ] as const satisfies readonly (readonly [string, (call: DiskCall) => boolean])[])
     test(`blob failure: a failed background write of ${what} is reported immediately`, async () => {
-      const { path: dataDir, disk: bare } = await newLocation();
-      await bare.makeDirectory(dataDir);
-      const disk = spyDisk(bare);
+      const { path: dataDir, disk: innerDisk } = await newLocation();
+      await innerDisk.makeDirectory(dataDir);
+      const disk = spyDisk(innerDisk);
       const failed = Promise.withResolvers<unknown>();
       const harness = await blobHarness({ dataDir, disk, segments: tinySegments, onFatal: failed.resolve });
       await harness.counted();
@@ -310,17 +310,17 @@ onEachDisk((newLocation) => {
     await disk.makeDirectory(dataDir);
     const metrics = createMetrics();
     const onFatal = (error: unknown) => assert.fail(String(error));
-    const place = { dataDir, boots: 1, disk };
-    const store = await openBlobStore({ ...place, logger: silentLogger, metrics, onFatal });
+    const location = { dataDir, boots: 1, disk };
+    const store = await openBlobStore({ ...location, logger: silentLogger, metrics, onFatal });
     await store.counted;
     await store.store([blobOf(10), blobOf(20)]);
     await store.store([blobOf(300_000)]);
-    const shown = await metrics.metrics();
-    assert.match(shown, /^deposito_blobs 3$/m);
-    assert.match(shown, /^deposito_blob_bytes 300030$/m);
-    assert.match(shown, /^deposito_blob_commits_total 3$/m);
-    assert.match(shown, /^deposito_blob_syncs_total\{of="file"\} 1$/m);
-    assert.match(shown, /^deposito_blob_syncs_total\{of="segment"\} 1$/m);
+    const exposition = await metrics.metrics();
+    assert.match(exposition, /^deposito_blobs 3$/m);
+    assert.match(exposition, /^deposito_blob_bytes 300030$/m);
+    assert.match(exposition, /^deposito_blob_commits_total 3$/m);
+    assert.match(exposition, /^deposito_blob_syncs_total\{of="file"\} 1$/m);
+    assert.match(exposition, /^deposito_blob_syncs_total\{of="segment"\} 1$/m);
     await store.close();
   });
 });

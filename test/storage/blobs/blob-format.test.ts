@@ -22,7 +22,7 @@ const header = { blob: { blobId, sizeBytes: 70_000, sha256, staged: staged(3 * 2
 
 describe("Blob format", () => {
   test("the header matches the documented layout byte for byte", () => {
-    const drawn =
+    const expectedHex =
       "6465706f7369746f" + // deposito
       "00000001" + // version
       "00010000" + // block size
@@ -32,14 +32,14 @@ describe("Blob format", () => {
       "00000000c0000005" + // staged
       "deadbeef" +
       "00".repeat(40);
-    const crc = crc32(Buffer.from(drawn, "hex")).toString(16).padStart(8, "0");
-    assert.equal(encodeHeader(header).toString("hex"), drawn + crc);
+    const crc = crc32(Buffer.from(expectedHex, "hex")).toString(16).padStart(8, "0");
+    assert.equal(encodeHeader(header).toString("hex"), expectedHex + crc);
   });
 
   test("a header round-trips, even with the largest numbers", () => {
     const large = { blob: { ...header.blob, sizeBytes: 2 ** 50, staged: staged(2 ** 53 - 1) }, tableCrc: 0 };
-    for (const some of [header, large])
-      assert.deepEqual(decodeHeader(encodeHeader(some), blobId, fileBytes(some.blob.sizeBytes)), some);
+    for (const sample of [header, large])
+      assert.deepEqual(decodeHeader(encodeHeader(sample), blobId, fileBytes(sample.blob.sizeBytes)), sample);
   });
 
   test("a flipped header bit, a wrong id or a wrong length is detected as damage", () => {

@@ -64,7 +64,7 @@ export function describeBlobStore(
     describeWriting(current, () => harness);
     describeReading(current);
     describeDamage(current, () => harness);
-    describeNames(current, () => harness);
+    describeRemoveAndList(current, () => harness);
     describeCollection(current, () => harness);
     describeReopening(current, () => harness, reopen);
     if (crash !== undefined) describeCrashes(crash);
@@ -329,7 +329,7 @@ function describeDamage(store: () => BlobStore, harness: () => BlobStoreHarness)
   });
 }
 
-function describeNames(store: () => BlobStore, harness: () => BlobStoreHarness): void {
+function describeRemoveAndList(store: () => BlobStore, harness: () => BlobStoreHarness): void {
   test("remove is idempotent, reduces the usage once, and ignores unknown blobs", async () => {
     const [kept, removed] = [blobOf(10), blobOf(20)];
     await store().store([kept, removed]);

@@ -71,14 +71,14 @@ for (const [folder, sizeBytes] of [
     const blob = blobOf(sizeBytes);
     await store.store([blob]);
     const path = join(dataDir, folder);
-    const takeAway = async () => {
+    const unmount = async () => {
       await rename(path, `${path}.away`);
       await mkdir(path);
     };
     const list = async () => {
       for await (const _ of store.blobIds());
     };
-    await takeAway();
+    await unmount();
     await rejectsWith("storage-unreadable", list());
     await rejectsWith("storage-unreadable", store.open(blob.info.blobId));
 
@@ -86,7 +86,7 @@ for (const [folder, sizeBytes] of [
     await rename(`${path}.away`, path);
     await list();
     assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
-    await takeAway();
+    await unmount();
     const fillSegment = async () => {
       for (let stored = 0; stored < 20; stored += 1) await store.store([blobOf(sizeBytes)]);
     };

@@ -15,12 +15,12 @@ onEachDisk((newLocation) => {
     // The last boot that a release without the sequence file could handle, followed by some that it could not.
     let last = 262_143 * 2 ** 35;
     for (let boots = 262_144; boots < 262_244; boots += 1) {
-      const numbers = await open(boots);
-      await numbers.reserve();
-      const next = numbers.next();
+      const sequence = await open(boots);
+      await sequence.reserve();
+      const next = sequence.next();
       assert.ok(next > last, `${next} after ${last}`);
       last = next;
-      if (boots % 2 === 0) await numbers.close();
+      if (boots % 2 === 0) await sequence.close();
     }
     assert.ok(Number.MAX_SAFE_INTEGER - last > 2 ** 33);
     assert.equal((await open(262_244)).last, (await open(300_000)).last, "a boot that stores nothing uses no numbers");
@@ -31,25 +31,25 @@ onEachDisk((newLocation) => {
     await disk.makeDirectory(path);
     const layout = layoutOf(path);
     const open = (boots: number) => StagingSequence.open({ layout, disk, failStop: new FailStop(), boots });
-    const numbers = await open(7);
-    await numbers.reserve();
-    const given = numbers.next();
-    await numbers.close();
+    const sequence = await open(7);
+    await sequence.reserve();
+    const issued = sequence.next();
+    await sequence.close();
     await disk.unlink(layout.staged);
-    assert.ok((await open(8)).last > given);
+    assert.ok((await open(8)).last > issued);
   });
 
   test("Staging sequence: on a full disk, opening succeeds and reserving fails with not-enough-space", async () => {
-    const { path, disk: bare } = await newLocation();
-    await bare.makeDirectory(path);
-    const disk = spyDisk(bare);
+    const { path, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(path);
+    const disk = spyDisk(innerDisk);
     disk.before = ({ operation }) => {
       if (operation === "create") throw systemError("ENOSPC");
     };
-    const numbers = await StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
-    await assert.rejects(numbers.reserve(), { code: "not-enough-space" });
+    const sequence = await StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
+    await assert.rejects(sequence.reserve(), { code: "not-enough-space" });
     disk.before = () => undefined;
-    await numbers.reserve();
-    assert.ok(numbers.next() > 0);
+    await sequence.reserve();
+    assert.ok(sequence.next() > 0);
   });
 });

@@ -42,30 +42,30 @@ for (const code of ["EIO", "EUCLEAN", "EACCES"])
 test("Blobs: writes and removals do not wait for a shard to be counted, and the count is correct", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: onlyFiles });
-  const onShelf = (sizeBytes: number) => {
+  const inSameShard = (sizeBytes: number) => {
     const blob = blobOf(sizeBytes);
     return { ...blob, info: { ...blob.info, blobId: `ab${blob.info.blobId.slice(2)}` as BlobId } };
   };
-  const blobs = [10, 20, 30, 40, 50].map(onShelf);
+  const blobs = [10, 20, 30, 40, 50].map(inSameShard);
   await harness.store.store(blobs);
-  const [asked, told] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [countReached, countReleased] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const { sizeAt } = disk;
   let isCounting = true;
   disk.sizeAt = async (path) => {
     const size = await sizeAt(path);
     if (isCounting && path.includes("/ab/")) {
-      asked.resolve();
-      await told.promise;
+      countReached.resolve();
+      await countReleased.promise;
     }
     return size;
   };
   const store = await harness.reopen();
-  await asked.promise;
+  await countReached.promise;
   isCounting = false;
   await store.remove(blobs.slice(0, 2).map(({ info }) => info.blobId));
-  await store.store([onShelf(1000), blobs[4]!]);
+  await store.store([inSameShard(1000), blobs[4]!]);
   assert.equal(store.isCounted, false);
-  told.resolve();
+  countReleased.resolve();
   await store.counted;
   assert.deepEqual(store.usage(), { files: 4, bytes: 1120 });
   await harness.close();

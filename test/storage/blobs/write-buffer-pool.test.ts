@@ -7,7 +7,7 @@ import type { BlobWriter } from "../../../node/storage/types.ts";
 import { type SpyDisk, spyDisk } from "../spy-disk.ts";
 import { blobOf, readBack, type TestBlob, temporaryFolder } from "./builders.ts";
 
-const mostHeldBytes = 1 << 20;
+const maxBufferedBytes = 1 << 20;
 const chunkBytes = 50_000;
 const count = 100;
 
@@ -27,7 +27,7 @@ describe("Blob store: many stalled uploads", () => {
       metrics: undefined,
       onFatal: (error) => assert.ifError(error),
       createsMissingFolders: true,
-      memory: new FairSharePool(2 * mostHeldBytes),
+      memory: new FairSharePool(2 * maxBufferedBytes),
     });
   });
   after(async () => {
@@ -50,7 +50,7 @@ describe("Blob store: many stalled uploads", () => {
       }
       // One chunk of each blob may still be in flight.
       const written = disk.done.reduce((sum, { operation, bytes }) => sum + (operation === "write" ? bytes : 0), 0);
-      assert.ok(written >= count * 3 * chunkBytes - mostHeldBytes, `${written} bytes were written`);
+      assert.ok(written >= count * 3 * chunkBytes - maxBufferedBytes, `${written} bytes were written`);
       for (const [at, writer] of writers.entries()) {
         const blob = blobs[at] as TestBlob;
         await write(writer, blob, 4, 5);

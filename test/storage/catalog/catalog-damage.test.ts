@@ -100,23 +100,23 @@ test("catalog damage: a flipped bit or a lost tail in the write-ahead log rolls 
   const path = await temporaryDirectory();
   await withStores(path, async ({ catalog }) => {
     // The same keys are overwritten repeatedly, which would expose a write that is applied after a missing one.
-    for (let turn = 1; turn <= 400; turn += 1) {
-      await requireCatalog(catalog).write([put("k", String(turn)), put(`k${turn % 7}`, `${turn} ${"x".repeat(200)}`)], {
+    for (let step = 1; step <= 400; step += 1) {
+      await requireCatalog(catalog).write([put("k", String(step)), put(`k${step % 7}`, `${step} ${"x".repeat(200)}`)], {
         sync: false,
       });
     }
   });
   const [wal] = await filesOf(layout(path).catalog(1), ".log");
   assert.ok(wal !== undefined && wal.sizeBytes > 65_536);
-  const turnAt = (offset: number) => Math.floor((400 * offset) / wal.sizeBytes);
+  const stepAt = (offset: number) => Math.floor((400 * offset) / wal.sizeBytes);
   const check = async (copy: string, offset: number) =>
     withStores(copy, async ({ catalog }) => {
-      const turn = Number(requireCatalog(catalog).get(key("k"))?.toString() ?? 0);
+      const step = Number(requireCatalog(catalog).get(key("k"))?.toString() ?? 0);
       assert.ok(
-        Math.abs(turn - turnAt(offset)) <= 3,
-        `recovered write ${turn}, but the damage hit write ${turnAt(offset)}`,
+        Math.abs(step - stepAt(offset)) <= 3,
+        `recovered write ${step}, but the damage hit write ${stepAt(offset)}`,
       );
-      for (let before = turn; before > Math.max(0, turn - 7); before -= 1) {
+      for (let before = step; before > Math.max(0, step - 7); before -= 1) {
         const value = requireCatalog(catalog).get(key(`k${before % 7}`));
         assert.equal(value?.toString().split(" ")[0], String(before));
       }

@@ -13,14 +13,14 @@ import { everything, key, put, requireCatalog, rows, textOf } from "./catalog-ro
 
 onEachDisk((newLocation) => {
   test("catalog: puts and deletes survive a restart, and keys are in byte order", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ catalog }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ catalog }) => {
       await requireCatalog(catalog).write([put("kb", "2"), put("ka", ""), put("kab", "1"), put("k\u00ff", "3")], {
         sync: false,
       });
       await requireCatalog(catalog).write([{ key: key("kb"), value: undefined }], { sync: true });
     });
-    await withStores(place, async ({ catalog }) => {
+    await withStores(location, async ({ catalog }) => {
       assert.deepEqual(await textOf(requireCatalog(catalog)), ["ka=", "kab=1", "k\u00ff=3"]);
       assert.equal(requireCatalog(catalog).get(key("kb")), undefined);
       assert.equal(requireCatalog(catalog).get(key("kab"))?.toString(), "1");
@@ -28,8 +28,8 @@ onEachDisk((newLocation) => {
   });
 
   test("catalog: a range honours its bounds and limit, and never returns the store's internal rows", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ catalog }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ catalog }) => {
       await requireCatalog(catalog).write([put("a", "1"), put("b", "2"), put("c", "3")], { sync: false });
       assert.deepEqual(await textOf(requireCatalog(catalog), { from: key("a"), before: key("c"), limit: 9 }), [
         "a=1",
@@ -53,7 +53,7 @@ onEachDisk((newLocation) => {
   });
 
   test("catalog: recent commands and their stored responses are found right after a put, and after a restart", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const model = new TestCatalog();
     const founded = [...model.rows.values()];
     const decided = Array.from({ length: 100 }, () => {
@@ -65,23 +65,23 @@ onEachDisk((newLocation) => {
       assert.equal(catalog.commands?.find(commandId, 16)?.index, index);
       assert.equal(readStoredResponse(catalog, index, { clientId: ann, name: parseFileName("a") })?.type, "refused");
     };
-    await withStores(place, async ({ catalog }) => {
+    await withStores(location, async ({ catalog }) => {
       requireCatalog(catalog).put(founded.filter((row) => isJournalKey(row.key)));
-      for (const each of decided) {
-        requireCatalog(catalog).put(each.writes);
-        check(requireCatalog(catalog), each);
-        if (each.index % 7 === 0) await requireCatalog(catalog).write([], { sync: false });
+      for (const command of decided) {
+        requireCatalog(catalog).put(command.writes);
+        check(requireCatalog(catalog), command);
+        if (command.index % 7 === 0) await requireCatalog(catalog).write([], { sync: false });
       }
     });
-    await withStores(place, async ({ catalog }) => {
-      for (const each of decided) check(requireCatalog(catalog), each);
+    await withStores(location, async ({ catalog }) => {
+      for (const command of decided) check(requireCatalog(catalog), command);
       assert.equal(requireCatalog(catalog).commands?.find(newCommandId(), 16), undefined);
     });
   });
 
   test("catalog: a cached row is updated by later writes", async () => {
-    const place = await newLocation();
-    await withStores(place, async (stores) => {
+    const location = await newLocation();
+    await withStores(location, async (stores) => {
       const catalog = requireCatalog(stores.catalog);
       const read = () => catalog.get(key("k"))?.toString();
       for (const value of ["1", "2", undefined, "3"]) {
@@ -96,8 +96,8 @@ onEachDisk((newLocation) => {
   });
 
   test("catalog: every kind of read sees the latest put immediately, and puts survive a restart", async () => {
-    const place = await newLocation();
-    await withStores(place, async (stores) => {
+    const location = await newLocation();
+    await withStores(location, async (stores) => {
       const catalog = requireCatalog(stores.catalog);
       await catalog.write([put("k1", "old"), put("k2", "old")], { sync: false });
       catalog.put([put("k1", "new"), { key: key("k2"), value: undefined }, { ...put("k3", "new"), isNew: true }]);
@@ -113,14 +113,14 @@ onEachDisk((newLocation) => {
       assert.deepEqual(read(), ["new", undefined, "newer"]);
       catalog.put([put("k5", "last")]);
     });
-    await withStores(place, async ({ catalog }) => {
+    await withStores(location, async ({ catalog }) => {
       assert.deepEqual(await textOf(requireCatalog(catalog)), ["k1=new", "k3=newer", "k4=new", "k5=last"]);
     });
   });
 
   test("catalog: a snapshot is unaffected by later writes", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ catalog }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ catalog }) => {
       await requireCatalog(catalog).write(rows(1, 2500), { sync: false });
       const snapshot = await requireCatalog(catalog).snapshot();
       await requireCatalog(catalog).write(
@@ -177,22 +177,22 @@ onEachDisk((newLocation) => {
   });
 
   test("catalog: a catalog marked as damaged is not reopened, but a newly installed one is", async () => {
-    const place = await newLocation();
-    await withStores(place, ({ markCatalogDamaged }) => markCatalogDamaged());
-    await withStores(place, async ({ catalog, installCatalog }) => {
+    const location = await newLocation();
+    await withStores(location, ({ markCatalogDamaged }) => markCatalogDamaged());
+    await withStores(location, async ({ catalog, installCatalog }) => {
       assert.equal(catalog, undefined);
       const installer = await installCatalog();
       await installer.write([appliedRow(base)]);
       await installer.complete();
     });
-    await withStores(place, async ({ catalog }) => assert.notEqual(catalog, undefined));
+    await withStores(location, async ({ catalog }) => assert.notEqual(catalog, undefined));
   });
 
   test("catalog: reads after the directory is closed fail with no-quorum, not as damage", async () => {
-    const place = await newLocation();
-    const directory = await openDirectory(place);
+    const location = await newLocation();
+    const directory = await openDirectory(location);
     await directory.close();
-    const { catalog, directory: used } = await openStores(place);
+    const { catalog, directory: used } = await openStores(location);
     await used.close();
     await assert.rejects(requireCatalog(catalog).range(everything), { code: "no-quorum" });
     assert.throws(() => requireCatalog(catalog).get(key("k")), { code: "no-quorum" });
@@ -201,17 +201,17 @@ onEachDisk((newLocation) => {
   test("catalog damage: a catalog with a gap in its writes is rejected, even if all its rows are valid", async () => {
     const { path, disk } = await newLocation();
     await withStores({ path, disk }, async ({ catalog }) => {
-      for (let turn = 1; turn <= 20; turn += 1)
-        await requireCatalog(catalog).write([put("k", String(turn))], { sync: false });
+      for (let step = 1; step <= 20; step += 1)
+        await requireCatalog(catalog).write([put("k", String(step))], { sync: false });
     });
     const memory = { writeBufferBytes: 1 << 16, cacheBytes: 1 << 16 };
-    const behind = await disk.openLevelDb(layout(path).catalog(1), memory);
-    const [mark] = await behind.first(
+    const rawLevelDb = await disk.openLevelDb(layout(path).catalog(1), memory);
+    const [marker] = await rawLevelDb.first(
       { from: Buffer.of(0xff, 0, 0, 0, 0, 0, 0, 0, 9), before: Buffer.of(0xff, 0xff) },
       1,
     );
-    await behind.write([{ key: mark?.key ?? assert.fail(), value: undefined }], { sync: true });
-    await behind.close();
+    await rawLevelDb.write([{ key: marker?.key ?? assert.fail(), value: undefined }], { sync: true });
+    await rawLevelDb.close();
     await withStores({ path, disk }, async ({ catalog }) => assert.equal(catalog, undefined));
   });
 });

@@ -26,46 +26,49 @@ function open({ path, disk }: DiskLocation): Promise<DataDirectory> {
 }
 
 /** A data directory as the first release left it. */
-async function leaveFirstFormat(place: DiskLocation): Promise<void> {
-  const directory = await open(place);
+async function leaveFirstFormat(location: DiskLocation): Promise<void> {
+  const directory = await open(location);
   await directory.claim(newIncarnation());
   await directory.bootstrap(founding(nodes(3)), rowsOfFirstFormat([...catalog.rows.values()]), catalog.meta.applied);
   await directory.close();
 }
 
 /**
- * Starts up, migrates, and returns the resulting rows and the reported progress. `begins` is called after the stores
- * are opened, and `ends` before they are closed.
+ * Starts up, migrates, and returns the resulting rows and the reported progress. `onOpened` is called after the stores
+ * are opened, and `onClosing` before they are closed.
  */
 async function start(
-  place: DiskLocation,
-  { begins, ends }: { begins(): void; ends(): void } = { begins: () => undefined, ends: () => undefined },
-): Promise<{ readonly rows: readonly Row[]; readonly told: readonly number[] }> {
-  const directory = await open(place);
+  location: DiskLocation,
+  { onOpened, onClosing }: { onOpened(): void; onClosing(): void } = {
+    onOpened: () => undefined,
+    onClosing: () => undefined,
+  },
+): Promise<{ readonly rows: readonly Row[]; readonly progress: readonly number[] }> {
+  const directory = await open(location);
   try {
     const stores = await directory.open();
     assert.ok(stores.catalog);
-    begins();
-    const told: number[] = [];
-    const present = await migrateCatalogFormat({
+    onOpened();
+    const progress: number[] = [];
+    const migrated = await migrateCatalogFormat({
       catalog: stores.catalog,
       installCatalog: () => stores.installCatalog({ isRewrite: true }),
       logger: silentLogger,
-      onProgress: (percent) => told.push(percent),
+      onProgress: (percent) => progress.push(percent),
     });
-    return { rows: await present.range({ ...allRowsRange, limit: 1000 }), told };
+    return { rows: await migrated.range({ ...allRowsRange, limit: 1000 }), progress };
   } finally {
-    ends();
+    onClosing();
     await directory.close();
   }
 }
 
-/** Starts up on a disk that fails every change from number `moment` on. Returns whether that point was reached. */
-async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
-  const disk = spyDisk(place.disk);
+/** Starts up on a disk that fails every change from number `crashPoint` on. Returns whether that point was reached. */
+async function dieAt(location: DiskLocation, crashPoint: number): Promise<boolean> {
+  const disk = spyDisk(location.disk);
   let [touched, isArmed, hasDied] = [0, false, false];
   disk.before = (call) => {
-    if (!isArmed || !isChange(call) || ++touched < moment) return;
+    if (!isArmed || !isChange(call) || ++touched < crashPoint) return;
     hasDied = true;
     throw new Error("the process died");
   };
@@ -73,7 +76,7 @@ async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
     isArmed = armed;
   };
   try {
-    await start({ ...place, disk }, { begins: arm(true), ends: arm(false) });
+    await start({ ...location, disk }, { onOpened: arm(true), onClosing: arm(false) });
   } catch (error) {
     if (!hasCode(error, "storage-failed") && !hasDied) throw error;
   }
@@ -83,49 +86,49 @@ async function dieAt(place: DiskLocation, moment: number): Promise<boolean> {
 onEachDisk((newLocation) => {
   test("Format: data of the first release is migrated completely, even after a crash at any point of an earlier attempt", async () => {
     const expected = catalog.range(allRowsRange).map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]);
-    for (let moment = 1; ; moment += 1) {
-      const place = await newLocation();
-      await leaveFirstFormat(place);
-      const hasDied = await dieAt(place, moment);
-      const { rows, told } = await start(place);
+    for (let crashPoint = 1; ; crashPoint += 1) {
+      const location = await newLocation();
+      await leaveFirstFormat(location);
+      const hasDied = await dieAt(location, crashPoint);
+      const { rows, progress } = await start(location);
       assert.deepEqual(
         rows.map(({ key, value }) => [Buffer.from(key), Buffer.from(value)]),
         expected,
-        `died at ${moment}`,
+        `died at ${crashPoint}`,
       );
       if (hasDied) continue;
-      assert.ok(moment > 8, `${moment} crash points`);
-      assert.deepEqual(told, [], "a completed migration is not repeated");
+      assert.ok(crashPoint > 8, `${crashPoint} crash points`);
+      assert.deepEqual(progress, [], "a completed migration is not repeated");
       return;
     }
   });
 
   test("Format: stopping the node aborts the migration immediately, and the next start completes it", async () => {
-    const place = await newLocation();
-    await leaveFirstFormat(place);
-    const directory = await open(place);
+    const location = await newLocation();
+    await leaveFirstFormat(location);
+    const directory = await open(location);
     const stores = await directory.open();
     assert.ok(stores.catalog);
     const reason = new Error("this node is stopping");
     const context = { logger: silentLogger, late: { waitReason: undefined }, stop: AbortSignal.abort(reason) };
     await assert.rejects(migrateCatalog(context, stores, stores.catalog), reason);
     await directory.close();
-    assert.equal((await start(place)).rows.length, catalog.rows.size);
+    assert.equal((await start(location)).rows.length, catalog.rows.size);
   });
 
   test("Format: without space for a second catalog, the migration does not start, and the error states the space needed", async () => {
-    const place = await newLocation();
-    await leaveFirstFormat(place);
-    const disk = spyDisk(place.disk);
+    const location = await newLocation();
+    await leaveFirstFormat(location);
+    const disk = spyDisk(location.disk);
     disk.space = async () => ({ freeBytes: 0, totalBytes: 1 << 30 });
     const changes = () => disk.done.filter(isChange).length;
     let before = 0;
-    const begins = () => void (before = changes());
-    const ends = () => assert.equal(changes(), before);
-    await assert.rejects(start({ ...place, disk }, { begins, ends }), {
+    const onOpened = () => void (before = changes());
+    const onClosing = () => assert.equal(changes(), before);
+    await assert.rejects(start({ ...location, disk }, { onOpened, onClosing }), {
       code: "not-enough-space",
       message: /needs up to \d+ MiB/,
     });
-    assert.equal((await start(place)).rows.length, catalog.rows.size);
+    assert.equal((await start(location)).rows.length, catalog.rows.size);
   });
 });

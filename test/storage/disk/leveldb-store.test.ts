@@ -119,19 +119,19 @@ test("LevelDB: reading a page of a snapshot is not slowed down by later writes b
 test("LevelDB: a hole in the manifest is damage, but a partial edit or zeros at its end are not", async () => {
   const path = await temporaryDirectory();
   const level = await createLevelDb(optionsFor(path));
-  for (let turn = 1; turn <= 10; turn += 1) {
-    await level.write([{ key: Buffer.of(turn), value: Buffer.alloc(40_000) }], { sync: true });
+  for (let batch = 1; batch <= 10; batch += 1) {
+    await level.write([{ key: Buffer.of(batch), value: Buffer.alloc(40_000) }], { sync: true });
   }
   await level.close();
   const manifest = join(path, (await readFile(join(path, "CURRENT"), "latin1")).trim());
-  const whole = await readFile(manifest);
-  const { records } = readLevelDbLog(whole);
+  const intact = await readFile(manifest);
+  const { records } = readLevelDbLog(intact);
   assert.ok(records.length >= 3);
-  for (const tail of [Buffer.alloc(5000), whole.subarray(0, 20)]) {
-    await writeFile(manifest, Buffer.concat([whole, tail]));
+  for (const tail of [Buffer.alloc(5000), intact.subarray(0, 20)]) {
+    await writeFile(manifest, Buffer.concat([intact, tail]));
     assert.equal(await findTableDamage(path), undefined);
   }
   // LevelDB would skip what follows, and open an older state.
-  await writeFile(manifest, Buffer.from(whole).fill(0, records.at(-3)?.end, records.at(-2)?.end));
+  await writeFile(manifest, Buffer.from(intact).fill(0, records.at(-3)?.end, records.at(-2)?.end));
   await assert.rejects(openLevelDb(optionsFor(path)), LevelDbDamagedError);
 });

@@ -29,14 +29,14 @@ async function textOf(reader: LevelDbReader): Promise<string> {
 }
 
 onEachDisk((newLocation) => {
-  async function place(): Promise<DiskLocation> {
+  async function newDirectory(): Promise<DiskLocation> {
     const { path, disk } = await newLocation();
     await disk.makeDirectory(path);
     return { path, disk };
   }
 
   test("disk: writes land at their offsets, and reads stop at the end of the file", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const file = join(path, "file");
     const fd = await disk.create(file);
     await disk.write(fd, [Buffer.from("abc"), Buffer.alloc(0), Buffer.from("def")], 2);
@@ -56,7 +56,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: a descriptor allows only the access it was opened with", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const created = await disk.create(join(path, "file"));
     await refused("EBADF", () => disk.read(created, Buffer.alloc(1), 0));
     disk.close(created);
@@ -73,7 +73,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: create is exclusive, rename overwrites, and unlink removes the name", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const [one, other] = [join(path, "one"), join(path, "other")];
     await putFile(disk, one, Buffer.from("1"));
     await refused("EEXIST", () => disk.create(one));
@@ -93,7 +93,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: a hard link keeps the bytes after the original name is removed", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const [one, other] = [join(path, "one"), join(path, "other")];
     await refused("ENOENT", () => disk.link(one, other));
     await putFile(disk, one, Buffer.from("22"));
@@ -105,7 +105,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: creating a directory is idempotent, and removing one is recursive", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const inner = join(path, "a", "b");
     await refused("ENOENT", () => disk.makeDirectory(inner));
     await disk.makeDirectory(join(path, "a"));
@@ -125,7 +125,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: free space is reported", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     assert.ok((await disk.space(path)).freeBytes > 0);
   });
 
@@ -140,7 +140,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: a LevelDB can be created only if absent, and opened only if present and not already open", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const folder = join(path, "level");
     await refused("ENOENT", () => disk.openLevelDb(folder, memory));
     await refused("ENOENT", () => disk.repairLevelDb(folder));
@@ -155,7 +155,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: a LevelDB without CURRENT is missing, and one with an empty CURRENT is damaged", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const folder = join(path, "level");
     await disk.makeDirectory(folder);
     await refused("ENOENT", () => disk.repairLevelDb(folder));
@@ -166,7 +166,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: a LevelDB returns the rows of its batches in byte order, also after reopening", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write([put("b", "1"), put("a", "2"), put("\u00e9", "3")], { sync: false });
     await level.write([put("c", "4"), { key: Buffer.from("b"), value: undefined }, put("a", "5")], { sync: true });
@@ -189,7 +189,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: the caller may reuse its buffers after a LevelDB write", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     const write = put("k", "before");
     await level.write([write], { sync: true });
@@ -200,7 +200,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: snapshots and running iterators are unaffected by concurrent writes", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "old"), { sync: false });
     const snapshot = level.snapshot();
@@ -220,7 +220,7 @@ onEachDisk((newLocation) => {
   });
 
   test("disk: reads fail with LevelDbClosedError if the database is closed before or during them", async () => {
-    const { path, disk } = await place();
+    const { path, disk } = await newDirectory();
     const level = await disk.createLevelDb(join(path, "level"), memory);
     await level.write(numbered(0, 2500, "x"), { sync: false });
     const snapshot = level.snapshot();

@@ -84,15 +84,15 @@ test("hard-state slot: the state round-trips", () => {
 });
 
 test("hard-state slot: a state with a backup id fits, even with the largest values in the other fields", () => {
-  const whole = Number.MAX_SAFE_INTEGER;
+  const maxInteger = Number.MAX_SAFE_INTEGER;
   const full: StoredHardState = {
     ...state,
     nodeId: node("n".repeat(32)),
     votedFor: node("m".repeat(32)),
     clusterId: parseClusterId(newIncarnation()),
-    boots: whole,
-    term: term(whole),
-    promised: { index: logIndex(whole), chain: "f".repeat(32) },
+    boots: maxInteger,
+    term: term(maxInteger),
+    promised: { index: logIndex(maxInteger), chain: "f".repeat(32) },
     lost: "entries",
     logGeneration: 999_999_999,
     catalogGeneration: 999_999_999,

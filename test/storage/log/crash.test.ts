@@ -41,11 +41,11 @@ function advanced(model: Model, step: Step): Model {
       return {
         hardState: step.hardState ?? model.hardState,
         base: model.base,
-        entries: [...model.entries.filter((one) => one.index < first), ...step.append],
+        entries: [...model.entries.filter((logEntry) => logEntry.index < first), ...step.append],
       };
     }
     case "trim":
-      return { ...model, base: step.to, entries: model.entries.filter((one) => one.index > step.to.index) };
+      return { ...model, base: step.to, entries: model.entries.filter((logEntry) => logEntry.index > step.to.index) };
     case "reset":
       return { ...model, base: step.to, entries: [] };
   }
@@ -68,11 +68,11 @@ const scenario: readonly Step[] = [
 
 onEachDisk((newLocation) => {
   test("crash: after a crash at any point, the log has all acknowledged writes, and the in-flight write is atomic", async (t) => {
-    let windows = 0;
+    let crashPoints = 0;
     for (let dieAt = 1; ; dieAt += examples(9, 1)) {
-      const place = await newLocation();
-      const { acknowledged, inFlight, moment } = await runUntil(place, dieAt);
-      await withStores(place, async ({ log }) => {
+      const location = await newLocation();
+      const { acknowledged, inFlight, moment } = await runUntil(location, dieAt);
+      await withStores(location, async ({ log }) => {
         const { lostAcks, lastIndex, hardState } = log.recovered;
         const at = `died at ${moment}, step ${JSON.stringify(inFlight)}`;
         assert.equal(lostAcks, false, at);
@@ -97,12 +97,12 @@ onEachDisk((newLocation) => {
         const next = position(lastIndex + 1, 9);
         await log.persist({ hardState: vote(9), append: [entry(next.index, 9)] });
       });
-      await withStores(place, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
+      await withStores(location, async ({ log }) => assert.equal(log.recovered.lostAcks, false));
       if (moment === "the end") break;
-      windows = dieAt;
+      crashPoints = dieAt;
     }
-    t.diagnostic(`${windows} crash points`);
-    assert.ok(windows > 50, `${windows} crash points`);
+    t.diagnostic(`${crashPoints} crash points`);
+    assert.ok(crashPoints > 50, `${crashPoints} crash points`);
   });
 
   test("crash: a crash at any point of an installation leaves either the old or the new catalog", async () => {
@@ -192,11 +192,11 @@ test("crash: acknowledged entries and the term survive repeated kills", async (t
     });
     after(() => child.kill("SIGKILL"));
     const lines = createInterface({ input: child.stdout });
-    let heard = 0;
+    let acksReceived = 0;
     lines.on("line", (line) => {
       const [index, term] = line.split(" ").map(Number);
       acked = { index: index ?? 0, term: term ?? 0 };
-      if (++heard === 40 + kill * 17) child.kill("SIGKILL");
+      if (++acksReceived === 40 + kill * 17) child.kill("SIGKILL");
     });
     await once(lines, "close");
     assert.equal(child.signalCode ?? (await once(child, "exit"))[1], "SIGKILL");

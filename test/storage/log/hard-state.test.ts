@@ -13,20 +13,20 @@ const isHardState = ({ path }: DiskCall) => basename(path) === "hard-state";
 
 onEachDisk((newLocation) => {
   test("hard state: a vote survives a restart", async () => {
-    const place = await newLocation();
-    await withStores(place, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
-    await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
+    const location = await newLocation();
+    await withStores(location, ({ log }) => log.persist({ hardState: vote(7, "n3"), append: [] }));
+    await withStores(location, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
   });
 
   test("hard state: a second vote in one term, or an older term, is a bug and never written", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ log }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ log }) => {
       await log.persist({ hardState: vote(7, "n3"), append: [] });
       await assert.rejects(log.persist({ hardState: vote(7, "n2"), append: [] }), InvariantError);
       await assert.rejects(log.persist({ hardState: vote(7), append: [] }), InvariantError);
       await assert.rejects(log.persist({ hardState: vote(6, "n2"), append: [] }), InvariantError);
     });
-    await withStores(place, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
+    await withStores(location, async ({ log }) => assert.deepEqual(log.recovered.hardState, vote(7, "n3")));
   });
 
   for (const { slot, last } of [
@@ -150,9 +150,9 @@ onEachDisk((newLocation) => {
   });
 
   test("hard state: a start is counted only once it is reported, and a write only if it records a vote or acknowledgement", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const start = (work: (stores: OpenDirectory) => Promise<void> = async () => undefined) =>
-      withStores(place, async (stores) => {
+      withStores(location, async (stores) => {
         const { starts, hardStateWrites } = stores.directory;
         await work(stores);
         return [starts, hardStateWrites.found];
@@ -186,10 +186,10 @@ onEachDisk((newLocation) => {
   });
 
   test("hard state: writes during a start that peers refused are not counted at the next start", async () => {
-    const place = await newLocation();
-    const written = await withStores(place, async ({ directory }) => directory.hardStateWrites.now);
+    const location = await newLocation();
+    const written = await withStores(location, async ({ directory }) => directory.hardStateWrites.now);
     for (const start of [1, 2, 3])
-      await withStores(place, async ({ directory, log }) => {
+      await withStores(location, async ({ directory, log }) => {
         assert.equal(directory.hardStateWrites.found, written, `start ${start}`);
         await log.persist({ hardState: vote(start, "n3"), append: [] });
         await directory.markStartRefused();

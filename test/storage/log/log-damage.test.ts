@@ -37,7 +37,7 @@ async function filled(flushed: boolean): Promise<string> {
 }
 
 /** Asserts that a damaged log holds an intact prefix without gaps, and sets `lostAcks` unless it is complete. */
-async function assertHonest(log: LogStore): Promise<"whole" | "lost"> {
+async function assertValidPrefix(log: LogStore): Promise<"whole" | "lost"> {
   const { lastIndex, lostAcks, hardState } = log.recovered;
   assert.deepEqual(hardState, vote(2, "n3"));
   assert.deepEqual(
@@ -126,7 +126,7 @@ test("log damage: a lost tail is detected, wherever the file was truncated", asy
     const copy = await copyOf(path);
     const [file] = await filesOf(layout(copy).log(1), ".log");
     await truncateFile(file?.path ?? "", Math.floor(wal.sizeBytes * part));
-    await withStores(copy, async ({ log }) => assert.equal(await assertHonest(log), "lost"));
+    await withStores(copy, async ({ log }) => assert.equal(await assertValidPrefix(log), "lost"));
   }
 });
 
@@ -153,9 +153,9 @@ for (const { kind, flushed, atLeast } of [
         const copy = await copyOf(path);
         await flipBit(file.path.replace(path, copy), offset, offset % 8);
         await withStores(copy, async ({ log }) => {
-          count[await assertHonest(log)] += 1;
+          count[await assertValidPrefix(log)] += 1;
         });
-        await withStores(copy, async ({ log }) => assertHonest(log));
+        await withStores(copy, async ({ log }) => assertValidPrefix(log));
         await rm(copy, { recursive: true });
       }
     }
@@ -203,11 +203,11 @@ test("log damage: entries found past the acknowledged position after a crash cou
 test("log damage: an overwritten entry that LevelDB resurrects is rejected by the hash chain", async () => {
   const path = await temporaryDirectory();
   await withStores(path, ({ log }) => log.persist({ hardState: undefined, append: entries(2, 20, 1) }));
-  const former = await raw(path, (level) => level.get(entryKey(12)));
+  const overwritten = await raw(path, (level) => level.get(entryKey(12)));
   await withStores(path, async ({ log }) => {
     await log.persist({ hardState: undefined, append: [entry(10, 1, "another"), ...entries(11, 20, 1)] });
   });
-  await raw(path, (level) => level.put(entryKey(12), former ?? assert.fail()));
+  await raw(path, (level) => level.put(entryKey(12), overwritten ?? assert.fail()));
   await withStores(path, async ({ log }) => {
     assert.equal(log.recovered.lostAcks, true);
     assert.equal(log.recovered.lastIndex, 11);
@@ -241,7 +241,7 @@ test("log damage: an entry that is corrupted at run time is not returned, and st
     });
     await assert.rejects(log.read(logIndex(2), 10), { code: "storage-failed" });
   });
-  await withStores(path, async ({ log }) => assert.equal(await assertHonest(log), "lost"));
+  await withStores(path, async ({ log }) => assert.equal(await assertValidPrefix(log), "lost"));
 });
 
 async function copyOf(path: string): Promise<string> {

@@ -8,7 +8,7 @@ import { onEachDisk } from "../test-disks.ts";
 
 onEachDisk((newLocation) => {
   test("log: entries of every kind and size round-trip, before and after a restart", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const written = [
       entry(2, 1, ""),
       entry(3, 1, Buffer.alloc(300_000, 7)),
@@ -16,11 +16,11 @@ onEachDisk((newLocation) => {
       { ...entry(5, 1), kind: "configuration" as const },
       ...entries(6, 40, 3),
     ];
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       await log.persist({ hardState: vote(3), append: written });
       assert.deepEqual(await contentOf(log, 2, 40), written.map(lineOf));
     });
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       assert.deepEqual(await contentOf(log, 2, 40), written.map(lineOf));
       assert.equal(log.recovered.lastIndex, 40);
       assert.deepEqual(log.recovered.termRuns, [position(2, 1), position(6, 3)]);
@@ -29,14 +29,14 @@ onEachDisk((newLocation) => {
   });
 
   test("log: a read returns at least one entry, about the requested number of bytes, and nothing outside the log", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ log }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ log }) => {
       const data = Buffer.alloc(1000, 1);
       await log.persist({ hardState: undefined, append: [2, 3, 4, 5, 6].map((index) => entry(index, 1, data)) });
       assert.equal((await log.read(logIndex(3), 1)).length, 1);
       assert.equal((await log.read(logIndex(3), 2500)).length, 2);
       assert.deepEqual(
-        (await log.read(logIndex(3), 1 << 20)).map((one) => one.index),
+        (await log.read(logIndex(3), 1 << 20)).map((logEntry) => logEntry.index),
         [3, 4, 5, 6],
       );
       assert.deepEqual(await log.read(logIndex(1), 1 << 20), []);
@@ -45,14 +45,14 @@ onEachDisk((newLocation) => {
   });
 
   test("log: an append replaces everything from its first index on", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const expected = [...entries(2, 5, 1), ...entries(6, 8, 2)].map(lineOf);
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       await log.persist({ hardState: undefined, append: entries(2, 20, 1) });
       await log.persist({ hardState: vote(2), append: entries(6, 8, 2) });
       assert.deepEqual(await contentOf(log, 2, 20), expected);
     });
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       assert.deepEqual(await contentOf(log, 2, 20), expected);
       assert.equal(log.recovered.lostAcks, false);
       assert.deepEqual(log.recovered.termRuns, [position(2, 1), position(6, 2)]);
@@ -60,8 +60,8 @@ onEachDisk((newLocation) => {
   });
 
   test("log: a gap, an entry before the base, or a term that decreases or exceeds the current term violates an invariant", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ log }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ log }) => {
       await log.persist({ hardState: vote(3), append: entries(2, 5, 3) });
       const refused = (append: ReturnType<typeof entries>) =>
         assert.rejects(log.persist({ hardState: undefined, append }), InvariantError);
@@ -75,8 +75,8 @@ onEachDisk((newLocation) => {
   });
 
   test("log: a trimmed log continues from its new base, across restarts and repeated trims", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ log }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ log }) => {
       await log.persist({ hardState: undefined, append: entries(2, 10_000, 1) });
       await log.persist({ hardState: vote(2), append: entries(10_001, 10_010, 2) });
       await log.trim(position(9_990, 1));
@@ -89,7 +89,7 @@ onEachDisk((newLocation) => {
       await assert.rejects(log.trim(position(10_011, 2)), InvariantError);
       await assert.rejects(log.trim(position(10_005, 1)), InvariantError);
     });
-    await withStores(place, async ({ log, catalog }) => {
+    await withStores(location, async ({ log, catalog }) => {
       assert.deepEqual(log.recovered.base, position(9_990, 1));
       assert.equal(log.recovered.lastIndex, 10_010);
       assert.equal(
@@ -100,7 +100,7 @@ onEachDisk((newLocation) => {
       await log.trim(position(10_010, 2));
       await log.persist({ hardState: undefined, append: entries(10_011, 10_012, 2) });
     });
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       assert.deepEqual(log.recovered.base, position(10_010, 2));
       assert.deepEqual(await contentOf(log, 10_011, 10_012), entries(10_011, 10_012, 2).map(lineOf));
       assert.equal(log.recovered.lostAcks, false);
@@ -131,14 +131,14 @@ onEachDisk((newLocation) => {
   });
 
   test("log: after a crash right after a snapshot installation, the log continues from the snapshot", async () => {
-    const place = await newLocation();
-    await withStores(place, async ({ log, installCatalog }) => {
+    const location = await newLocation();
+    await withStores(location, async ({ log, installCatalog }) => {
       await log.persist({ hardState: undefined, append: entries(2, 20, 1) });
       const installer = await installCatalog();
       await installer.write([appliedRow(position(90, 3))]);
       await installer.complete();
     });
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       assert.deepEqual(log.recovered.base, position(90, 3));
       assert.equal(log.recovered.lastIndex, 90);
       assert.equal(log.recovered.lostAcks, false);
@@ -146,7 +146,7 @@ onEachDisk((newLocation) => {
   });
 
   test("log: the reported size is correct after appends, replacements, trims, resets and restarts", async () => {
-    const place = await newLocation();
+    const location = await newLocation();
     const held = async (log: LogStore, from: number, through: number) => {
       const overheadBytes = 49;
       const read = await log.read(logIndex(from), 1 << 20);
@@ -154,7 +154,7 @@ onEachDisk((newLocation) => {
       const sizeBytes = read.reduce((sum, { data }) => sum + overheadBytes + data.byteLength, 0);
       assert.deepEqual(log.size, { entries: through - from + 1, sizeBytes });
     };
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       assert.deepEqual(log.size, { entries: 0, sizeBytes: 0 });
       await log.persist({ hardState: undefined, append: [...entries(2, 20, 1), entry(21, 1, Buffer.alloc(5000))] });
       await held(log, 2, 21);
@@ -163,7 +163,7 @@ onEachDisk((newLocation) => {
       await log.trim(position(4, 1));
       await held(log, 5, 15);
     });
-    await withStores(place, async ({ log }) => {
+    await withStores(location, async ({ log }) => {
       await held(log, 5, 15);
       await log.persist({ hardState: undefined, append: entries(16, 17, 2) });
       await held(log, 5, 17);
@@ -180,12 +180,12 @@ onEachDisk((newLocation) => {
     let stop = false;
     let pieces = 0;
     const reader = async (seed: number) => {
-      for (let turn = seed; !stop; turn += 1) {
-        const from = 2 + ((turn * 37) % 400);
+      for (let iteration = seed; !stop; iteration += 1) {
+        const from = 2 + ((iteration * 37) % 400);
         const read = await log.read(logIndex(from), 2000);
-        for (const [offset, one] of read.entries()) {
-          assert.equal(one.index, from + offset);
-          assert.equal(Buffer.from(one.data).toString(), `entry ${one.index} of ${one.term}`);
+        for (const [offset, logEntry] of read.entries()) {
+          assert.equal(logEntry.index, from + offset);
+          assert.equal(Buffer.from(logEntry.data).toString(), `entry ${logEntry.index} of ${logEntry.term}`);
         }
         pieces += read.length;
         await new Promise(setImmediate);

@@ -27,8 +27,8 @@ async function filled(): Promise<{ readonly folder: string; readonly tables: rea
 }
 
 /** Advances the clock until the condition holds. */
-async function until(clock: ManualClock, isSo: () => Promise<boolean> | boolean): Promise<void> {
-  while (!(await isSo())) {
+async function until(clock: ManualClock, condition: () => Promise<boolean> | boolean): Promise<void> {
+  while (!(await condition())) {
     clock.advance(1000);
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -50,9 +50,9 @@ test("LevelDB tables: previously verified tables are rechecked in the background
   const first = await openDatabase(folder, memory, clock);
   await until(clock, async () => (await readdir(folder)).includes("CHECKED"));
   await first.close();
-  const [rotten] = tables as [string];
-  await flipByte(systemDisk, rotten, 2000);
-  await utimes(rotten, 1, 1);
+  const [damagedTable] = tables as [string];
+  await flipByte(systemDisk, damagedTable, 2000);
+  await utimes(damagedTable, 1, 1);
 
   const level = await openDatabase(folder, memory, clock);
   assert.equal(isDamaged(level), false, "opening does not wait for the check");
@@ -70,8 +70,8 @@ test("LevelDB tables: CHECKED is absent until a full pass ends, so a start after
   assert.ok(!(await readdir(folder)).includes("CHECKED"));
   await level.close();
   await rm(join(folder, "CHECKED"));
-  const [rotten] = tables as [string];
-  await flipByte(systemDisk, rotten, 2000);
-  await utimes(rotten, 1, 1);
+  const [damagedTable] = tables as [string];
+  await flipByte(systemDisk, damagedTable, 2000);
+  await utimes(damagedTable, 1, 1);
   await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
 });

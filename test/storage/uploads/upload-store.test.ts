@@ -19,7 +19,7 @@ assert.ok(self !== undefined);
 const uploadId = newUploadId(self);
 const contentFrom = 32 * 1024;
 
-const begun: UploadRecord = {
+const initialRecord: UploadRecord = {
   facts: {
     clientId: newClientId(),
     name: parseFileName("a/ö.txt"),
@@ -53,11 +53,11 @@ onEachDisk((newLocation) => {
   test("Uploads on disk: committed bytes and metadata survive reopening, and uncommitted bytes do not", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
-    await files.put(uploadId, begun);
+    await files.put(uploadId, initialRecord);
     const blobIds = [newBlobId()];
     {
       await using file = await files.open(uploadId);
-      assert.deepEqual(file?.record, begun);
+      assert.deepEqual(file?.record, initialRecord);
       await file.write(Buffer.from("kept, "));
       await file.write(Buffer.from("too"));
       await file.commit({ touchedAt: 7, blobIds });
@@ -65,14 +65,14 @@ onEachDisk((newLocation) => {
     }
     const [found] = await (await openFiles(path, disk)).list();
     assert.deepEqual(found?.uploadId, uploadId);
-    assert.deepEqual({ ...found.record, crc: 0 }, { ...begun, keptBytes: 9, touchedAt: 7, blobIds });
+    assert.deepEqual({ ...found.record, crc: 0 }, { ...initialRecord, keptBytes: 9, touchedAt: 7, blobIds });
     assert.equal(String(await readAll(files)), "kept, too");
   });
 
   test("Uploads on disk: rolled-back bytes are overwritten", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
-    await files.put(uploadId, begun);
+    await files.put(uploadId, initialRecord);
     {
       await using file = await files.open(uploadId);
       await file?.write(Buffer.from("ab"));
@@ -88,7 +88,7 @@ onEachDisk((newLocation) => {
   test("Uploads on disk: a flipped bit is detected before the read completes, and a damaged slot falls back to the other one", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
-    await files.put(uploadId, begun);
+    await files.put(uploadId, initialRecord);
     {
       await using file = await files.open(uploadId);
       await file?.write(Buffer.alloc(3_000_000, "x"));
@@ -98,7 +98,7 @@ onEachDisk((newLocation) => {
     await flipByte(disk, upload, contentFrom + 1_500_000);
     await assert.rejects(readAll(files), { code: "blob-damaged" });
     await flipByte(disk, upload, contentFrom / 2 + 100); // the slot that was written last
-    assert.deepEqual((await files.list())[0]?.record, begun);
+    assert.deepEqual((await files.list())[0]?.record, initialRecord);
     await flipByte(disk, upload, 100);
     assert.deepEqual(await files.list(), []);
     assert.equal(await files.open(uploadId), undefined, "an unusable upload is removed");
@@ -107,11 +107,11 @@ onEachDisk((newLocation) => {
   test("Uploads on disk: a finished upload stores its result instead of its bytes, and orphaned files are removed", async () => {
     const { path, disk } = await newLocation();
     const files = await openFiles(path, disk);
-    await files.put(uploadId, begun);
+    await files.put(uploadId, initialRecord);
     const end = { type: "refused", code: "digest-mismatch", detail: "other bytes" } as const;
-    await files.put(uploadId, { ...begun, end });
+    await files.put(uploadId, { ...initialRecord, end });
     await putFile(disk, `${layoutOf(path).uploads}/${uploadId}.new`, Buffer.from("half"));
-    assert.deepEqual(await (await openFiles(path, disk)).list(), [{ uploadId, record: { ...begun, end } }]);
+    assert.deepEqual(await (await openFiles(path, disk)).list(), [{ uploadId, record: { ...initialRecord, end } }]);
     assert.deepEqual(await disk.names(layoutOf(path).uploads), [uploadId]);
     assert.ok(((await disk.sizeAt("the space of the content is released")) ?? 0) < 4096, "it keeps no room");
     await files.remove(uploadId);
@@ -124,25 +124,25 @@ test("Uploads on disk: an upload that does not fit on the disk is rejected and l
   const disk = machine.boot();
   const files = await openFiles("/data", disk);
   machine.fill(1000);
-  await assert.rejects(files.put(uploadId, begun), { code: "not-enough-space" });
+  await assert.rejects(files.put(uploadId, initialRecord), { code: "not-enough-space" });
   assert.deepEqual(await disk.names("/data/uploads"), []);
   machine.fill(1 << 20);
-  await files.put(uploadId, begun);
+  await files.put(uploadId, initialRecord);
 });
 
 test("Uploads on disk: running out of file descriptors fails only that call, and changes nothing", async () => {
   const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
-  await files.put(uploadId, begun);
+  await files.put(uploadId, initialRecord);
   disk.before = ({ operation }) => {
     if (operation === "open") throw systemError("EMFILE");
   };
-  await assert.rejects(files.put(uploadId, { ...begun, touchedAt: 9 }), { code: "internal-error" });
+  await assert.rejects(files.put(uploadId, { ...initialRecord, touchedAt: 9 }), { code: "internal-error" });
   await assert.rejects(files.remove(uploadId), { code: "internal-error" });
   disk.before = () => undefined;
-  assert.deepEqual(await files.list(), [{ uploadId, record: begun }]);
-  await files.put(uploadId, { ...begun, touchedAt: 9 });
+  assert.deepEqual(await files.list(), [{ uploadId, record: initialRecord }]);
+  await files.put(uploadId, { ...initialRecord, touchedAt: 9 });
   await files.remove(uploadId);
 });
 
@@ -150,7 +150,7 @@ test("Uploads on disk: a failed sync stops all writes, even a background sync, a
   const { path, disk: inner } = simulatedLocation();
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
-  await files.put(uploadId, begun);
+  await files.put(uploadId, initialRecord);
   {
     await using file = await files.open(uploadId);
     await file?.write(Buffer.alloc(30_000));
@@ -168,7 +168,7 @@ test("Uploads on disk: a failed sync stops all writes, even a background sync, a
   await file?.checkpointIfDue();
   await file?.[Symbol.asyncDispose]();
   disk.before = () => undefined;
-  await assert.rejects(files.put(uploadId, begun), { code: "storage-failed" });
+  await assert.rejects(files.put(uploadId, initialRecord), { code: "storage-failed" });
 });
 
 test("Uploads on disk: a temporarily unreadable upload is kept, and the others are still loaded at startup", async () => {
@@ -176,14 +176,14 @@ test("Uploads on disk: a temporarily unreadable upload is kept, and the others a
   const disk = spyDisk(inner);
   const files = await openFiles(path, disk);
   const other = newUploadId(self);
-  await files.put(uploadId, begun);
-  await files.put(other, begun);
+  await files.put(uploadId, initialRecord);
+  await files.put(other, initialRecord);
   disk.before = ({ operation, path: read }) => {
     if (operation === "read" && read.endsWith(uploadId)) throw systemError("EIO");
   };
   const found = await (await openFiles(path, disk)).list();
   assert.deepEqual(
-    found.map((each) => each.uploadId),
+    found.map((upload) => upload.uploadId),
     [other],
   );
   disk.before = () => undefined;
@@ -197,8 +197,8 @@ test("Uploads on disk: after a power cut at any point, all committed bytes are p
     const random = seeded(seed);
     const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random });
     const files = await openFiles("/data", machine.boot());
-    await files.put(uploadId, begun);
-    let told = 0;
+    await files.put(uploadId, initialRecord);
+    let committedBytes = 0;
     const write = async () => {
       await using file = await files.open(uploadId);
       for (let at = 0; file !== undefined && at < content.length; ) {
@@ -208,17 +208,17 @@ test("Uploads on disk: after a power cut at any point, all committed bytes are p
         if (random() < 0.2) await file.checkpointIfDue();
         if (random() >= 0.1) continue;
         await file.commit({ touchedAt: at });
-        told = at;
+        committedBytes = at;
       }
     };
     void write();
-    for (let turns = Math.floor(random() * 400); turns > 0; turns -= 1) await new Promise(setImmediate);
+    for (let ticks = Math.floor(random() * 400); ticks > 0; ticks -= 1) await new Promise(setImmediate);
     machine.crash(seed % 2 === 0 ? "power-cut" : "kill");
     const after = await openFiles("/data", machine.boot());
     const found = await readAll(after);
-    assert.ok(found.length >= told, `seed ${seed}: committed ${told}, found ${found.length}`);
+    assert.ok(found.length >= committedBytes, `seed ${seed}: committed ${committedBytes}, found ${found.length}`);
     assert.ok(found.equals(content.subarray(0, found.length)), `seed ${seed}: wrong bytes`);
-    if (told > 0 && told < content.length) cutInTheMiddle += 1;
+    if (committedBytes > 0 && committedBytes < content.length) cutInTheMiddle += 1;
     // Progress that was reported once must also survive the next power cut.
     machine.crash("power-cut");
     assert.equal((await readAll(await openFiles("/data", machine.boot()))).length, found.length, `seed ${seed}`);

@@ -38,15 +38,15 @@ describe("/console", async () => {
   });
 
   test("is loaded again after a failed load", async () => {
-    const place = join(folder, "busy");
-    writeFileSync(place, "no folder");
-    const page = createConsoleLoader(place);
+    const directory = join(folder, "busy");
+    writeFileSync(directory, "no folder");
+    const page = createConsoleLoader(directory);
     await assert.rejects(page());
-    rmSync(place);
-    mkdirSync(place);
-    writeFileSync(join(place, "index.html"), "there");
+    rmSync(directory);
+    mkdirSync(directory);
+    writeFileSync(join(directory, "index.html"), "there");
     assert.equal((await page())?.size, 1);
-    rmSync(place, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   test("has a content security policy that allows only its own built scripts and forbids framing", async () => {
@@ -83,12 +83,15 @@ describe("/console", async () => {
     };
     assert.equal(await allowed(`depot.test:${port}`), "'self' http://depot.test:5 https://[::2]:6");
     assert.equal(await allowed("files.example"), "'self'");
-    const ask = (origin: string) =>
+    const preflight = (origin: string) =>
       http
         .options("/v1/files/a")
         .set({ Host: `depot.test:${port}`, Origin: origin, "Access-Control-Request-Method": "PUT" });
-    assert.equal((await ask("http://depot.test:5")).headers["access-control-allow-origin"], "http://depot.test:5");
-    assert.equal((await ask("http://depot.test:7")).headers["access-control-allow-origin"], undefined);
+    assert.equal(
+      (await preflight("http://depot.test:5")).headers["access-control-allow-origin"],
+      "http://depot.test:5",
+    );
+    assert.equal((await preflight("http://depot.test:7")).headers["access-control-allow-origin"], undefined);
     api.endpoints = [];
   });
 

@@ -18,11 +18,11 @@ describe("documentation pages", async () => {
         assert.ok(entry.includes(`>${method.toUpperCase()}</span>${path}<`), `${method} ${path}`);
         const parameters: readonly { name: string }[] = operation["parameters"] ?? [];
         for (const { name } of parameters) assert.ok(entry.includes(`<code>${name}</code>`), `${path}: ${name}`);
-        const answers = Object.entries<{ description: string }>(operation["responses"] ?? {});
-        for (const [status, { description }] of answers) {
+        const responses = Object.entries<{ description: string }>(operation["responses"] ?? {});
+        for (const [status, { description }] of responses) {
           const codes = Array.from(description.matchAll(/^`([a-z-]+)`: /gm), ([, code]) => `${status} ${code}`);
-          for (const told of codes.length > 0 ? codes : [`<dt>${status}</dt>`])
-            assert.ok(entry.includes(told), `${method} ${path}: ${told}`);
+          for (const expected of codes.length > 0 ? codes : [`<dt>${status}</dt>`])
+            assert.ok(entry.includes(expected), `${method} ${path}: ${expected}`);
         }
       }
     }

@@ -10,10 +10,10 @@ const { cluster, s3 } = await startS3Server();
 const api = await HttpClient.open(cluster, 0);
 await s3.request("PUT", "/photos");
 
-const lastsMs = 500;
+const keyLifetimeMs = 500;
 
-async function briefKey(): Promise<{ readonly clientId: string; readonly secret: string }> {
-  const body = JSON.stringify({ can: "write", endsAt: new Date(cluster.clock.wallMs() + lastsMs).toISOString() });
+async function shortLivedKey(): Promise<{ readonly clientId: string; readonly secret: string }> {
+  const body = JSON.stringify({ can: "write", endsAt: new Date(cluster.clock.wallMs() + keyLifetimeMs).toISOString() });
   const { text } = await api.request("POST", "/v1/keys", { headers: { "content-type": "application/json" }, body });
   const { keyId, secret } = JSON.parse(text) as { keyId: string; secret: string };
   return { clientId: keyId, secret };
@@ -27,22 +27,22 @@ async function postSlowly(path: string, headers: Readonly<Record<string, string>
   sent.write(body.slice(0, -20));
   // Once a later request has completed, the node has admitted this one.
   await s3.request("PUT", "/photos/later", { body: "later" });
-  cluster.clock.advance(lastsMs);
+  cluster.clock.advance(keyLifetimeMs);
   sent.end(body.slice(-20));
-  const [answer] = (await once(sent, "response")) as [IncomingMessage];
-  return answer.resume().statusCode ?? 0;
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  return response.resume().statusCode ?? 0;
 }
 
 test("S3: DeleteObjects deletes nothing if the access key expires while the body is being sent", async () => {
   await s3.request("PUT", "/photos/kept", { body: "kept" });
   const body = "<Delete><Object><Key>kept</Key></Object></Delete>";
-  const headers = s3.sign("POST", "/photos?delete", { as: await briefKey(), body });
+  const headers = s3.sign("POST", "/photos?delete", { as: await shortLivedKey(), body });
   assert.equal(await postSlowly("/photos?delete", headers, body), 403);
   assert.equal((await s3.request("HEAD", "/photos/kept")).status, 200);
 });
 
 test("S3: a form upload stores nothing if the access key expires while the body is being sent", async () => {
-  const { clientId, secret } = await briefKey();
+  const { clientId, secret } = await shortLivedKey();
   const now = new Date(cluster.clock.wallMs());
   const scope = { date: now.toISOString().slice(0, 10).replaceAll("-", ""), region: "us-east-1" };
   const given = { key: "late", "x-amz-credential": `${clientId}/${scope.date}/${scope.region}/s3/aws4_request` };

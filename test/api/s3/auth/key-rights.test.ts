@@ -20,11 +20,11 @@ const { cluster, s3 } = await startS3Server(2);
 const api = await HttpClient.open(cluster, 0);
 for (const bucket of ["/photos", "/private"]) assert.equal((await s3.request("PUT", bucket)).status, 200);
 
-async function makeKey(terms: NewKey, as?: Key): Promise<Key> {
+async function makeKey(settings: NewKey, as?: Key): Promise<Key> {
   const headers = { "content-type": "application/json" };
   const { status, bytes } = await api.request("POST", "/v1/keys", {
     headers,
-    body: JSON.stringify(terms),
+    body: JSON.stringify(settings),
     ...(as && { as }),
   });
   assert.equal(status, 201, bytes.toString());
@@ -72,14 +72,14 @@ let number = 0;
 const anyText = () => `text ${(number += 1)}`;
 
 /** Returns the status of the only file in a batch request. */
-function statusOfOne({ status, text }: { readonly status: number; readonly text: string }): number {
+function statusInBatch({ status, text }: { readonly status: number; readonly text: string }): number {
   const refused = /"outcome":"refused".*?"status":(\d+)/.exec(text);
   return refused === null ? status : Number(refused[1]);
 }
 
-async function changeAsOneOfMany(as: Key, name: string, change: object): Promise<number> {
+async function changeInBatch(as: Key, name: string, change: object): Promise<number> {
   const body = JSON.stringify({ changes: [{ name, ...change }] });
-  return statusOfOne(await api.request("POST", "/v1/changes", { as, headers: json, body }));
+  return statusInBatch(await api.request("POST", "/v1/changes", { as, headers: json, body }));
 }
 
 const depositing: Readonly<Record<string, Operation>> = {
@@ -93,22 +93,22 @@ const depositing: Readonly<Record<string, Operation>> = {
     const headers: Record<string, string> = known === undefined ? {} : { "if-match": `"${known.blob.sha256}"` };
     return (await api.request("PUT", `/v1/files/${name}`, { as, body: anyText(), headers })).status;
   },
-  "tar archive": async (as, asked) => {
-    const [name, bytes] = [asked.replace(/\/$/, ""), anyText()]; // a trailing slash would make the entry a folder
+  "tar archive": async (as, requestedName) => {
+    const [name, bytes] = [requestedName.replace(/\/$/, ""), anyText()]; // a trailing slash would make the entry a folder
     const head = tarHead({ name, sizeBytes: bytes.length, modifiedMs: 0, mode: 0o644, records: new Map() });
     const parts = [head, Buffer.from(bytes), tarEnd.subarray(0, paddingOf(bytes.length)), tarEnd];
     const headers = { "content-type": "application/x-tar" };
-    return statusOfOne(
+    return statusInBatch(
       await api.request("POST", "/v1/archive", { as, headers, body: Buffer.concat(parts).toString() }),
     );
   },
   tus: async (as, name) => {
     const metadata = { "upload-length": "4", "upload-metadata": `name ${base64(name)}` };
-    const begun = await api.request("POST", "/v1/uploads", { as, headers: { ...tus, ...metadata } });
-    if (begun.status !== 201) return begun.status;
+    const created = await api.request("POST", "/v1/uploads", { as, headers: { ...tus, ...metadata } });
+    if (created.status !== 201) return created.status;
     const part = { ...tus, "upload-offset": "0", "content-type": "application/offset+octet-stream" };
     const body = anyText().slice(-4);
-    return (await api.request("PATCH", String(begun.headers["location"]), { as, headers: part, body })).status;
+    return (await api.request("PATCH", String(created.headers["location"]), { as, headers: part, body })).status;
   },
   PutObject: async (as, name) => (await s3.request("PUT", slashed(name), { as, body: anyText() })).status,
   CopyObject: async (as, name) => {
@@ -117,9 +117,9 @@ const depositing: Readonly<Record<string, Operation>> = {
     return status === 200 && text.includes("<Error>") ? 403 : status;
   },
   "multipart upload": async (as, name) => {
-    const begun = await s3.request("POST", `/${name}?uploads`, { as });
-    if (begun.status !== 200) return begun.status;
-    const id = uploadIdOf(begun);
+    const created = await s3.request("POST", `/${name}?uploads`, { as });
+    if (created.status !== 200) return created.status;
+    const id = uploadIdOf(created);
     const part = await s3.request("PUT", `/${name}?partNumber=1&uploadId=${id}`, { as, body: anyText() });
     const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
@@ -146,9 +146,9 @@ const tags = "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet><
 const changing: Readonly<Record<string, Operation>> = {
   "lower count": async (as, name) =>
     (await api.request("PATCH", `/v1/records/${name}`, { as, headers: json, body: '{"replicas":1}' })).status,
-  "lower count, among many changes": (as, name) => changeAsOneOfMany(as, name, { edit: { replicas: 1 } }),
-  "new name, among many changes": (as, name) => changeAsOneOfMany(as, name, { edit: { name: `${name}-${anyText()}` } }),
-  "removal among many changes": (as, name) => changeAsOneOfMany(as, name, { remove: true }),
+  "lower count, among many changes": (as, name) => changeInBatch(as, name, { edit: { replicas: 1 } }),
+  "new name, among many changes": (as, name) => changeInBatch(as, name, { edit: { name: `${name}-${anyText()}` } }),
+  "removal among many changes": (as, name) => changeInBatch(as, name, { remove: true }),
   "dry run of a count": async (as, name) =>
     (await api.request("PATCH", `/v1/records/${name}?dryRun=true`, { as, headers: json, body: '{"replicas":1}' }))
       .status,
@@ -179,7 +179,7 @@ const changing: Readonly<Record<string, Operation>> = {
   },
 };
 
-const isDone = (status: number) => status >= 200 && status < 300;
+const isSuccess = (status: number) => status >= 200 && status < 300;
 
 /** The parts of a record that a read does not change. */
 const stateOf = async (name: string) => {
@@ -198,7 +198,7 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
   for (const can of ["read", "add", "write"] as const)
     for (const folder of ["photos/", ""]) {
       const of = `${can} ${folder || "all"}`;
-      const isOpen = (name: string) => name.startsWith(folder);
+      const isInFolder = (name: string) => name.startsWith(folder);
 
       test(`${of}: reading`, async () => {
         await depositAll();
@@ -208,10 +208,10 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
           const [foreign, missing] = [await run(as, names.foreign), await run(as, names.missing)];
           assert.equal(
             foreign,
-            isOpen(names.foreign) ? 200 : missing,
+            isInFolder(names.foreign) ? 200 : missing,
             `${what}: a file outside the folder looks like a missing one`,
           );
-          assert.ok(!isDone(missing), what);
+          assert.ok(!isSuccess(missing), what);
         }
       });
 
@@ -222,15 +222,19 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
           const before = await stateOf(names.there);
           const foreignBefore = await stateOf(names.foreign);
           const created = await run(as, `photos/new ${what} ${of}`.replaceAll(" ", "-"));
-          assert.equal(isDone(created), can !== "read", `${what} of a new name: ${created}`);
+          assert.equal(isSuccess(created), can !== "read", `${what} of a new name: ${created}`);
           const replaced = await run(as, names.there);
-          assert.equal(isDone(replaced), can === "write", `${what} of an existing name: ${replaced}`);
+          assert.equal(isSuccess(replaced), can === "write", `${what} of an existing name: ${replaced}`);
           if (can !== "write") assert.deepEqual(await stateOf(names.there), before, what);
           const foreign = await run(as, names.foreign);
-          assert.equal(isDone(foreign), can === "write" && isOpen(names.foreign), `${what} elsewhere: ${foreign}`);
-          if (isDone(foreign)) continue;
+          assert.equal(
+            isSuccess(foreign),
+            can === "write" && isInFolder(names.foreign),
+            `${what} elsewhere: ${foreign}`,
+          );
+          if (isSuccess(foreign)) continue;
           assert.deepEqual(await stateOf(names.foreign), foreignBefore, what);
-          if (!isOpen(names.foreign))
+          if (!isInFolder(names.foreign))
             assert.equal(await run(as, names.missing), foreign, `${what}: does not reveal whether the file exists`);
         }
       });
@@ -242,12 +246,12 @@ describe("Keys: every operation of both APIs enforces the key's rights", () => {
           const before = await stateOf(names.there);
           const foreignBefore = await stateOf(names.foreign);
           const changed = await run(as, names.there);
-          assert.equal(isDone(changed), can === "write", `${what}: ${changed}`);
+          assert.equal(isSuccess(changed), can === "write", `${what}: ${changed}`);
           if (can !== "write") assert.deepEqual(await stateOf(names.there), before, what);
-          if (can === "write" && isOpen(names.foreign)) continue;
+          if (can === "write" && isInFolder(names.foreign)) continue;
           const [foreign, missing] = [await run(as, names.foreign), await run(as, names.missing)];
           assert.deepEqual(await stateOf(names.foreign), foreignBefore, what);
-          if (!isOpen(names.foreign))
+          if (!isInFolder(names.foreign))
             assert.equal(foreign, missing, `${what}: a file outside the folder looks like a missing one`);
         }
       });
@@ -278,8 +282,8 @@ test("Keys: listings and usage show only the key's folder, also with a cursor or
   const usage = JSON.parse((await api.request("GET", "/v1/usage?delimiter=/", { as })).bytes.toString());
   assert.deepEqual([usage.files, usage.folders.map(({ prefix }: { prefix: string }) => prefix)], [1, ["photos/"]]);
   const grant = await cluster.node(0).service.authenticate(as);
-  const left = cluster.node(0).service.account(grant, { isAborted: () => true });
-  await assert.rejects(left, { code: "upload-aborted" }, "counting stops when the request is aborted");
+  const aborted = cluster.node(0).service.account(grant, { isAborted: () => true });
+  await assert.rejects(aborted, { code: "upload-aborted" }, "counting stops when the request is aborted");
   const buckets = (await s3.request("GET", "/", { as })).text;
   assert.deepEqual(buckets.match(/<Name>.*?<\/Name>/g), ["<Name>photos</Name>"]);
   assert.equal((await s3.request("GET", "/private", { as })).status, 404);
@@ -299,8 +303,8 @@ test("Keys: only the client and the key that started an unfinished upload can ac
     await makeKey({ can: "write", folder: "photos/" }),
     await makeKey({ can: "write", folder: "photos/" }),
   ];
-  const begun = await s3.request("POST", "/photos/parts?uploads", { as: one });
-  const id = uploadIdOf(begun);
+  const created = await s3.request("POST", "/photos/parts?uploads", { as: one });
+  const id = uploadIdOf(created);
   const uploads = async (as?: Key) =>
     (await s3.request("GET", "/photos?uploads", as && { as })).text.includes(String(id));
   assert.deepEqual([await uploads(one), await uploads(other), await uploads()], [true, false, true]);
@@ -319,10 +323,14 @@ test("Keys: only the client and the key that started an unfinished upload can ac
 test("Keys: a key cannot start a multipart upload that it could not complete", async () => {
   await depositAll();
   const as = await makeKey({ can: "add", folder: "photos/2026/" });
-  const begin = async (name: string) => (await s3.request("POST", `/${name}?uploads`, { as })).status;
+  const startUpload = async (name: string) => (await s3.request("POST", `/${name}?uploads`, { as })).status;
   await cluster.deposit(0, "photos/2026/there", Buffer.from("there"));
   assert.deepEqual(
-    [await begin("photos/elsewhere"), await begin("photos/2026/there"), await begin("photos/2026/new")],
+    [
+      await startUpload("photos/elsewhere"),
+      await startUpload("photos/2026/there"),
+      await startUpload("photos/2026/new"),
+    ],
     [403, 412, 200],
   );
 });
@@ -332,8 +340,8 @@ test("Keys: CopyObject and UploadPartCopy need a source that the key can read", 
   const as = await makeKey({ can: "write", folder: "photos/" });
   const copy = async (source: string, to = "/photos/copied") =>
     (await s3.request("PUT", to, { as, headers: { "x-amz-copy-source": source } })).text;
-  const begun = await s3.request("POST", "/photos/copied?uploads", { as });
-  const part = `/photos/copied?partNumber=1&uploadId=${uploadIdOf(begun)}`;
+  const created = await s3.request("POST", "/photos/copied?uploads", { as });
+  const part = `/photos/copied?partNumber=1&uploadId=${uploadIdOf(created)}`;
   for (const to of [undefined, part]) {
     assert.match(await copy(names.there, to), /<ETag>/);
     for (const source of [names.foreign, `all-files/${names.foreign}`]) assert.match(await copy(source, to), /NoSuch/);
@@ -358,17 +366,17 @@ test("Keys: unfinished uploads of all keys share the client's quota, and removin
   t.after(() => service.editClient(cluster.client, { quotaBytes: 0 }));
   const { bytes } = await service.account(cluster.grant);
   await service.editClient(cluster.client, { quotaBytes: bytes + 1000 });
-  const begin = (as: Key, name: string) => {
+  const startUpload = (as: Key, name: string) => {
     const headers = { ...tus, "upload-length": "900", "upload-metadata": `name ${base64(name)}` };
     return api.request("POST", "/v1/uploads", { as, headers });
   };
   const [one, other] = [await makeKey({ can: "add" }), await makeKey({ can: "add" })];
-  const upload = String((await begin(one, "first")).headers["location"]);
+  const upload = String((await startUpload(one, "first")).headers["location"]);
   const part = { ...tus, "upload-offset": "0", "content-type": "application/offset+octet-stream" };
   assert.equal((await api.request("PATCH", upload, { as: one, headers: part, body: "a".repeat(800) })).status, 204);
-  assert.equal((await begin(other, "second")).status, 507);
+  assert.equal((await startUpload(other, "second")).status, 507);
   assert.equal((await api.request("DELETE", `/v1/keys/${one.clientId}`)).status, 204);
-  assert.equal((await begin(other, "second")).status, 201);
+  assert.equal((await startUpload(other, "second")).status, 201);
 });
 
 test("Keys: a key that can see only part of a bucket cannot delete the bucket", async () => {
@@ -414,13 +422,13 @@ test("Keys: a bucket's CORS rules also apply to a key that is limited to a folde
 
 test("Keys: file events cover only the key's folder", async () => {
   const { service } = cluster.node(0);
-  const told: string[] = [];
+  const reported: string[] = [];
   const grant = await service.authenticate(await makeKey({ can: "read", folder: "photos/" }));
-  const end = service.fileEvents(grant, ({ name }) => told.push(name));
+  const unsubscribe = service.fileEvents(grant, ({ name }) => reported.push(name));
   await depositAll();
   for (const name of [names.foreign, names.there]) await cluster.setReplicas(name, 1);
-  end();
-  assert.deepEqual([...new Set(told)], [names.there]);
+  unsubscribe();
+  assert.deepEqual([...new Set(reported)], [names.there]);
 });
 
 test("Keys: a stored response is returned only to the key that made the request", async () => {
@@ -458,12 +466,12 @@ test("Keys: an error mentions that the key is add-only only if an existing file 
   await depositAll();
   const as = await makeKey({ can: "add" });
   const headers = { ...tus, "upload-length": "4", "upload-metadata": `name ${base64(names.there)}` };
-  const told = [
+  const reported = [
     (await api.request("PUT", `/v1/files/${names.there}`, { as, body: "a" })).bytes.toString(),
     (await api.request("POST", "/v1/uploads", { as, headers })).bytes.toString(),
     (await s3.request("PUT", slashed(names.there), { as, body: "a" })).text,
   ];
-  for (const text of told) assert.match(text, /this key only adds new files/);
+  for (const text of reported) assert.match(text, /this key only adds new files/);
   const count = async (replicas: string) => {
     const fields = { "idempotency-key": "counted", "deposito-replicas": replicas };
     return (await api.request("PUT", "/v1/files/photos/counted", { as, headers: fields, body: "a" })).bytes.toString();
@@ -473,47 +481,50 @@ test("Keys: an error mentions that the key is add-only only if an existing file 
 });
 
 test("Keys: only an unrestricted key manages keys, a limited key lists only itself, and no key replaces the client's secret", async () => {
-  const ask = async (method: string, path: string, as: Key, body = "") =>
+  const statusOf = async (method: string, path: string, as: Key, body = "") =>
     (await api.request(method, path, { as, body, headers: body === "" ? {} : json })).status;
   const endsAt = new Date(cluster.clock.wallMs() + 60_000).toISOString();
-  for (const terms of [{ can: "add" }, { can: "write", folder: "photos/" }, { can: "write", endsAt }] as const) {
-    const as = await makeKey(terms);
+  for (const settings of [{ can: "add" }, { can: "write", folder: "photos/" }, { can: "write", endsAt }] as const) {
+    const as = await makeKey(settings);
     const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as })).bytes.toString());
     const [{ keyId, can, folder }, ...others] = keys;
-    assert.deepEqual([keyId, can, folder, others], [as.clientId, terms.can, "folder" in terms ? terms.folder : "", []]);
-    assert.equal(await ask("POST", "/v1/keys", as, '{"can":"write"}'), 403);
-    assert.equal(await ask("DELETE", `/v1/keys/${as.clientId}`, as), 403);
-    assert.equal(await ask("POST", "/v1/clients/me/secret", as), 403);
+    assert.deepEqual(
+      [keyId, can, folder, others],
+      [as.clientId, settings.can, "folder" in settings ? settings.folder : "", []],
+    );
+    assert.equal(await statusOf("POST", "/v1/keys", as, '{"can":"write"}'), 403);
+    assert.equal(await statusOf("DELETE", `/v1/keys/${as.clientId}`, as), 403);
+    assert.equal(await statusOf("POST", "/v1/clients/me/secret", as), 403);
   }
-  const whole = await makeKey({ can: "write" });
-  const made = await makeKey({ can: "read", label: "phone" }, whole);
-  assert.equal(await ask("POST", "/v1/clients/me/secret", whole), 403);
-  const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as: whole })).bytes.toString());
+  const unrestricted = await makeKey({ can: "write" });
+  const made = await makeKey({ can: "read", label: "phone" }, unrestricted);
+  assert.equal(await statusOf("POST", "/v1/clients/me/secret", unrestricted), 403);
+  const { keys } = JSON.parse((await api.request("GET", "/v1/keys", { as: unrestricted })).bytes.toString());
   assert.equal(keys.find(({ keyId }: { keyId: string }) => keyId === made.clientId)?.label, "phone");
   const remove = async (key: string) => {
     const headers = { "idempotency-key": key };
-    return (await api.request("DELETE", `/v1/keys/${made.clientId}`, { as: whole, headers })).status;
+    return (await api.request("DELETE", `/v1/keys/${made.clientId}`, { as: unrestricted, headers })).status;
   };
   assert.deepEqual([await remove("first"), await remove("first"), await remove("second")], [204, 204, 404]);
 });
 
 test("Keys: every node refuses a removed or expired key, and its in-flight requests are aborted", async () => {
   const endsAt = new Date(cluster.clock.wallMs() + 5000).toISOString();
-  const [removed, ended] = [await makeKey({ can: "write" }), await makeKey({ can: "write", endsAt })];
-  const links = [removed, ended].map((key) => {
+  const [removed, expired] = [await makeKey({ can: "write" }), await makeKey({ can: "write", endsAt })];
+  const links = [removed, expired].map((key) => {
     const file = { s3: `http://127.0.0.1:${s3.port}`, ...key, name: names.there, seconds: 600 };
     return shareLink({ ...file, now: new Date(cluster.clock.wallMs()) });
   });
   await depositAll();
   for (const link of links) assert.equal((await fetch(link)).status, 200);
-  const grants = await Promise.all([removed, ended].map((key) => cluster.node(1).service.authenticate(key)));
+  const grants = await Promise.all([removed, expired].map((key) => cluster.node(1).service.authenticate(key)));
   const streams = await Promise.all(
-    [removed, ended].map((as) => api.openResponse("GET", "/v1/cluster/events", { as })),
+    [removed, expired].map((as) => api.openResponse("GET", "/v1/cluster/events", { as })),
   );
   assert.equal((await api.request("DELETE", `/v1/keys/${removed.clientId}`)).status, 204);
   cluster.clock.advance(5000);
   for (const stream of streams) for await (const _ of stream); // until the node closes the stream
-  for (const [at, as] of [removed, ended].entries()) {
+  for (const [at, as] of [removed, expired].entries()) {
     assert.equal((await fetch(String(links[at]))).status, 403);
     assert.equal((await api.request("GET", `/v1/files/${names.there}`, { as })).status, 401);
     for (const { service } of cluster.nodes) {

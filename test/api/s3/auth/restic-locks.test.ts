@@ -26,8 +26,8 @@ async function store(folder: string, body: string, headers: S3RequestOptions["he
   assert.equal((await s3.request("PUT", `/${name}`, { body, headers })).status, 200);
   return name;
 }
-const statusOf = async (method: string, name: string, asked: S3RequestOptions = {}) =>
-  (await s3.request(method, `/${name}`, asked)).status;
+const statusOf = async (method: string, name: string, options: S3RequestOptions = {}) =>
+  (await s3.request(method, `/${name}`, options)).status;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
 
 test("Add-only key: can delete a restic lock file by DeleteObject, DeleteObjects and the HTTP API", async () => {
@@ -56,7 +56,7 @@ test("Add-only key: cannot delete other files, and a read-only key cannot delete
 test("Add-only key: a file that replaces the lock file before the deletion commits is not deleted", async () => {
   const name = parseFileName(await store("repo/locks/", "6"));
   const { service, replication } = cluster.node(0);
-  const overtaken: typeof replication = Object.create(replication, {
+  const racing: typeof replication = Object.create(replication, {
     catalog: { value: replication.catalog },
     propose: {
       async value(command: Parameters<typeof replication.propose>[0]) {
@@ -65,8 +65,8 @@ test("Add-only key: a file that replaces the lock file before the deletion commi
       },
     },
   });
-  const terms = { grant: await service.authenticate(as), ifMatch: undefined, ifNoneMatch: undefined };
-  const removal = remove({ replication: overtaken, clock: cluster.clock }, name, { ...terms, isAborted: () => false });
+  const options = { grant: await service.authenticate(as), ifMatch: undefined, ifNoneMatch: undefined };
+  const removal = remove({ replication: racing, clock: cluster.clock }, name, { ...options, isAborted: () => false });
   await assert.rejects(removal, { code: "precondition-failed" });
   assert.equal((await s3.request("GET", `/${name}`)).text, "a backup");
 });

@@ -14,9 +14,9 @@ test("Share link: a link is valid until it expires, for any file name", () => {
     assert.equal(decodeURIComponent(target.path), `/all-files/${name}`);
     const request = { method: "GET", headers: { host: url.host }, rawHeaders: ["Host", url.host] };
     const signed = { request, target, query: new Map(url.searchParams) };
-    const stated = parseSignatureV4(signed, now.getTime() + 60_000);
-    assert.ok(stated);
-    verifySignatureV4(stated, signed, "secret");
+    const parsed = parseSignatureV4(signed, now.getTime() + 60_000);
+    assert.ok(parsed);
+    verifySignatureV4(parsed, signed, "secret");
     assert.throws(() => parseSignatureV4(signed, now.getTime() + 61_000), S3Error);
   }
 });

@@ -16,10 +16,10 @@ function requestOf(method: string, url: string, headers: Record<string, string>,
   return { request: { method, headers, rawHeaders: Object.entries(headers).flat() }, target, query, bucketOfHost };
 }
 
-function verified(request: SignedRequest, at = nowMs): void {
-  const stated = parseSignatureV2(request, at);
-  assert.ok(stated);
-  verifySignatureV2(stated, request, secret);
+function verify(request: SignedRequest, at = nowMs): void {
+  const parsed = parseSignatureV2(request, at);
+  assert.ok(parsed);
+  verifySignatureV2(parsed, request, secret);
 }
 
 const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signature}`;
@@ -27,21 +27,21 @@ const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signatu
 test("S3 signature 2: the published examples are accepted", () => {
   const date = "Tue, 27 Mar 2007 19:36:42 +0000";
   const get = { date, authorization: authorization("bWq2s1WEIj+Ydj0vQ697zp+IXMU=") };
-  verified(requestOf("GET", "/photos/puppy.jpg", get, "johnsmith"));
+  verify(requestOf("GET", "/photos/puppy.jpg", get, "johnsmith"));
   const put = {
     date: "Tue, 27 Mar 2007 21:15:45 +0000",
     "content-type": "image/jpeg",
     "content-length": "94328",
     authorization: authorization("MyyxeRY7whkBe+bq8fHCL/2kKUg="),
   };
-  verified(requestOf("PUT", "/photos/puppy.jpg", put, "johnsmith"), Date.UTC(2007, 2, 27, 21, 15));
+  verify(requestOf("PUT", "/photos/puppy.jpg", put, "johnsmith"), Date.UTC(2007, 2, 27, 21, 15));
   const list = {
     date: "Tue, 27 Mar 2007 19:42:41 +0000",
     authorization: authorization("htDYFYduRNen8P9ZfE/s9SuKy0U="),
   };
-  verified(requestOf("GET", "/?prefix=photos&max-keys=50&marker=puppy", list, "johnsmith"));
+  verify(requestOf("GET", "/?prefix=photos&max-keys=50&marker=puppy", list, "johnsmith"));
   const acl = { date: "Tue, 27 Mar 2007 19:44:46 +0000", authorization: authorization("c2WLPFtWHVgbEmeEG93a4cG37dM=") };
-  verified(requestOf("GET", "/?acl", acl, "johnsmith"));
+  verify(requestOf("GET", "/?acl", acl, "johnsmith"));
 });
 
 /** Builds a presigned link that carries the signature of `text`. */
@@ -56,50 +56,47 @@ test("S3 signature 2: a link is valid until it expires, and only for its object,
     "GET\n\n\n1175139620\n/b/a%20b?response-content-type=a/b c",
     "response-content-type=a%2Fb%20c&",
   );
-  verified(requestOf("GET", url, {}));
-  assert.throws(() => verified(requestOf("GET", url, {}), 1175139621_000), refusedWith("AccessDenied"));
+  verify(requestOf("GET", url, {}));
+  assert.throws(() => verify(requestOf("GET", url, {}), 1175139621_000), refusedWith("AccessDenied"));
   for (const [method, other] of [
     ["PUT", url],
     ["GET", url.replace("/b/a", "/b/b")],
     ["GET", url.replace("%20c&", "%20d&")],
     ["GET", `${url}&x-amz-meta-a=b`],
   ] as const)
-    assert.throws(() => verified(requestOf(method, other, {})), refusedWith("SignatureDoesNotMatch"), other);
+    assert.throws(() => verify(requestOf(method, other, {})), refusedWith("SignatureDoesNotMatch"), other);
 });
 
 test("S3 signature 2: headers in a link's query are signed as headers, and may also be sent as headers", () => {
   const text = "PUT\n\nimage/png\n1175139620\nx-amz-meta-a:b c\nx-amz-storage-class:REPLICAS_3\n/b/a";
   const url = link("/b/a", text, "content-type=image%2Fpng&x-amz-meta-a=b%20c&x-amz-storage-class=REPLICAS_3&");
   const headers = { "content-type": "image/png" };
-  verified(requestOf("PUT", url, headers));
-  verified(requestOf("PUT", url, { ...headers, "x-amz-meta-a": "b c" }));
+  verify(requestOf("PUT", url, headers));
+  verify(requestOf("PUT", url, { ...headers, "x-amz-meta-a": "b c" }));
   for (const added of [{ "x-amz-meta-a": "other" }, { "x-amz-copy-source": "/b/secret" }])
-    assert.throws(
-      () => verified(requestOf("PUT", url, { ...headers, ...added })),
-      refusedWith("SignatureDoesNotMatch"),
-    );
+    assert.throws(() => verify(requestOf("PUT", url, { ...headers, ...added })), refusedWith("SignatureDoesNotMatch"));
   // The value in the query takes effect, so a header with the signed value must not validate a different one.
   const changed = url.replace("x-amz-meta-a=b%20c", "x-amz-meta-a=other");
   assert.throws(
-    () => verified(requestOf("PUT", changed, { ...headers, "x-amz-meta-a": "b c" })),
+    () => verify(requestOf("PUT", changed, { ...headers, "x-amz-meta-a": "b c" })),
     refusedWith("SignatureDoesNotMatch"),
   );
 });
 
 test("S3 signature 2: a bucket path may be signed with a trailing slash", () => {
-  for (const signed of ["/b", "/b/"]) verified(requestOf("GET", link("/b", `GET\n\n\n1175139620\n${signed}`), {}));
+  for (const signed of ["/b", "/b/"]) verify(requestOf("GET", link("/b", `GET\n\n\n1175139620\n${signed}`), {}));
   const key = requestOf("GET", link("/b/a", "GET\n\n\n1175139620\n/b/a/"), {});
-  assert.throws(() => verified(key), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verify(key), refusedWith("SignatureDoesNotMatch"));
 });
 
 test("S3 signature 2: a subresource or header that the signature cannot cover is refused", () => {
   const url = link("/b", "PUT\n\n\n1175139620\n/b");
-  verified(requestOf("PUT", url, {}));
+  verify(requestOf("PUT", url, {}));
   for (const [other, headers] of [
     [`${url}&publicAccessBlock`, {}],
     [url, { "deposito-replicas": "9" }],
   ] as const)
-    assert.throws(() => verified(requestOf("PUT", other, headers)), refusedWith("AccessDenied"));
+    assert.throws(() => verify(requestOf("PUT", other, headers)), refusedWith("AccessDenied"));
 });
 
 test("S3 signature 2: an invalid or skewed date is refused", () => {
@@ -111,8 +108,8 @@ test("S3 signature 2: an invalid or skewed date is refused", () => {
     ["20070327T215304Z", "RequestTimeTooSkewed"],
   ] as const) {
     const headers = { date: "Tue, 27 Mar 2007 19:36:42 GMT", "x-amz-date": date, authorization: authorization("c2ln") };
-    assert.throws(() => verified(requestOf("GET", "/b/a", headers)), refusedWith(code), date);
+    assert.throws(() => verify(requestOf("GET", "/b/a", headers)), refusedWith(code), date);
   }
   const malformed = requestOf("GET", "/b/a", { authorization: "AWS HAHAHA" });
-  assert.throws(() => verified(malformed), refusedWith("InvalidArgument"));
+  assert.throws(() => verify(malformed), refusedWith("InvalidArgument"));
 });

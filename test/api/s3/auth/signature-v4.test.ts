@@ -17,7 +17,7 @@ import { signRequest } from "../support/sign-request.ts";
 // The requests and their signatures are the examples in the Amazon S3 API Reference ("Authenticating Requests").
 const secret = "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY";
 const nowMs = Date.UTC(2013, 4, 24, 0, 1);
-const noBytes = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+const emptySha256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
 
 function requestOf(method: string, url: string, headers: Record<string, string>): SignedRequest {
   const target = requestTarget(url);
@@ -38,7 +38,7 @@ function authorization(signedHeaders: string, signature: string): string {
 const getWithRange = {
   Host: "examplebucket.s3.amazonaws.com",
   Range: "bytes=0-9",
-  "x-amz-content-sha256": noBytes,
+  "x-amz-content-sha256": emptySha256,
   "x-amz-date": "20130524T000000Z",
   Authorization: authorization(
     "host;range;x-amz-content-sha256;x-amz-date",
@@ -46,14 +46,14 @@ const getWithRange = {
   ),
 };
 
-function verified(request: SignedRequest, at = nowMs) {
-  const stated = parseSignatureV4(request, at);
-  assert.ok(stated);
-  return verifySignatureV4(stated, request, secret);
+function verify(request: SignedRequest, at = nowMs) {
+  const parsed = parseSignatureV4(request, at);
+  assert.ok(parsed);
+  return verifySignatureV4(parsed, request, secret);
 }
 
 test("S3 signature: a signed GET is accepted", () => {
-  verified(requestOf("GET", "/test.txt", getWithRange));
+  verify(requestOf("GET", "/test.txt", getWithRange));
 });
 
 test("S3 signature: a key with reserved characters verifies whether it is sent escaped or unescaped", () => {
@@ -68,20 +68,20 @@ test("S3 signature: a key with reserved characters verifies whether it is sent e
       "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd",
     ),
   };
-  for (const path of ["/test%24file.text", "/test$file.text"]) verified(requestOf("PUT", path, headers));
+  for (const path of ["/test%24file.text", "/test$file.text"]) verify(requestOf("PUT", path, headers));
 });
 
 test("S3 signature: query parameters are signed in sorted order, with or without a value", () => {
   const signed = (signature: string) => ({
     Host: "examplebucket.s3.amazonaws.com",
     "x-amz-date": "20130524T000000Z",
-    "x-amz-content-sha256": noBytes,
+    "x-amz-content-sha256": emptySha256,
     Authorization: authorization("host;x-amz-content-sha256;x-amz-date", signature),
   });
   const lifecycle = signed("fea454ca298b7da1c68078a5d1bdbfbbe0d65c699e0f91ac7a200a0136783543");
-  verified(requestOf("GET", "/?lifecycle", lifecycle));
+  verify(requestOf("GET", "/?lifecycle", lifecycle));
   const list = signed("34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
-  verified(requestOf("GET", "/?prefix=J&max-keys=2", list));
+  verify(requestOf("GET", "/?prefix=J&max-keys=2", list));
 });
 
 test("S3 signature: each chunk signature is chained to the previous signature", () => {
@@ -98,7 +98,7 @@ test("S3 signature: each chunk signature is chained to the previous signature", 
       "4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9",
     ),
   };
-  const key = verified(requestOf("PUT", "/examplebucket/chunkObject.txt", headers));
+  const key = verify(requestOf("PUT", "/examplebucket/chunkObject.txt", headers));
   const first = signChunk(key, key.seed, "bf718b6f653bebc184e1479f1935b8da974d701b893afcf49e701f3e2f9f9c5a");
   assert.equal(first, "ad80c730a21e5b8d04586a2213dd63b9a0e99e0e2307b0ade35a65485a288648");
 });
@@ -114,9 +114,9 @@ test("S3 signature: a non-ASCII header verifies as the bytes sent, or as Latin-1
     nowMs,
   });
   const { authorization, ...headers } = signed;
-  verified(requestOf("PUT", "/a", { ...headers, Authorization: authorization ?? "" }));
+  verify(requestOf("PUT", "/a", { ...headers, Authorization: authorization ?? "" }));
   // Python sends the byte E9 but signs it as C3 A9.
-  verified(requestOf("PUT", "/a", { ...headers, "x-amz-meta-a": "é", Authorization: authorization ?? "" }));
+  verify(requestOf("PUT", "/a", { ...headers, "x-amz-meta-a": "é", Authorization: authorization ?? "" }));
 });
 
 const link =
@@ -126,58 +126,58 @@ const link =
 
 test("S3 signature: a presigned link is valid until it expires, and only for its object and method", () => {
   const host = { Host: "examplebucket.s3.amazonaws.com" };
-  verified(requestOf("GET", link, host), nowMs + 86_000_000);
-  assert.throws(() => verified(requestOf("GET", link, host), nowMs + 86_400_000), refusedWith("AccessDenied"));
+  verify(requestOf("GET", link, host), nowMs + 86_000_000);
+  assert.throws(() => verify(requestOf("GET", link, host), nowMs + 86_400_000), refusedWith("AccessDenied"));
   const other = requestOf("GET", link.replace("test.txt", "text.txt"), host);
-  assert.throws(() => verified(other), refusedWith("SignatureDoesNotMatch"));
-  assert.throws(() => verified(requestOf("PUT", link, host)), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verify(other), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verify(requestOf("PUT", link, host)), refusedWith("SignatureDoesNotMatch"));
 });
 
 test("S3 signature: a presigned link may sign the payload hash as a header", () => {
   const [path = "", query = ""] =
     link.replace("=host&", "=host%3Bx-amz-content-sha256&").split("&X-Amz-Signature=")[0]?.split("?") ?? [];
-  const headers = { Host: "h", "x-amz-content-sha256": noBytes };
+  const headers = { Host: "h", "x-amz-content-sha256": emptySha256 };
   const parts = {
     method: "PUT",
     target: requestTarget(`${path}?${query}`),
     rawHeaders: Object.entries(headers).flat(),
   };
   const signedHeaders = ["host", "x-amz-content-sha256"];
-  const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders, payload: noBytes }));
+  const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders, payload: emptySha256 }));
   const scope = { date: "20130524", region: "us-east-1" };
   const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
   const signed = requestOf("PUT", `${path}?${query}&X-Amz-Signature=${signPolicy(secret, scope, text)}`, headers);
-  verified(signed);
-  assert.equal(parseSignatureV4(signed, nowMs)?.payload, noBytes);
+  verify(signed);
+  assert.equal(parseSignatureV4(signed, nowMs)?.payload, emptySha256);
 });
 
 test("S3 signature: the time may be in the Date header, and the payload hash need not be a signed header", () => {
-  const headers = { Host: "h", Date: "20130524T000000Z", "x-amz-content-sha256": noBytes };
+  const headers = { Host: "h", Date: "20130524T000000Z", "x-amz-content-sha256": emptySha256 };
   const rawHeaders = Object.entries(headers).flat();
-  const parts = { method: "GET", target: requestTarget("/test.txt"), rawHeaders, payload: noBytes };
+  const parts = { method: "GET", target: requestTarget("/test.txt"), rawHeaders, payload: emptySha256 };
   const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders: ["date", "host"] }));
   const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
   const signature = signPolicy(secret, { date: "20130524", region: "us-east-1" }, text);
   const Authorization = authorization("date;host", signature);
-  verified(requestOf("GET", "/test.txt", { ...headers, Authorization }));
+  verify(requestOf("GET", "/test.txt", { ...headers, Authorization }));
   const { Host, Date } = headers;
-  verified(requestOf("GET", "/test.txt", { Host, Date, Authorization })); // as older versions of curl send it
+  verify(requestOf("GET", "/test.txt", { Host, Date, Authorization })); // as older versions of curl send it
   const other = { ...headers, Authorization, "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
-  assert.throws(() => verified(requestOf("GET", "/test.txt", other)), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verify(requestOf("GET", "/test.txt", other)), refusedWith("SignatureDoesNotMatch"));
 });
 
 test("S3 signature: a changed or added header, an old date and a second signature are refused", () => {
   const changed = { ...getWithRange, Range: "bytes=0-99" };
-  assert.throws(() => verified(requestOf("GET", "/test.txt", changed)), refusedWith("SignatureDoesNotMatch"));
+  assert.throws(() => verify(requestOf("GET", "/test.txt", changed)), refusedWith("SignatureDoesNotMatch"));
   const added = { ...getWithRange, "x-amz-acl": "public-read" };
-  assert.throws(() => verified(requestOf("GET", "/test.txt", added)), refusedWith("AccessDenied"));
+  assert.throws(() => verify(requestOf("GET", "/test.txt", added)), refusedWith("AccessDenied"));
   const late = nowMs + 16 * 60_000;
-  assert.throws(() => verified(requestOf("GET", "/test.txt", getWithRange), late), refusedWith("RequestTimeTooSkewed"));
-  assert.throws(() => verified(requestOf("GET", link, getWithRange)), refusedWith("InvalidArgument"));
+  assert.throws(() => verify(requestOf("GET", "/test.txt", getWithRange), late), refusedWith("RequestTimeTooSkewed"));
+  assert.throws(() => verify(requestOf("GET", link, getWithRange)), refusedWith("InvalidArgument"));
 });
 
 test("S3 signature: the header that CloudFront adds to each request need not be signed", () => {
-  verified(requestOf("GET", "/test.txt", { ...getWithRange, "X-Amz-Cf-Id": "HqTyK0v1" }));
+  verify(requestOf("GET", "/test.txt", { ...getWithRange, "X-Amz-Cf-Id": "HqTyK0v1" }));
 });
 
 test("S3 signature: query parameters that start with x- are only for logging and do not affect routing", () => {
@@ -187,14 +187,14 @@ test("S3 signature: query parameters that start with x- are only for logging and
 
 /** Builds a request that an SDK signed with the headers `signed`, and that a proxy forwards with `sent` instead. */
 function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record<string, string>>): SignedRequest {
-  const headers = { host: "h", "x-amz-content-sha256": noBytes, "x-amz-date": "20130524T000000Z" };
+  const headers = { host: "h", "x-amz-content-sha256": emptySha256, "x-amz-date": "20130524T000000Z" };
   const all = { ...headers, ...signed };
   const signedHeaders = Object.keys(all).sort();
   const parts = {
     method: "GET",
     target: requestTarget("/b/a"),
     rawHeaders: Object.entries(all).flat(),
-    payload: noBytes,
+    payload: emptySha256,
   };
   const canonical = sha256Hex(canonicalRequest({ ...parts, signedHeaders }));
   const text = `AWS4-HMAC-SHA256\n20130524T000000Z\n20130524/us-east-1/s3/aws4_request\n${canonical}`;
@@ -211,7 +211,7 @@ function changed(signed: Readonly<Record<string, string>>, sent: Readonly<Record
 test("S3 signature: a request verifies even if a proxy changed or removed the signed Accept-Encoding", () => {
   for (const signed of ["identity", "gzip"])
     for (const sent of [{}, { "accept-encoding": "" }, { "accept-encoding": "gzip, br" }] as const)
-      verified(changed({ "accept-encoding": signed }, sent));
+      verify(changed({ "accept-encoding": signed }, sent));
 });
 
 test("S3 signature: if a proxy changed Host, a configured domain or the forwarded host is tried instead", () => {
@@ -225,18 +225,18 @@ test("S3 signature: if a proxy changed Host, a configured domain or the forwarde
     ],
     ["s3.example.org", { host: "10.0.0.7:4201", "accept-encoding": "br" }],
   ] as const)
-    verified(changed({ host, "accept-encoding": "identity" }, sent));
+    verify(changed({ host, "accept-encoding": "identity" }, sent));
 });
 
 test("S3 signature: a signed Host that names a bucket cannot be swapped for another, and the error mentions Host", () => {
   const signed = { host: "photos.s3.example.org" };
   const forwarded = changed(signed, { host: "10.0.0.7:4201", "x-forwarded-host": "photos.s3.example.org" });
   assert.equal(forwarded.bucketOfHost, "photos");
-  verified(forwarded);
+  verify(forwarded);
   for (const other of [
     { host: "10.0.0.7:4201" },
     { host: "videos.s3.example.org", "x-forwarded-host": "photos.s3.example.org" },
     { host: "10.0.0.7:4201", "x-forwarded-host": "videos.s3.example.org" },
   ])
-    assert.throws(() => verified(changed(signed, other)), { code: "SignatureDoesNotMatch", message: /proxy.*Host/ });
+    assert.throws(() => verify(changed(signed, other)), { code: "SignatureDoesNotMatch", message: /proxy.*Host/ });
 });

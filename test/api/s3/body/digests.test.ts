@@ -19,8 +19,8 @@ test("S3: RFC 9530 digests are verified for objects, parts and XML documents", a
       [part, "bytes"],
       ["/photos?tagging", tagging],
     ] as const) {
-      const put = (stated: string) =>
-        s3.request("PUT", path, { headers: { [field]: `sha-256=:${hashed("sha256", stated)}:` }, body });
+      const put = (hashedText: string) =>
+        s3.request("PUT", path, { headers: { [field]: `sha-256=:${hashed("sha256", hashedText)}:` }, body });
       assert.equal((await put("other")).status, 400, `${field} of ${path}`);
       assert.equal((await put(body)).status, 200);
     }
@@ -30,9 +30,9 @@ test("S3: CompleteMultipartUpload verifies every checksum, and refuses one that 
   const part = async (headers: Readonly<Record<string, string>>) => {
     const id = uploadIdOf(await s3.request("POST", "/photos/film?uploads"));
     const upload = `/photos/film?uploadId=${id}`;
-    const { headers: told } = await s3.request("PUT", `${upload}&partNumber=1`, { headers, body: "film" });
+    const { headers: partHeaders } = await s3.request("PUT", `${upload}&partNumber=1`, { headers, body: "film" });
     return async (checksum: string, whole: Readonly<Record<string, string>> = {}) => {
-      const named = `<PartNumber>1</PartNumber><ETag>${told["etag"]}</ETag>${checksum}`;
+      const named = `<PartNumber>1</PartNumber><ETag>${partHeaders["etag"]}</ETag>${checksum}`;
       const body = `<CompleteMultipartUpload><Part>${named}</Part></CompleteMultipartUpload>`;
       return (await s3.request("POST", upload, { headers: whole, body })).status;
     };

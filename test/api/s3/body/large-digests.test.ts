@@ -35,9 +35,9 @@ test("S3: a large object with a wrong checksum is refused and not stored, for ev
   ];
   for (const [field, algorithm] of fields) {
     const path = `/photos/${field}`;
-    const put = (stated: Buffer) =>
+    const put = (hashedBody: Buffer) =>
       s3.request("PUT", path, {
-        headers: { ...unsigned, [field]: digestOf(algorithm, stated).toString("base64") },
+        headers: { ...unsigned, [field]: digestOf(algorithm, hashedBody).toString("base64") },
         body,
       });
     const refused = await put(body.subarray(1));
@@ -49,8 +49,8 @@ test("S3: a large object with a wrong checksum is refused and not stored, for ev
 });
 
 test("S3: the trailing checksum of a large object is verified", async () => {
-  const put = (stated: Buffer) => {
-    const trailer = `\r\n0\r\nx-amz-checksum-crc32:${digestOf("crc32", stated).toString("base64")}\r\n\r\n`;
+  const put = (hashedBody: Buffer) => {
+    const trailer = `\r\n0\r\nx-amz-checksum-crc32:${digestOf("crc32", hashedBody).toString("base64")}\r\n\r\n`;
     const headers = {
       "x-amz-content-sha256": "STREAMING-UNSIGNED-PAYLOAD-TRAILER",
       "x-amz-decoded-content-length": `${body.length}`,

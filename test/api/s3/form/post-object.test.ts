@@ -20,7 +20,7 @@ function post(
     end = `\r\n--${boundary}--\r\n`,
     fileName = "cat.txt",
     conditions = [{ bucket: "photos" }] as readonly unknown[],
-    unspoken = {} as Readonly<Record<string, string>>,
+    unspoken: notInPolicy = {} as Readonly<Record<string, string>>,
   } = {},
 ): Promise<S3Response> {
   const now = new Date(cluster.clock.wallMs());
@@ -33,7 +33,7 @@ function post(
       conditions: [...conditions, ...Object.keys(fields).map((name) => ["starts-with", `$${name}`, ""])],
     }),
   ).toString("base64");
-  const all = { ...fields, ...unspoken, policy, "x-amz-signature": signPolicy(cluster.secret, scope, policy) };
+  const all = { ...fields, ...notInPolicy, policy, "x-amz-signature": signPolicy(cluster.secret, scope, policy) };
   const parts = Object.entries(all).map(([name, value]) => `; name="${name}"\r\n\r\n${value}`);
   const file = `; name="file"; filename="${fileName}"\r\nContent-Type: text/plain\r\n\r\na cat`;
   const body = [...parts, file].map((part) => `--${boundary}\r\nContent-Disposition: form-data${part}`).join("\r\n");
@@ -58,9 +58,9 @@ test("S3 form: the filename variable expands in any field, without the file's di
     assert.deepEqual([status, headers["content-disposition"]], [200, 'attachment; filename="sea.txt"'], fileName);
     await s3.request("DELETE", "/photos/flat/sea.txt");
   }
-  const told = await post({ key: "flat/told", success_action_status: "201" });
+  const created = await post({ key: "flat/told", success_action_status: "201" });
   assert.match(
-    told.text,
+    created.text,
     /<PostResponse><Location>.*<Key>flat\/told</,
     "the response has no namespace, because programs do not expect one",
   );
@@ -110,7 +110,7 @@ test("S3 form: a truncated form is still refused when its file is never read", a
 });
 
 test("S3: form and multipart uploads count in the deposit metrics, and form bytes count as received", async () => {
-  const deposits = () => s3.tally.report().deposits.reduce((sum, count) => sum + count);
+  const deposits = () => s3.latencies.report().deposits.reduce((sum, count) => sum + count);
   const bytes = async () => Number(/file_bytes_total\{direction="in"\} (\d+)/.exec(await s3.metrics.metrics())?.[1]);
   await s3.request("PUT", "/photos/counted", { body: "a cat" });
   const [depositsBefore, bytesBefore] = [deposits(), await bytes()];
@@ -125,10 +125,10 @@ test("S3: form and multipart uploads count in the deposit metrics, and form byte
 
 test("S3 form: reading stops if the file does not start early enough, because the sender is not yet authenticated", async () => {
   const headers = { "content-type": `multipart/form-data; boundary=${boundary}` };
-  for (const begin of ["", `--${boundary}\r\nContent-Disposition: form-data; name="key"\r\n\r\n`]) {
+  for (const start of ["", `--${boundary}\r\nContent-Disposition: form-data; name="key"\r\n\r\n`]) {
     let pieces = 0;
     async function* bytes(): AsyncGenerator<Uint8Array> {
-      yield Buffer.from(begin);
+      yield Buffer.from(start);
       for (; pieces < 200; pieces++) yield Buffer.alloc(64 * 1024, "a");
     }
     await assert.rejects(readForm({ headers }, bytes()), refusedWith("MalformedPOSTRequest"));
@@ -137,8 +137,8 @@ test("S3 form: reading stops if the file does not start early enough, because th
 });
 
 test("S3 form: the file may exceed the size limit for the fields before it", async () => {
-  const answer = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
-  assert.equal(answer.status, 204, answer.text);
+  const response = await post({ key: "long" }, { end: `${"a".repeat(3_000_000)}\r\n--${boundary}--\r\n` });
+  assert.equal(response.status, 204, response.text);
   assert.ok(Number((await s3.request("HEAD", "/photos/long")).headers["content-length"]) > 3_000_000);
 });
 

@@ -20,8 +20,8 @@ const settings = { domains: [], storageClasses: { GLACIER: 1 } };
 
 const days = (count: number) => `<Expiration><Days>${count}</Days></Expiration>`;
 const to2 = "<Transition><Days>2</Days><StorageClass>REPLICAS_1</StorageClass></Transition>";
-const rule = (prefix: string, does: string, id = prefix) =>
-  `<Rule><ID>${id}</ID><Filter><Prefix>${prefix}</Prefix></Filter><Status>Enabled</Status>${does}</Rule>`;
+const rule = (prefix: string, actions: string, id = prefix) =>
+  `<Rule><ID>${id}</ID><Filter><Prefix>${prefix}</Prefix></Filter><Status>Enabled</Status>${actions}</Rule>`;
 const documentOf = (...rules: readonly string[]) =>
   `<LifecycleConfiguration>${rules.join("")}</LifecycleConfiguration>`;
 
@@ -66,7 +66,7 @@ test("S3: if several lifecycle rules match an object, the earliest applies, rega
 });
 
 test("S3: a lifecycle configuration replaces the previous one and keeps the rules that S3 cannot express", () => {
-  const standing: readonly FolderRules[] = [
+  const existing: readonly FolderRules[] = [
     { folder: "", removeAfterMs: 400 * dayMs },
     { folder: "b/", removeAfterMs: 30 * dayMs, keepFormerMs: 7 * dayMs, replicas: one },
     { folder: "b/kept/", removeAfterMs: 0 },
@@ -74,8 +74,8 @@ test("S3: a lifecycle configuration replaces the previous one and keeps the rule
     { folder: "b/short/", removeAfterMs: 10 * dayMs },
     { folder: "other/", removeAfterMs: dayMs },
   ];
-  assert.deepEqual(idsOf(standing), ["b/", "b/short/"], "rules set outside S3 are shown if S3 can express them");
-  const all = put(standing, rule("logs/", days(5)));
+  assert.deepEqual(idsOf(existing), ["b/", "b/short/"], "rules set outside S3 are shown if S3 can express them");
+  const all = put(existing, rule("logs/", days(5)));
   assert.deepEqual(rulesIn(all), [
     { folder: "", removeAfterMs: 400 * dayMs },
     { folder: "b/", keepFormerMs: 7 * dayMs, replicas: 1 },
@@ -84,7 +84,7 @@ test("S3: a lifecycle configuration replaces the previous one and keeps the rule
     { folder: "other/", removeAfterMs: dayMs },
   ]);
   assert.deepEqual(idsOf(all), ["logs/"]);
-  const shorter = rulesIn(put(standing, rule("", days(20))));
+  const shorter = rulesIn(put(existing, rule("", days(20))));
   assert.deepEqual(
     shorter.filter(({ folder }) => folder.startsWith("b/")),
     [
@@ -97,17 +97,17 @@ test("S3: a lifecycle configuration replaces the previous one and keeps the rule
 });
 
 test("S3: an expiry exception set outside S3 survives other lifecycle actions on its folder or a subfolder", () => {
-  const standing: readonly FolderRules[] = [{ folder: "b/kept/", removeAfterMs: 0 }];
+  const existing: readonly FolderRules[] = [{ folder: "b/kept/", removeAfterMs: 0 }];
   const aborted =
     "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
-  const all = put(standing, rule("", days(30)), rule("kept/", aborted), rule("kept/in/", to2));
+  const all = put(existing, rule("", days(30)), rule("kept/", aborted), rule("kept/in/", to2));
   assert.deepEqual(rulesIn(all), [
     { folder: "b/", removeAfterMs: 30 * dayMs },
     { folder: "b/kept/", removeAfterMs: 0, endUploadsMs: 2 * dayMs },
     { folder: "b/kept/in/", later: { afterMs: 2 * dayMs, replicas: 1 } },
   ]);
   assert.deepEqual(idsOf(all), ["rule-1", "kept/", "kept/in/"]);
-  assert.deepEqual(rulesIn(put(all)), standing);
+  assert.deepEqual(rulesIn(put(all)), existing);
 });
 
 test("S3: a rule changed outside S3 is returned with its new value, and unchanged rules as they were put", () => {
@@ -122,16 +122,16 @@ test("S3: a rule changed outside S3 is returned with its new value, and unchange
 });
 
 test("S3: a lifecycle without NoncurrentVersionExpiration leaves version retention unchanged, which is unlimited with versioning", () => {
-  const former = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
+  const noncurrent = "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>";
   const keep = (all: readonly FolderRules[]) => all.find(({ folder }) => folder === "b/")?.keepFormerMs;
   const ruled = [{ folder: "b/", keepFormerMs: 9 * dayMs }];
   assert.deepEqual([keep(put(ruled)), idsOf(put(ruled))], [9 * dayMs, []]);
   assert.deepEqual(
-    [keep(put(ruled, rule("", former))), keep(put(put(ruled, rule("", former))))],
+    [keep(put(ruled, rule("", noncurrent))), keep(put(put(ruled, rule("", noncurrent))))],
     [3 * dayMs, undefined],
   );
   const versioned: readonly FolderRules[] = [{ folder: "b/", s3Versions: "enabled", keepFormerMs: 36_500 * dayMs }];
-  const limited = put(versioned, rule("", former));
+  const limited = put(versioned, rule("", noncurrent));
   assert.deepEqual([idsOf(versioned), keep(limited), keep(put(limited))], [[], 3 * dayMs, 36_500 * dayMs]);
 });
 
@@ -148,7 +148,7 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
   const filtered = (filter: string) => `<Rule><Filter>${filter}</Filter><Status>Enabled</Status>${days(1)}</Rule>`;
   const to = (name: string, after: number) =>
     `<Transition><Days>${after}</Days><StorageClass>${name}</StorageClass></Transition>`;
-  const cannot = [
+  const unsupported = [
     rule("", "<Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration>"),
     filtered("<Tag><Key>a</Key><Value>b</Value></Tag>"),
     filtered("<And><Prefix>a</Prefix><ObjectSizeLessThan>5</ObjectSizeLessThan></And>"),
@@ -159,7 +159,7 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
     rule("", "<Expiration><ExpiredObjectAllVersions>true</ExpiredObjectAllVersions></Expiration>"),
     rule("", to("GLACIER", 1) + to("REPLICAS_2", 2)),
   ];
-  for (const each of cannot) assert.equal(refused(each), "NotImplemented", each);
+  for (const each of unsupported) assert.equal(refused(each), "NotImplemented", each);
   assert.equal(refused(rule("", to("REPLICAS_2", 1)), rule("a/", to("GLACIER", 5))), "NotImplemented");
   assert.equal(
     refused(rule("", to("REPLICAS_2", 5)), rule("a/", to("GLACIER", 1))),
@@ -173,12 +173,12 @@ test("S3: an unsupported or invalid lifecycle configuration is refused", () => {
     "<Expiration><Date>2030-01-01T05:00:00Z</Date></Expiration>",
     to("STANDARD", 1),
   ];
-  for (const does of wrong) assert.equal(refused(rule("", does)), "InvalidArgument", does);
+  for (const actions of wrong) assert.equal(refused(rule("", actions)), "InvalidArgument", actions);
   assert.equal(refused(rule("", to("COLD", 1))), "InvalidStorageClass");
   assert.equal(refused(rule("a/", days(1), "x"), rule("c/", days(1), "x")), "InvalidArgument");
   assert.equal(refused(rule("", "")), "InvalidRequest");
   const broken = ["<Expiration/>", "<Expiration><Days>one</Days></Expiration>", days(1) + days(2)];
-  for (const does of broken) assert.equal(refused(rule("", does)), "MalformedXML", does);
+  for (const actions of broken) assert.equal(refused(rule("", actions)), "MalformedXML", actions);
   assert.equal(
     refused(`<Rule><Status>Enabled</Status>${days(1)}</Rule>`),
     "MalformedXML",
@@ -200,14 +200,14 @@ test("S3: a lifecycle round-trips through another node, sets x-amz-expiration, a
   assert.ok(read.text.includes(body.slice("<LifecycleConfiguration>".length)), read.text);
   assert.equal(read.headers["x-amz-transition-default-minimum-object-size"], "all_storage_classes_128K");
   const endsAt = new Date(Math.ceil(cluster.clock.wallMs() / dayMs + 3) * dayMs).toUTCString(); // the next midnight
-  const said = `expiry-date="${endsAt}", rule-id="three%20days"`;
-  const answers = [
+  const expiration = `expiry-date="${endsAt}", rule-id="three%20days"`;
+  const responses = [
     await s3.request("PUT", "/photos/logs/1", { body: "1" }),
     await s3.request("HEAD", "/photos/logs/1"),
   ];
   assert.deepEqual(
-    answers.map(({ headers }) => headers["x-amz-expiration"]),
-    [said, said],
+    responses.map(({ headers }) => headers["x-amz-expiration"]),
+    [expiration, expiration],
   );
   assert.equal((await s3.request("PUT", "/photos/other", { body: "1" })).headers["x-amz-expiration"], undefined);
   for (const name of ["logs/1", "other"]) await s3.request("DELETE", `/photos/${name}`);
@@ -238,21 +238,26 @@ test("S3: deleting a bucket deletes the rules of its folders, including those se
 test("S3: AbortIncompleteMultipartUpload aborts an old upload along with its parts", async () => {
   const { cluster, s3 } = await startS3Server();
   await s3.request("PUT", "/photos");
-  const begin = async (key: string) => {
+  const startUpload = async (key: string) => {
     const id = uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
     const part = `/photos/${key}?partNumber=1&uploadId=${id}`;
     assert.equal((await s3.request("PUT", part, { body: "part" })).status, 200);
     return part;
   };
-  const [old, other] = [await begin("logs/1"), await begin("other/1")];
+  const [old, other] = [await startUpload("logs/1"), await startUpload("other/1")];
   const aborted =
     "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
   await s3.request("PUT", "/photos?lifecycle", { body: documentOf(rule("logs/", aborted)) });
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
-  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
-  while (await walk.step());
+  const scanner = new LifecycleScanner({
+    cluster: replication,
+    gossipOf: () => undefined,
+    limits,
+    clock: cluster.clock,
+  });
+  while (await scanner.step());
   const { text } = await s3.request("GET", "/photos?uploads");
   assert.deepEqual(elements(text, "Key"), ["other/1"]);
   const statuses = [old, other].map(async (part) => (await s3.request("PUT", part, { body: "again" })).status);
@@ -272,8 +277,13 @@ test("S3: a bucket and its settings remain after the lifecycle has expired all i
   cluster.clock.advance(2 * dayMs);
   const { replication } = cluster.node(0);
   const limits = { minFreeBytes: 0 };
-  const walk = new LifecycleScanner({ cluster: replication, gossipOf: () => undefined, limits, clock: cluster.clock });
-  while (await walk.step());
+  const scanner = new LifecycleScanner({
+    cluster: replication,
+    gossipOf: () => undefined,
+    limits,
+    clock: cluster.clock,
+  });
+  while (await scanner.step());
   assert.doesNotMatch((await s3.request("GET", "/cache")).text, /<Key>/);
   assert.match((await s3.request("GET", "/cache?tagging")).text, /web/);
   for (const bucket of ["cache", "unmarked"])
@@ -302,17 +312,18 @@ test("S3: the HTTP API shows lifecycle rules and can change them, even for a pre
 
 test("S3: a rule shortened by a broader rule reports its effective days after the broader rule is removed outside S3", () => {
   const all = put([], rule("", days(30), "all"), rule("logs/", days(90), "logs"));
-  const told = toS3Rules(patchRules(all, "b/", { removeAfterMs: null }), "b/");
+  const returned = toS3Rules(patchRules(all, "b/", { removeAfterMs: null }), "b/");
   assert.deepEqual(
-    told.map((each) => [each["Filter"], each["Expiration"]]),
+    returned.map((each) => [each["Filter"], each["Expiration"]]),
     [[{ Prefix: "logs/" }, { Days: 30 }]],
   );
 });
 
 test("S3: a rule of 36,500 days round-trips and is deleted with its lifecycle", () => {
-  const former = "<NoncurrentVersionExpiration><NoncurrentDays>36500</NoncurrentDays></NoncurrentVersionExpiration>";
-  for (const does of [days(36_500), former]) {
-    const all = put([], rule("a/", does, "century"));
+  const noncurrent =
+    "<NoncurrentVersionExpiration><NoncurrentDays>36500</NoncurrentDays></NoncurrentVersionExpiration>";
+  for (const actions of [days(36_500), noncurrent]) {
+    const all = put([], rule("a/", actions, "century"));
     assert.deepEqual(idsOf(all), ["century"]);
     assert.deepEqual(put(all), []);
   }

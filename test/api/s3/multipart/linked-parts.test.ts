@@ -34,16 +34,16 @@ const [first, second, last] = [textOf(5 * 2 ** 20 + 1), textOf(5 * 2 ** 20 + 70_
 class Upload {
   readonly key: string;
   readonly id: string;
-  readonly #doors: readonly S3Client[];
+  readonly #clients: readonly S3Client[];
   readonly #tags = new Map<number, string>();
 
   private constructor(key: string, id: string, through: readonly S3Client[]) {
     this.key = key;
     this.id = id;
-    this.#doors = through;
+    this.#clients = through;
   }
 
-  static async begin(
+  static async start(
     key: string,
     parts: readonly string[],
     headers: Headers = {},
@@ -60,17 +60,17 @@ class Upload {
   }
 
   async put(number: number, request: { readonly body?: string; readonly headers?: Headers }): Promise<void> {
-    const through = this.#doors[number % this.#doors.length]!;
-    const answer = await through.request("PUT", `${this.url}&partNumber=${number}`, request);
-    assert.equal(answer.status, 200, answer.text);
-    this.#tags.set(number, answer.headers.etag ?? elements(answer.text, "ETag")[0] ?? "");
+    const through = this.#clients[number % this.#clients.length]!;
+    const response = await through.request("PUT", `${this.url}&partNumber=${number}`, request);
+    assert.equal(response.status, 200, response.text);
+    this.#tags.set(number, response.headers.etag ?? elements(response.text, "ETag")[0] ?? "");
   }
 
   complete(headers: Headers = {}, numbers = [...this.#tags.keys()]): Promise<S3Response> {
     const parts = numbers.map((n) => `<Part><PartNumber>${n}</PartNumber><ETag>${this.#tags.get(n)}</ETag></Part>`);
     const body = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
     cluster.calls.length = 0;
-    return this.#doors.at(-1)!.request("POST", this.url, { headers, body });
+    return this.#clients.at(-1)!.request("POST", this.url, { headers, body });
   }
 
   part(number: number): Promise<FileRecord> {
@@ -99,7 +99,7 @@ async function linkFolders(): Promise<ReadonlySet<string>> {
 }
 
 test("S3 parts: completion transfers no bytes and needs no extra space, whichever nodes received the parts", async () => {
-  const upload = await Upload.begin("linked", [first, last, "omitted", last]);
+  const upload = await Upload.start("linked", [first, last, "omitted", last]);
   await upload.put(2, { body: second });
   for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 100_000);
   const completed = await upload.complete({}, [1, 2, 4]);
@@ -117,7 +117,7 @@ test("S3 parts: completion transfers no bytes and needs no extra space, whicheve
 });
 
 test("S3 parts: a linked object can be copied, and pulled by another node", async () => {
-  await (await Upload.begin("source", [first, last])).complete();
+  await (await Upload.start("source", [first, last])).complete();
   await s3.request("PUT", "/films/copy", { headers: { "x-amz-copy-source": "films/source" } });
   await assertStored("copy", first + last);
   const { blob, holders } = await cluster.record(0, "films/source");
@@ -128,7 +128,7 @@ test("S3 parts: a linked object can be copied, and pulled by another node", asyn
 
 test("S3 parts: parts copied from ranges are linked too", async () => {
   await s3Clients[2]!.request("PUT", "/films/whole", { body: first });
-  const upload = await Upload.begin("of-copies", []);
+  const upload = await Upload.start("of-copies", []);
   const source = { "x-amz-copy-source": "films/whole" };
   await upload.put(1, { headers: { ...source, "x-amz-copy-source-range": `bytes=1-${first.length - 1}` } });
   await upload.put(2, { headers: { ...source, "x-amz-copy-source-range": "bytes=0-9" } });
@@ -142,7 +142,7 @@ test("S3 parts: a part copied from a whole object on that object's holders is jo
     body: first,
     headers: { "x-amz-storage-class": "REPLICAS_1" },
   });
-  const upload = await Upload.begin("of-whole", []);
+  const upload = await Upload.start("of-whole", []);
   await upload.put(1, { headers: { "x-amz-copy-source": "films/single" } });
   await upload.put(2, { body: last });
   await upload.complete();
@@ -151,7 +151,7 @@ test("S3 parts: a part copied from a whole object on that object's holders is jo
 
 for (const replicas of [1, 3])
   test(`S3 parts: an object with a replica count of ${replicas} is linked`, async () => {
-    const upload = await Upload.begin(`count-${replicas}`, [first, last], {
+    const upload = await Upload.start(`count-${replicas}`, [first, last], {
       "x-amz-storage-class": `REPLICAS_${replicas}`,
     });
     await upload.complete();
@@ -161,7 +161,7 @@ for (const replicas of [1, 3])
 
 test("S3 parts: an object whose replica count comes from a folder rule is linked", async () => {
   await cluster.node(0).service.rules.set(cluster.grant, "films/valuable/", { replicas: 3 as ReplicaCount });
-  await (await Upload.begin("valuable/film", [first, last])).complete();
+  await (await Upload.start("valuable/film", [first, last])).complete();
   assert.equal(didSendBytes(), false);
   await assertStored("valuable/film", first + last, 3);
 });
@@ -175,7 +175,7 @@ function checksumOf(algorithm: ChecksumAlgorithm, text: string): string {
 for (const algorithm of ["crc32", "crc32c", "crc64nvme"] as const)
   test(`S3 parts: the full-object ${algorithm} is derived from the part checksums, and a wrong one is refused`, async () => {
     const headers = { "x-amz-checksum-algorithm": algorithm, "x-amz-checksum-type": "FULL_OBJECT" };
-    const upload = await Upload.begin(algorithm, [first, last], headers);
+    const upload = await Upload.start(algorithm, [first, last], headers);
     const field = `x-amz-checksum-${algorithm}`;
     assert.equal(codeOf(await upload.complete({ [field]: checksumOf(algorithm, first) })), "BadDigest");
     const { text } = await upload.complete({ [field]: checksumOf(algorithm, first + last) });
@@ -184,7 +184,7 @@ for (const algorithm of ["crc32", "crc32c", "crc64nvme"] as const)
   });
 
 test("S3 parts: a checksum that is first specified at completion is computed from the bytes", async () => {
-  const upload = await Upload.begin("late-checksum", [first, last]);
+  const upload = await Upload.start("late-checksum", [first, last]);
   assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first) })), "BadDigest");
   assert.equal(codeOf(await upload.complete({ "x-amz-checksum-crc32": checksumOf("crc32", first + last) })), undefined);
   await assertStored("late-checksum", first + last);
@@ -193,7 +193,7 @@ test("S3 parts: a checksum that is first specified at completion is computed fro
 for (const which of [0, 1])
   test(`S3 parts: if holder ${which} has a damaged part, every replica is written from the intact copy`, async () => {
     const before = await linkFolders();
-    const upload = await Upload.begin(`damaged-${which}`, [first, last]);
+    const upload = await Upload.start(`damaged-${which}`, [first, last]);
     const { blob, holders } = await upload.part(1);
     damage((await locateBlob(dataDirOf(holders[which]!.node), blob.blobId)).path, 3_000_000);
     assert.equal(codeOf(await upload.complete()), undefined);
@@ -202,7 +202,7 @@ for (const which of [0, 1])
   });
 
 test("S3 parts: if a holder was down for one part, the object still gets its full replica count", async () => {
-  const upload = await Upload.begin("interrupted", [first], {}, [s3]);
+  const upload = await Upload.start("interrupted", [first], {}, [s3]);
   const { holders } = await upload.part(1);
   const down = cluster.ids.indexOf(holders.find(({ node }) => node !== cluster.ids[0])!.node);
   cluster.takeDown(down);
@@ -213,7 +213,7 @@ test("S3 parts: if a holder was down for one part, the object still gets its ful
 });
 
 test("S3 parts: if a holder fails to commit, another node pulls the object", async () => {
-  const upload = await Upload.begin("failed-commit", [first, last]);
+  const upload = await Upload.start("failed-commit", [first, last]);
   const { holders } = await upload.part(1);
   cluster.onCall = ({ type, to }) => {
     if (type === "commit" && to === holders[0]?.node) throw new DepositoError("peer-unreachable", "it is gone");
@@ -224,7 +224,7 @@ test("S3 parts: if a holder fails to commit, another node pulls the object", asy
 
 test("S3 parts: an abort during completion leaves no object and no links", async () => {
   const before = await linkFolders();
-  const upload = await Upload.begin("aborted", [first, last]);
+  const upload = await Upload.start("aborted", [first, last]);
   let aborted: Promise<S3Response> | undefined;
   cluster.onCall = async ({ type }) => {
     if (type === "commit") await (aborted ??= s3.request("DELETE", upload.url));
@@ -236,9 +236,9 @@ test("S3 parts: an abort during completion leaves no object and no links", async
 
 test("S3 parts: below level 4 the object is a plain file, which the previous release can read", async () => {
   const older = await InProcessCluster.start({ nodes: 1, clusterSecret, level: 3 });
-  const olderDoor = await S3Client.open(older, 0);
-  await olderDoor.request("PUT", "/films");
-  await (await Upload.begin("plain", [first, last], {}, [olderDoor])).complete();
+  const olderS3 = await S3Client.open(older, 0);
+  await olderS3.request("PUT", "/films");
+  await (await Upload.start("plain", [first, last], {}, [olderS3])).complete();
   const { blob } = await older.record(0, "films/plain");
   const { path, lengthBytes } = await locateBlob(older.node(0).dataDir, blob.blobId);
   assert.deepEqual([lengthBytes > blob.sizeBytes, existsSync(`${path}.links`)], [true, false]);

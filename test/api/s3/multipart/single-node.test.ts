@@ -6,8 +6,8 @@ import { startS3Server } from "../support/start-server.ts";
 test("S3: a single-node cluster accepts multipart uploads, and refuses an impossible replica count before the first part", async () => {
   const { s3 } = await startS3Server();
   await s3.request("PUT", "/photos");
-  const begun = await s3.request("POST", "/photos/film?uploads");
-  const id = uploadIdOf(begun);
+  const created = await s3.request("POST", "/photos/film?uploads");
+  const id = uploadIdOf(created);
   const part = await s3.request("PUT", `/photos/film?partNumber=1&uploadId=${id}`, { body: "a part" });
   assert.equal(part.status, 200, part.text);
   const headers = { "x-amz-storage-class": "REPLICAS_3" };

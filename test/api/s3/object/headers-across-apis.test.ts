@@ -13,35 +13,42 @@ const api = await HttpClient.open(cluster, 0);
 await s3.request("PUT", "/photos");
 
 /** Sends a request to the HTTP API. */
-async function ask(method: string, path: string, fields: Readonly<Record<string, string>> = {}, body = "") {
+async function send(method: string, path: string, fields: Readonly<Record<string, string>> = {}, body = "") {
   return await api.request(method, path, { headers: fields, body });
 }
 
-const said = {
+const storedHeaders = {
   "content-type": "text/html",
   "content-language": "de",
   "content-disposition": 'attachment; filename="Seite.html"',
   "cache-control": "public, max-age=60",
   expires: "Wed, 21 Oct 2099 07:28:00 GMT",
 };
-const alike = [...Object.keys(said), "repr-digest", "deposito-version", "deposito-replicas", "accept-ranges"];
+const comparedHeaders = [
+  ...Object.keys(storedHeaders),
+  "repr-digest",
+  "deposito-version",
+  "deposito-replicas",
+  "accept-ranges",
+];
 
 test("Both APIs: S3 and the HTTP API return the same headers for a file", async () => {
-  await s3.request("PUT", "/photos/page.html", { headers: said, body: "<p>" });
+  await s3.request("PUT", "/photos/page.html", { headers: storedHeaders, body: "<p>" });
   const [byS3, byHttp] = [
     await s3.request("HEAD", "/photos/page.html"),
-    await ask("HEAD", "/v1/files/photos/page.html"),
+    await send("HEAD", "/v1/files/photos/page.html"),
   ];
-  const told = (headers: IncomingMessage["headers"]) => Object.fromEntries(alike.map((name) => [name, headers[name]]));
-  assert.deepEqual(told(byHttp.headers), told(byS3.headers));
-  assert.deepEqual({ ...told(byHttp.headers), ...said }, told(byHttp.headers));
+  const pickHeaders = (headers: IncomingMessage["headers"]) =>
+    Object.fromEntries(comparedHeaders.map((name) => [name, headers[name]]));
+  assert.deepEqual(pickHeaders(byHttp.headers), pickHeaders(byS3.headers));
+  assert.deepEqual({ ...pickHeaders(byHttp.headers), ...storedHeaders }, pickHeaders(byHttp.headers));
   assert.match(byHttp.headers.vary ?? "", /Authorization/, "the same name is a different file for each client");
-  const saved = await ask("HEAD", "/v1/files/photos/page.html?download");
-  assert.equal(saved.headers["content-disposition"], said["content-disposition"]);
+  const saved = await send("HEAD", "/v1/files/photos/page.html?download");
+  assert.equal(saved.headers["content-disposition"], storedHeaders["content-disposition"]);
 });
 
 test("Both APIs: S3 responses vary by Authorization, and a 304 includes the caching headers", async () => {
-  await s3.request("PUT", "/photos/kept.html", { headers: said, body: "<p>" });
+  await s3.request("PUT", "/photos/kept.html", { headers: storedHeaders, body: "<p>" });
   const got = await s3.request("GET", "/photos/kept.html");
   const known = await s3.request("GET", "/photos/kept.html", {
     headers: { "if-none-match": String(got.headers.etag) },
@@ -50,7 +57,10 @@ test("Both APIs: S3 responses vary by Authorization, and a 304 includes the cach
   await s3.request("PUT", "/photos/plain.html", { body: "<p>" });
   const overridden = await s3.request("GET", "/photos/plain.html?response-cache-control=public");
   for (const { headers } of [got, known, overridden]) assert.match(headers.vary ?? "", /Authorization/);
-  assert.deepEqual([known.headers["cache-control"], known.headers.expires], [said["cache-control"], said.expires]);
+  assert.deepEqual(
+    [known.headers["cache-control"], known.headers.expires],
+    [storedHeaders["cache-control"], storedHeaders.expires],
+  );
 });
 
 test("Both APIs: a gzip file has Content-Encoding only if the request accepts gzip, and the bytes are the same either way", async () => {
@@ -62,7 +72,7 @@ test("Both APIs: a gzip file has Content-Encoding only if the request accepts gz
     [{ "accept-encoding": "gzip, br" }, "gzip"],
     [{ "accept-encoding": "identity" }, undefined],
   ] as const) {
-    const got = await ask("GET", "/v1/files/photos/page.gz", accepted);
+    const got = await send("GET", "/v1/files/photos/page.gz", accepted);
     assert.deepEqual([got.headers["content-encoding"], got.bytes.equals(gzipped)], [coding, true]);
     assert.equal(got.headers.vary, "Origin, Accept-Encoding");
   }
@@ -85,7 +95,7 @@ test("Both APIs: other sites may embed a file through an S3 link, but not with a
     ["cross-origin", "nosniff"],
   );
   for (const path of ["/v1/files/photos/cat.png", "/v1/records", "/v1/files/missing"])
-    assert.equal((await ask("GET", path)).headers["cross-origin-resource-policy"], "same-origin", path);
+    assert.equal((await send("GET", path)).headers["cross-origin-resource-policy"], "same-origin", path);
 });
 
 /** Formats an HTTP date with UTC instead of GMT, as some programs do. */
@@ -100,7 +110,7 @@ test("Both APIs: every If-Unmodified-Since condition is enforced, even if its da
   assert.equal((await s3.request("DELETE", path, { headers: past })).status, 412);
   const copy = { "x-amz-copy-source": path, "x-amz-copy-source-if-unmodified-since": past["if-unmodified-since"] };
   assert.equal((await s3.request("PUT", "/photos/copy", { headers: copy })).status, 412);
-  assert.equal((await ask("DELETE", `/v1/files${path}`, past)).status, 412);
+  assert.equal((await send("DELETE", `/v1/files${path}`, past)).status, 412);
   assert.equal((await s3.request("GET", path)).text, "newer");
   const now = { "if-unmodified-since": utc(cluster.clock.wallMs() + 1000) };
   assert.equal((await s3.request("PUT", path, { headers: now, body: "other" })).status, 200);
@@ -110,17 +120,17 @@ test("Both APIs: a condition with an invalid date is refused instead of ignored"
   const headers = { "if-unmodified-since": "yesterday" };
   await s3.request("PUT", "/photos/kept", { body: "kept" });
   assert.equal((await s3.request("DELETE", "/photos/kept", { headers })).status, 400);
-  assert.equal((await ask("DELETE", "/v1/files/photos/kept", headers)).status, 400);
-  assert.equal((await ask("GET", "/v1/files/photos/kept", headers)).status, 400);
+  assert.equal((await send("DELETE", "/v1/files/photos/kept", headers)).status, 400);
+  assert.equal((await send("GET", "/v1/files/photos/kept", headers)).status, 400);
   assert.equal((await s3.request("GET", "/photos/kept")).text, "kept");
 });
 
 test("Both APIs: a name with control characters is the same in both, and corrupts no header or listing", async () => {
   await s3.request("PUT", "/photos/odd/Icon%0D%0Ax:%20y", { body: "an icon" });
-  const got = await ask("GET", "/v1/files/photos/odd/Icon%0D%0Ax:%20y?download");
+  const got = await send("GET", "/v1/files/photos/odd/Icon%0D%0Ax:%20y?download");
   assert.deepEqual([got.status, got.bytes.toString(), got.headers["x"]], [200, "an icon", undefined]);
   assert.match(got.headers["content-disposition"] ?? "", /^attachment; filename=.*Icon%0D%0Ax/);
-  const { records } = JSON.parse((await ask("GET", "/v1/records?prefix=photos/odd/")).bytes.toString()) as {
+  const { records } = JSON.parse((await send("GET", "/v1/records?prefix=photos/odd/")).bytes.toString()) as {
     readonly records: readonly { readonly name: string }[];
   };
   assert.deepEqual(
@@ -143,21 +153,21 @@ test("API: a request with the same Idempotency-Key but different preconditions i
   ] as const;
   for (const [method, path, conditions, body] of changes) {
     const fields = { "idempotency-key": `the key of ${method}` };
-    const first = await ask(method, path, { ...fields, ...conditions }, body);
-    const again = await ask(method, path, { ...fields, ...conditions }, body);
+    const first = await send(method, path, { ...fields, ...conditions }, body);
+    const again = await send(method, path, { ...fields, ...conditions }, body);
     assert.deepEqual([again.status, again.bytes], [first.status, first.bytes], method);
     for (const others of [{}, { "if-match": '"another"' }]) {
-      const other = await ask(method, path, { ...fields, ...(method === "PATCH" ? json : {}), ...others }, body);
+      const other = await send(method, path, { ...fields, ...(method === "PATCH" ? json : {}), ...others }, body);
       assert.deepEqual([other.status, /Idempotency-Key/.test(other.bytes.toString())], [412, true], method);
     }
   }
 });
 
 test("API: an Idempotency-Key used for a rename with overwrite cannot be reused for one without", async () => {
-  for (const name of ["first", "second"]) await ask("PUT", `/v1/files/photos/${name}`, {}, name);
+  for (const name of ["first", "second"]) await send("PUT", `/v1/files/photos/${name}`, {}, name);
   const rename = (overwrite: boolean) => {
     const fields = { "content-type": "application/json", "idempotency-key": "one rename" };
-    return ask("PATCH", "/v1/records/photos/first", fields, JSON.stringify({ name: "photos/second", overwrite }));
+    return send("PATCH", "/v1/records/photos/first", fields, JSON.stringify({ name: "photos/second", overwrite }));
   };
   for (let times = 0; times < 2; times += 1) assert.equal((await rename(true)).status, 200);
   assert.match((await rename(false)).bytes.toString(), /Idempotency-Key/);
@@ -166,7 +176,7 @@ test("API: an Idempotency-Key used for a rename with overwrite cannot be reused 
 test("Both APIs: a non-ASCII content type stored through S3 is returned unchanged", async () => {
   const type = Buffer.from('application/pdf; name="Müller.pdf"').toString("latin1");
   await s3.request("PUT", "/photos/letter", { headers: { "content-type": type }, body: "a letter" });
-  for (const { headers } of [await s3.request("HEAD", "/photos/letter"), await ask("HEAD", "/v1/files/photos/letter")])
+  for (const { headers } of [await s3.request("HEAD", "/photos/letter"), await send("HEAD", "/v1/files/photos/letter")])
     assert.equal(headers["content-type"], type);
 });
 
@@ -194,12 +204,12 @@ test("S3: an object is readable even if an earlier release stored metadata under
 
 test("Both APIs: the ETag that a browser received works as a precondition for changes", async () => {
   const shownTag = async () => {
-    await ask("PUT", "/v1/files/photos/shown", {}, "shown");
-    return String((await ask("HEAD", "/v1/files/photos/shown", { "sec-fetch-dest": "document" })).headers.etag);
+    await send("PUT", "/v1/files/photos/shown", {}, "shown");
+    return String((await send("HEAD", "/v1/files/photos/shown", { "sec-fetch-dest": "document" })).headers.etag);
   };
   const changes = [{ name: "photos/shown", remove: true, ifMatch: await shownTag() }];
-  const many = await ask("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
-  assert.match(many.text, /"removed"/);
+  const batch = await send("POST", "/v1/changes", { "content-type": "application/json" }, JSON.stringify({ changes }));
+  assert.match(batch.text, /"removed"/);
   assert.equal(
     (await s3.request("DELETE", "/photos/shown", { headers: { "if-match": await shownTag() } })).status,
     204,
@@ -207,9 +217,9 @@ test("Both APIs: the ETag that a browser received works as a precondition for ch
 });
 
 test("S3: an unfinished upload is listed with the storage class that it was created with", async () => {
-  const begun = await s3.request("POST", "/photos/classed?uploads", {
+  const created = await s3.request("POST", "/photos/classed?uploads", {
     headers: { "x-amz-storage-class": "REPLICAS_1" },
   });
-  for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(begun)}`])
+  for (const url of ["/photos?uploads&prefix=classed", `/photos/classed?uploadId=${uploadIdOf(created)}`])
     assert.deepEqual(elements((await s3.request("GET", url)).text, "StorageClass"), ["REPLICAS_1"], url);
 });

@@ -22,14 +22,16 @@ import { S3Client } from "../support/s3-client.ts";
 import { startS3Nodes } from "../support/start-server.ts";
 
 /** One value for each metadata field. A new field needs a value here, and is then tested through every API. */
-const said: { readonly [Name in MetadataField]: NonNullable<FileMetadata[Name]> } = {
+const sampleMetadata: { readonly [Name in MetadataField]: NonNullable<FileMetadata[Name]> } = {
   replicas: 1,
   contentType: "text/x-said",
   description: "o gato no telhado, 屋根の上",
   sourceModifiedAt: "1969-12-31T23:59:59.001Z",
   sourceMode: "0000",
 };
-const fields = Object.fromEntries(Object.entries(metadataHeaders(said)).map(([name, value]) => [name, String(value)]));
+const fields = Object.fromEntries(
+  Object.entries(metadataHeaders(sampleMetadata)).map(([name, value]) => [name, String(value)]),
+);
 
 let cluster = await startS3Nodes(2);
 let [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 1)];
@@ -37,20 +39,20 @@ await s3.request("PUT", "/said");
 
 type Step = () => Promise<{ readonly status: number; readonly text: string }>;
 
-async function does(...steps: readonly Step[]): Promise<void> {
+async function runSteps(...steps: readonly Step[]): Promise<void> {
   for (const step of steps) {
     const { status, text } = await step();
     assert.ok(status >= 200 && status < 300, `${status} ${text}`);
   }
 }
 
-const bring =
+const depositStep =
   (name: string): Step =>
   () =>
     http.request("PUT", `/v1/files/said/${name}`, { body: name });
 
-const inParts = (name: string, terms: Readonly<Record<string, unknown>>) => {
-  const metadata = Object.entries({ ...terms, name: `said/${name}` });
+const inParts = (name: string, values: Readonly<Record<string, unknown>>) => {
+  const metadata = Object.entries({ ...values, name: `said/${name}` });
   const headers = {
     "tus-resumable": "1.0.0",
     "upload-length": String(name.length),
@@ -69,45 +71,47 @@ const library = () =>
 
 /** The ways to set a file's metadata. Each key is also the name of the file. */
 const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = {
-  deposit: (name) => does(() => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+  deposit: (name) => runSteps(() => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
   "same-bytes": (name) =>
-    does(bring(name), () => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
+    runSteps(depositStep(name), () => http.request("PUT", `/v1/files/said/${name}`, { headers: fields, body: name })),
   edit: (name) =>
-    does(bring(name), () => {
+    runSteps(depositStep(name), () => {
       const headers = { "content-type": "application/json" };
-      return http.request("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(said) });
+      return http.request("PATCH", `/v1/records/said/${name}`, { headers, body: JSON.stringify(sampleMetadata) });
     }),
   "in-parts": (name) =>
-    does(() => inParts(name, Object.fromEntries(metadataFields.map((term) => [tusMetadataKeys[term], said[term]])))),
-  library: async (name) => void (await library().put(`said/${name}`, name, said)),
+    runSteps(() =>
+      inParts(name, Object.fromEntries(metadataFields.map((field) => [tusMetadataKeys[field], sampleMetadata[field]]))),
+    ),
+  library: async (name) => void (await library().put(`said/${name}`, name, sampleMetadata)),
   "library-in-parts": async (name) => {
     const { size } = new Blob([name]);
-    await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...said, size, inParts: true });
+    await library().put(`said/${name}`, () => new Blob([name]).stream(), { ...sampleMetadata, size, inParts: true });
   },
   "library-many": async (name) => {
-    for await (const result of library().putMany([{ name: `said/${name}`, source: name, ...said }]))
+    for await (const result of library().putMany([{ name: `said/${name}`, source: name, ...sampleMetadata }]))
       assert.ok("outcome" in result);
   },
   copy: async (name) => {
-    await library().put("said/source", name, said);
+    await library().put("said/source", name, sampleMetadata);
     await library().copy("said/source", `said/${name}`);
   },
   rename: async (name) => {
-    await library().put("said/moved", name, said);
+    await library().put("said/moved", name, sampleMetadata);
     await library().move("said/moved", `said/${name}`);
   },
-  "s3-put": (name) => does(() => s3.request("PUT", `/said/${name}`, { headers: fields, body: name })),
+  "s3-put": (name) => runSteps(() => s3.request("PUT", `/said/${name}`, { headers: fields, body: name })),
   "s3-copy": (name) => {
     // A copy gets the default replica count unless its request specifies one.
-    const headers = { "x-amz-copy-source": "/said/copied", "deposito-replicas": String(said.replicas) };
-    return does(
+    const headers = { "x-amz-copy-source": "/said/copied", "deposito-replicas": String(sampleMetadata.replicas) };
+    return runSteps(
       () => s3.request("PUT", "/said/copied", { headers: fields, body: name }),
       () => s3.request("PUT", `/said/${name}`, { headers }),
     );
   },
   "s3-replace": (name) => {
     const headers = { ...fields, "x-amz-copy-source": `/said/${name}`, "x-amz-metadata-directive": "REPLACE" };
-    return does(bring(name), () => s3.request("PUT", `/said/${name}`, { headers }));
+    return runSteps(depositStep(name), () => s3.request("PUT", `/said/${name}`, { headers }));
   },
   "s3-multipart": async (name) => {
     const { text } = await s3.request("POST", `/said/${name}?uploads`, { headers: fields });
@@ -115,7 +119,7 @@ const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = 
     const { headers } = await s3.request("PUT", `${url}&partNumber=1`, { body: name });
     const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`;
-    await does(() => s3.request("POST", url, { body }));
+    await runSteps(() => s3.request("POST", url, { body }));
   },
   "s3-form": async (name) => {
     const now = new Date(cluster.clock.wallMs());
@@ -123,7 +127,7 @@ const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = 
     const given = {
       key: name,
       "x-amz-credential": `${cluster.client}/${scope.date}/${scope.region}/s3/aws4_request`,
-      ...Object.fromEntries(metadataFields.map((term) => [metadataHeaderNames[term], String(said[term])])),
+      ...Object.fromEntries(metadataFields.map((field) => [metadataHeaderNames[field], String(sampleMetadata[field])])),
     };
     const conditions = Object.keys(given).map((field) => ["starts-with", `$${field}`, ""]);
     const expiration = new Date(now.getTime() + 60_000).toISOString();
@@ -134,18 +138,18 @@ const depositByApi: Readonly<Record<string, (name: string) => Promise<void>>> = 
     const sent = new Response(form);
     const headers = { "content-type": sent.headers.get("content-type") ?? "" };
     const body = await sent.text();
-    await does(() => s3.request("POST", "/said", { headers, body }));
+    await runSteps(() => s3.request("POST", "/said", { headers, body }));
   },
 };
 
-const termsIn = (record: Partial<FileRecordJson>) =>
-  Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof said;
+const metadataOf = (record: Partial<FileRecordJson>) =>
+  Object.fromEntries(metadataFields.map((name) => [name, record[name]])) as typeof sampleMetadata;
 
-for (const [name, bringTo] of Object.entries(depositByApi))
+for (const [name, deposit] of Object.entries(depositByApi))
   test(`File metadata: ${name} stores every field, and every response includes it`, async () => {
-    await bringTo(name);
+    await deposit(name);
     const record = JSON.parse((await http.request("GET", `/v1/records/said/${name}`)).text) as FileRecordJson;
-    assert.deepEqual(termsIn(record), said);
+    assert.deepEqual(metadataOf(record), sampleMetadata);
     const { records } = JSON.parse((await http.request("GET", `/v1/records?prefix=said/${name}`)).text) as RecordPage;
     assert.deepEqual(records, [record]);
     for (const { headers } of [
@@ -157,23 +161,23 @@ for (const [name, bringTo] of Object.entries(depositByApi))
 
 test("File metadata: a retried deposit returns the stored response, and one with different metadata is refused", async () => {
   const path = "/v1/files/said/again";
-  const ask = (more: Partial<typeof fields>) =>
+  const send = (more: Partial<typeof fields>) =>
     http.request("PUT", path, { headers: { ...fields, "idempotency-key": "first", ...more }, body: "again" });
-  const first = await ask({});
-  await does(() => http.request("PUT", path, { body: "other bytes" }));
-  assert.deepEqual(termsIn(JSON.parse((await ask({})).text) as FileRecordJson), said);
+  const first = await send({});
+  await runSteps(() => http.request("PUT", path, { body: "other bytes" }));
+  assert.deepEqual(metadataOf(JSON.parse((await send({})).text) as FileRecordJson), sampleMetadata);
   for (const [field, value] of Object.entries(fields)) {
     // Increments the last digit of a number or a time, so that the value stays valid.
     const other = /\dZ?$/.test(value) ? value.replace(/\d(?=Z?$)/, (digit) => String(Number(digit) + 1)) : `${value}x`;
-    assert.deepEqual([first.status, (await ask({ [field]: other })).status], [201, 412], field);
+    assert.deepEqual([first.status, (await send({ [field]: other })).status], [201, 412], field);
   }
 });
 
 test("File metadata: a multi-line description is refused with the reason", async () => {
   const description = "two\nlines";
   await assert.rejects(library().put("said/lines", "text", { description }), /description: must be one line of text/);
-  const answer = await inParts("lines", { [tusMetadataKeys.description]: description });
-  assert.deepEqual([answer.status, /Description must be one line of text/.test(answer.text)], [400, true]);
+  const response = await inParts("lines", { [tusMetadataKeys.description]: description });
+  assert.deepEqual([response.status, /Description must be one line of text/.test(response.text)], [400, true]);
 });
 
 test("File metadata: an empty description removes the existing one when the same bytes are uploaded, whole or in parts", async () => {
@@ -195,29 +199,32 @@ test("File metadata: a backup includes it", async () => {
   for (const name of Object.keys(depositByApi)) {
     const file = readFile(catalog, cluster.client, parseFileName(`said/${name}`));
     assert.ok(file, name);
-    assert.deepEqual(termsIn({ ...file.attributes, replicas: file.replicas, contentType: file.contentType }), said);
+    assert.deepEqual(
+      metadataOf({ ...file.attributes, replicas: file.replicas, contentType: file.contentType }),
+      sampleMetadata,
+    );
   }
 });
 
 test("File metadata: a cluster whose level lacks a field refuses it before storing bytes, and accepts uploads that can omit it", async () => {
-  const [former, formerHttp, formerS3] = [cluster, http, s3];
+  const [previousCluster, previousHttp, previousS3] = [cluster, http, s3];
   cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "another secret", level: 2 });
   [http, s3] = [await HttpClient.open(cluster, 0), await S3Client.open(cluster, 0)];
   try {
     assert.equal((await inParts("parts", { [tusMetadataKeys.description]: "a cat" })).status, 503);
     assert.equal((await http.request("PUT", "/v1/files/whole", { headers: fields, body: "a cat" })).status, 503);
     assert.deepEqual(await cluster.blobsOn(0), [], "no bytes were stored");
-    const own = Object.entries(fields).filter(([name]) => name.includes("-source-"));
-    const headers = { ...Object.fromEntries(own), "idempotency-key": "own" };
+    const sourceFields = Object.entries(fields).filter(([name]) => name.includes("-source-"));
+    const headers = { ...Object.fromEntries(sourceFields), "idempotency-key": "own" };
     for (const _ of ["first", "again"])
-      await does(() => http.request("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
-    await does(() => inParts("theirs", { description: "what a program\nkeeps there for itself" }));
-    await does(() => s3.request("PUT", "/said"));
+      await runSteps(() => http.request("PUT", "/v1/files/own", { headers, body: "deposited without its own time" }));
+    await runSteps(() => inParts("theirs", { description: "what a program\nkeeps there for itself" }));
+    await runSteps(() => s3.request("PUT", "/said"));
     const replaced = { "x-amz-copy-source": "/said/old", "x-amz-metadata-directive": "REPLACE", expires: "never" };
-    await does(bring("old"), () => s3.request("PUT", "/said/old", { headers: replaced }));
+    await runSteps(depositStep("old"), () => s3.request("PUT", "/said/old", { headers: replaced }));
     assert.equal((await s3.request("HEAD", "/said/old")).headers.expires, "never");
     assert.equal(Math.max(...cluster.node(0).replication.proposed.map(levelOfCommand)), 2);
   } finally {
-    [cluster, http, s3] = [former, formerHttp, formerS3];
+    [cluster, http, s3] = [previousCluster, previousHttp, previousS3];
   }
 });

@@ -11,7 +11,7 @@ import { startS3Server } from "../support/start-server.ts";
 
 const { cluster, s3 } = await startS3Server(2);
 
-const ask = (...asked: Parameters<S3Client["request"]>): Promise<S3Response> => s3.request(...asked);
+const send = (...args: Parameters<S3Client["request"]>): Promise<S3Response> => s3.request(...args);
 const idOf = ({ headers }: S3Response) => headers["x-amz-version-id"];
 
 function versioning(status: "Enabled" | "Suspended"): string {
@@ -20,46 +20,46 @@ function versioning(status: "Enabled" | "Suspended"): string {
 
 /** Creates a bucket with versioning enabled. */
 async function newBucket(name: string): Promise<string> {
-  assert.equal((await ask("PUT", `/${name}`)).status, 200);
-  assert.equal((await ask("PUT", `/${name}?versioning`, { body: versioning("Enabled") })).status, 200);
+  assert.equal((await send("PUT", `/${name}`)).status, 200);
+  assert.equal((await send("PUT", `/${name}?versioning`, { body: versioning("Enabled") })).status, 200);
   return `/${name}`;
 }
 
 async function put(path: string, body: string): Promise<string> {
-  const answer = await ask("PUT", path, { body });
-  assert.equal(answer.status, 200, answer.text);
-  return String(idOf(answer));
+  const response = await send("PUT", path, { body });
+  assert.equal(response.status, 200, response.text);
+  return String(idOf(response));
 }
 
 test("S3 versioning: a bucket reports its status, or none if versioning was never configured", async () => {
-  const told = async () => /<Status>(\w+)/.exec((await ask("GET", "/plain?versioning")).text)?.[1];
-  await ask("PUT", "/plain");
-  assert.equal(await told(), undefined);
-  const answers = [await ask("PUT", "/plain/a", { body: "1" }), await ask("GET", "/plain/a")];
-  assert.deepEqual(answers.map(idOf), [undefined, undefined]);
+  const readBack = async () => /<Status>(\w+)/.exec((await send("GET", "/plain?versioning")).text)?.[1];
+  await send("PUT", "/plain");
+  assert.equal(await readBack(), undefined);
+  const responses = [await send("PUT", "/plain/a", { body: "1" }), await send("GET", "/plain/a")];
+  assert.deepEqual(responses.map(idOf), [undefined, undefined]);
   for (const status of ["Suspended", "Enabled", "Suspended"] as const) {
-    assert.equal((await ask("PUT", "/plain?versioning", { body: versioning(status) })).status, 200);
-    assert.equal(await told(), status);
+    assert.equal((await send("PUT", "/plain?versioning", { body: versioning(status) })).status, 200);
+    assert.equal(await readBack(), status);
   }
-  assert.equal((await ask("PUT", "/plain?versioning", { body: "<VersioningConfiguration/>" })).status, 400);
+  assert.equal((await send("PUT", "/plain?versioning", { body: "<VersioningConfiguration/>" })).status, 400);
 });
 
 test("S3 versioning: each upload gets a version id and stays readable by that id after it is replaced", async () => {
   const bucket = await newBucket("each");
   const ids = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two")];
   assert.equal(new Set(ids).size, 3);
-  const got = await Promise.all(ids.map((id) => ask("GET", `${bucket}/a?versionId=${id}`)));
+  const got = await Promise.all(ids.map((id) => send("GET", `${bucket}/a?versionId=${id}`)));
   assert.deepEqual(
-    got.map((answer) => [answer.text, idOf(answer)]),
+    got.map((response) => [response.text, idOf(response)]),
     [
       ["one", ids[0]],
       ["one", ids[1]],
       ["two", ids[2]],
     ],
   );
-  assert.equal(idOf(await ask("HEAD", `${bucket}/a`)), ids[2]);
+  assert.equal(idOf(await send("HEAD", `${bucket}/a`)), ids[2]);
   const missing = [`a?versionId=${crypto.randomUUID()}`, `b?versionId=${ids[0]}`, "a?versionId=null", "a?versionId=1"];
-  const refused = await Promise.all(missing.map((of) => ask("GET", `${bucket}/${of}`)));
+  const refused = await Promise.all(missing.map((of) => send("GET", `${bucket}/${of}`)));
   assert.deepEqual(
     refused.map(({ status }) => status),
     [404, 404, 404, 400],
@@ -69,25 +69,25 @@ test("S3 versioning: each upload gets a version id and stays readable by that id
 test("S3 versioning: a deletion leaves a delete marker, and deleting the marker restores the object", async () => {
   const bucket = await newBucket("markers");
   const id = await put(`${bucket}/a`, "one");
-  const deleted = await ask("DELETE", `${bucket}/a`);
+  const deleted = await send("DELETE", `${bucket}/a`);
   const marker = String(idOf(deleted));
   assert.deepEqual([deleted.status, deleted.headers["x-amz-delete-marker"]], [204, "true"]);
   const [gone, byMarker, byId] = await Promise.all(
-    ["", `?versionId=${marker}`, `?versionId=${id}`].map((query) => ask("GET", `${bucket}/a${query}`)),
+    ["", `?versionId=${marker}`, `?versionId=${id}`].map((query) => send("GET", `${bucket}/a${query}`)),
   );
   assert.deepEqual([gone?.status, gone?.headers["x-amz-delete-marker"]], [404, "true"]);
   assert.deepEqual([byMarker?.status, byId?.text], [405, "one"]);
-  const undone = await ask("DELETE", `${bucket}/a?versionId=${marker}`);
+  const undone = await send("DELETE", `${bucket}/a?versionId=${marker}`);
   assert.deepEqual([undone.status, undone.headers["x-amz-delete-marker"], idOf(undone)], [204, "true", marker]);
-  const back = await ask("GET", `${bucket}/a`);
+  const back = await send("GET", `${bucket}/a`);
   assert.deepEqual([back.text, idOf(back)], ["one", id]);
 });
 
 test("S3 versioning: deleting the current version makes the previous version or delete marker current", async () => {
   const bucket = await newBucket("present");
-  const remove = async (id: string) => assert.equal((await ask("DELETE", `${bucket}/a?versionId=${id}`)).status, 204);
+  const remove = async (id: string) => assert.equal((await send("DELETE", `${bucket}/a?versionId=${id}`)).status, 204);
   const now = async () => {
-    const { status, text } = await ask("GET", `${bucket}/a`);
+    const { status, text } = await send("GET", `${bucket}/a`);
     return status === 200 ? text : status;
   };
   const ids = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two"), await put(`${bucket}/a`, "three")];
@@ -95,7 +95,7 @@ test("S3 versioning: deleting the current version makes the previous version or 
   assert.equal(await now(), "three");
   await remove(ids[2] ?? "");
   assert.equal(await now(), "one");
-  const marker = String(idOf(await ask("DELETE", `${bucket}/a`)));
+  const marker = String(idOf(await send("DELETE", `${bucket}/a`)));
   const last = await put(`${bucket}/a`, "four");
   await remove(last);
   assert.equal(await now(), 404);
@@ -104,52 +104,52 @@ test("S3 versioning: deleting the current version makes the previous version or 
   await remove(again);
   assert.equal(await now(), "one", "the marker between the two versions was deleted");
   await remove(ids[0] ?? "");
-  const nothing = await ask("GET", `${bucket}/a`);
+  const nothing = await send("GET", `${bucket}/a`);
   assert.deepEqual([nothing.status, nothing.headers["x-amz-delete-marker"]], [404, undefined]);
   await remove(ids[0] ?? "");
 });
 
 test("S3 versioning: an object written before versioning is enabled or while it is suspended is the null version", async () => {
-  await ask("PUT", "/nulls");
+  await send("PUT", "/nulls");
   await put("/nulls/a", "before");
   await newBucket("nulls");
-  assert.equal(idOf(await ask("GET", "/nulls/a")), "null");
+  assert.equal(idOf(await send("GET", "/nulls/a")), "null");
   const id = await put("/nulls/a", "one");
-  assert.equal((await ask("GET", "/nulls/a?versionId=null")).text, "before");
-  await ask("PUT", "/nulls?versioning", { body: versioning("Suspended") });
+  assert.equal((await send("GET", "/nulls/a?versionId=null")).text, "before");
+  await send("PUT", "/nulls?versioning", { body: versioning("Suspended") });
   for (const body of ["two", "three"]) assert.equal(await put("/nulls/a", body), "null");
-  assert.equal((await ask("GET", "/nulls/a?versionId=null")).text, "three");
-  assert.equal((await ask("GET", `/nulls/a?versionId=${id}`)).text, "one");
-  await ask("DELETE", "/nulls/a?versionId=null");
-  assert.equal((await ask("GET", "/nulls/a?versionId=null")).status, 404, "the earlier null version was overwritten");
-  assert.equal((await ask("GET", "/nulls/a")).text, "one");
+  assert.equal((await send("GET", "/nulls/a?versionId=null")).text, "three");
+  assert.equal((await send("GET", `/nulls/a?versionId=${id}`)).text, "one");
+  await send("DELETE", "/nulls/a?versionId=null");
+  assert.equal((await send("GET", "/nulls/a?versionId=null")).status, 404, "the earlier null version was overwritten");
+  assert.equal((await send("GET", "/nulls/a")).text, "one");
 });
 
 test("S3 versioning: while suspended, a deletion removes the null version, even if it is noncurrent", async () => {
   const deletions = {
-    one: (path: string) => ask("DELETE", path),
+    one: (path: string) => send("DELETE", path),
     many: (path: string) => {
       const [, bucket, key] = path.split("/");
-      return ask("POST", `/${bucket}?delete`, { body: `<Delete><Object><Key>${key}</Key></Object></Delete>` });
+      return send("POST", `/${bucket}?delete`, { body: `<Delete><Object><Key>${key}</Key></Object></Delete>` });
     },
   };
   for (const [name, remove] of Object.entries(deletions)) {
     const bucket = `/ended-by-${name}`;
     const keys = ["back", "deleted", "replaced", "replaced-and-deleted"];
-    await ask("PUT", bucket);
+    await send("PUT", bucket);
     for (const key of keys) await put(`${bucket}/${key}`, "before");
     await newBucket(bucket.slice(1));
-    await ask("DELETE", `${bucket}/back?versionId=${await put(`${bucket}/back`, "one")}`);
+    await send("DELETE", `${bucket}/back?versionId=${await put(`${bucket}/back`, "one")}`);
     const kept = [await put(`${bucket}/replaced`, "one"), await put(`${bucket}/replaced-and-deleted`, "one")];
-    const marker = String(idOf(await ask("DELETE", `${bucket}/replaced-and-deleted`)));
-    const other = String(idOf(await ask("DELETE", `${bucket}/deleted`)));
-    await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
+    const marker = String(idOf(await send("DELETE", `${bucket}/replaced-and-deleted`)));
+    const other = String(idOf(await send("DELETE", `${bucket}/deleted`)));
+    await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
     const statuses = () =>
-      Promise.all(keys.map(async (key) => (await ask("GET", `${bucket}/${key}?versionId=null`)).status));
+      Promise.all(keys.map(async (key) => (await send("GET", `${bucket}/${key}?versionId=null`)).status));
     assert.deepEqual(await statuses(), [200, 200, 200, 200]);
     for (const key of keys) await remove(`${bucket}/${key}`);
     assert.deepEqual(await statuses(), [405, 405, 405, 405], `${name}: the null version is the delete marker`);
-    const { text } = await ask("GET", `${bucket}?versions`);
+    const { text } = await send("GET", `${bucket}?versions`);
     assert.deepEqual(linesIn(text), [
       "DeleteMarker back null now",
       "DeleteMarker deleted null now",
@@ -175,10 +175,10 @@ test("S3 versioning: a null version removed while suspended can be restored from
   t.after(() => rules.set(cluster.grant, "", { keepFormerMs: null }));
   const bucket = await newBucket("undo");
   const id = await put(`${bucket}/a`, "one");
-  await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
+  await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
   for (const content of ["two", "three"]) await put(`${bucket}/a`, content);
-  await ask("DELETE", `${bucket}/a`);
-  const { text } = await ask("GET", `${bucket}?versions`);
+  await send("DELETE", `${bucket}/a`);
+  const { text } = await send("GET", `${bucket}?versions`);
   assert.deepEqual(linesIn(text), ["DeleteMarker a null now", `Version a ${id} before`]);
   const api = await HttpClient.open(cluster, 0);
   const { folders } = JSON.parse((await api.request("GET", "/v1/rules")).text) as AllRules;
@@ -192,19 +192,19 @@ test("S3 versioning: a null version removed while suspended can be restored from
   const [last, ...others] = (await versions.list(request)).versions;
   assert.equal(others.length, 2);
   await versions.revert({ grant: cluster.grant, isAborted: () => false, ...versionRefOf(last?.record as FileRecord) });
-  const back = await ask("GET", `${bucket}/a`);
+  const back = await send("GET", `${bucket}/a`);
   assert.deepEqual([back.text, idOf(back)], ["three", "null"]);
 });
 
 test("S3 versioning: a listing has versions and delete markers in order, for any page size", async () => {
   const bucket = await newBucket("listed");
   const [a1, b1] = [await put(`${bucket}/a`, "1"), await put(`${bucket}/b`, "1")];
-  const a = String(idOf(await ask("DELETE", `${bucket}/a`)));
+  const a = String(idOf(await send("DELETE", `${bucket}/a`)));
   const [a2, b2] = [await put(`${bucket}/a`, "2"), await put(`${bucket}/b`, "2")];
-  const b = String(idOf(await ask("DELETE", `${bucket}/b`)));
+  const b = String(idOf(await send("DELETE", `${bucket}/b`)));
   const folder = await put(`${bucket}/folder/c`, "1");
   await put(`${bucket}/folder/d`, "1");
-  await ask("DELETE", `${bucket}/folder/d`);
+  await send("DELETE", `${bucket}/folder/d`);
   const all = [
     `Version a ${a2} now`,
     `DeleteMarker a ${a} before`,
@@ -213,16 +213,16 @@ test("S3 versioning: a listing has versions and delete markers in order, for any
     `Version b ${b2} before`,
     `Version b ${b1} before`,
   ];
-  const { text } = await ask("GET", `${bucket}?versions&delimiter=%2F`);
+  const { text } = await send("GET", `${bucket}?versions&delimiter=%2F`);
   assert.deepEqual([linesIn(text), /<CommonPrefixes><Prefix>([^<]*)/.exec(text)?.[1]], [all, "folder/"]);
-  assert.deepEqual(linesIn((await ask("GET", `${bucket}?versions&prefix=folder%2Fc`)).text), [
+  assert.deepEqual(linesIn((await send("GET", `${bucket}?versions&prefix=folder%2Fc`)).text), [
     `Version folder/c ${folder} now`,
   ]);
   for (const size of [1, 2, 4]) {
     const found: string[] = [];
     const groups: string[] = [];
     for (let more = "", isLast = false; !isLast; ) {
-      const page = (await ask("GET", `${bucket}?versions&delimiter=%2F&max-keys=${size}${more}`)).text;
+      const page = (await send("GET", `${bucket}?versions&delimiter=%2F&max-keys=${size}${more}`)).text;
       found.push(...linesIn(page));
       groups.push(...[...page.matchAll(/<CommonPrefixes><Prefix>([^<]*)/g)].map(([, group]) => group ?? ""));
       const next = (name: string) => encodeURIComponent(elements(page, name)[0] ?? "");
@@ -231,23 +231,26 @@ test("S3 versioning: a listing has versions and delete markers in order, for any
     }
     assert.deepEqual([found, groups], [all, ["folder/"]], `page size ${size}`);
   }
-  const behind = await ask("GET", `${bucket}?versions&delimiter=%2F&key-marker=b&version-id-marker=${b2}`);
-  assert.deepEqual(linesIn(behind.text), all.slice(5));
+  const afterMarker = await send("GET", `${bucket}?versions&delimiter=%2F&key-marker=b&version-id-marker=${b2}`);
+  assert.deepEqual(linesIn(afterMarker.text), all.slice(5));
 });
 
 test("S3 versioning: S3 versions prevent deleting a bucket, but the undo history does not", async () => {
-  await ask("PUT", "/ends");
+  await send("PUT", "/ends");
   const rule = { keepFormerMs: 1000 };
   const grant = cluster.grant;
   await cluster.node(0).service.rules.set(grant, "ends/", rule);
-  for (const method of ["PUT", "DELETE"]) await ask(method, "/ends/early", { body: method === "PUT" ? "1" : "" });
+  for (const method of ["PUT", "DELETE"]) await send(method, "/ends/early", { body: method === "PUT" ? "1" : "" });
   const bucket = await newBucket("ends");
   const id = await put(`${bucket}/a`, "1");
-  const marker = String(idOf(await ask("DELETE", `${bucket}/a`)));
-  const end = async () => (await ask("DELETE", bucket)).status;
-  assert.equal(await end(), 409);
-  await ask("DELETE", `${bucket}/a?versionId=${id}`);
-  assert.deepEqual([idOf(await ask("DELETE", `${bucket}/a?versionId=${marker}`)), await end()], [marker, 204]);
+  const marker = String(idOf(await send("DELETE", `${bucket}/a`)));
+  const deleteBucket = async () => (await send("DELETE", bucket)).status;
+  assert.equal(await deleteBucket(), 409);
+  await send("DELETE", `${bucket}/a?versionId=${id}`);
+  assert.deepEqual(
+    [idOf(await send("DELETE", `${bucket}/a?versionId=${marker}`)), await deleteBucket()],
+    [marker, 204],
+  );
   const rules = (await cluster.node(0).service.rules.list(grant)).filter(({ folder }) => folder === "ends/");
   assert.deepEqual(rules, [], "a new bucket of that name inherits nothing");
 });
@@ -257,7 +260,7 @@ test("S3 versioning: DeleteObjects deletes many versions in any order, using few
   const names = Array.from({ length: 20 }, (_, at) => `o${at}`);
   const fill = async (name: string) => {
     const first = await put(`${bucket}/${name}`, "1");
-    const marker = String(idOf(await ask("DELETE", `${bucket}/${name}`)));
+    const marker = String(idOf(await send("DELETE", `${bucket}/${name}`)));
     return [first, marker, await put(`${bucket}/${name}`, "2"), await put(`${bucket}/${name}`, "3")];
   };
   const ids = await Promise.all(names.map(fill));
@@ -265,46 +268,46 @@ test("S3 versioning: DeleteObjects deletes many versions in any order, using few
   const half = objects.filter((_, at) => at % 4 !== 2);
   const remove = async (some: typeof objects) => {
     const all = some.map(([key, id]) => `<Object><Key>${key}</Key><VersionId>${id}</VersionId></Object>`).join("");
-    return (await ask("POST", `${bucket}?delete`, { body: `<Delete>${all}</Delete>` })).text;
+    return (await send("POST", `${bucket}?delete`, { body: `<Delete>${all}</Delete>` })).text;
   };
   const before = cluster.node(0).replication.applied;
   const text = await remove(half);
   assert.ok(cluster.node(0).replication.applied - before < 10);
   assert.equal([...text.matchAll(/<Deleted><Key>[^<]*<\/Key><VersionId>/g)].length, 60);
   assert.equal([...text.matchAll(/<DeleteMarker>true<\/DeleteMarker><DeleteMarkerVersionId>/g)].length, 20);
-  const left = await Promise.all(names.map((name) => ask("GET", `${bucket}/${name}`)));
-  assert.deepEqual([...new Set(left.map((answer) => answer.text))], ["2"]);
+  const left = await Promise.all(names.map((name) => send("GET", `${bucket}/${name}`)));
+  assert.deepEqual([...new Set(left.map((response) => response.text))], ["2"]);
   await remove(objects.toReversed());
-  assert.deepEqual(linesIn((await ask("GET", `${bucket}?versions`)).text), []);
+  assert.deepEqual(linesIn((await send("GET", `${bucket}?versions`)).text), []);
 });
 
 test("S3 versioning: DeleteObjects without version ids reports the delete markers that it creates", async () => {
   const bucket = await newBucket("marked");
   await put(`${bucket}/a`, "1");
   const body = "<Delete><Object><Key>a</Key></Object><Object><Key>never</Key></Object></Delete>";
-  const { text } = await ask("POST", `${bucket}?delete`, { body });
+  const { text } = await send("POST", `${bucket}?delete`, { body });
   const [, marker = ""] =
     /<Key>a<\/Key><DeleteMarker>true<\/DeleteMarker><DeleteMarkerVersionId>([^<]*)/.exec(text) ?? [];
   assert.match(text, /<Key>never<\/Key><DeleteMarker>true</);
-  assert.equal((await ask("GET", `${bucket}/a?versionId=${marker}`)).status, 405);
+  assert.equal((await send("GET", `${bucket}/a?versionId=${marker}`)).status, 405);
 });
 
 test("S3 versioning: CopyObject copies or restores a version, and copying an object onto itself creates a new version", async () => {
   const bucket = await newBucket("copied");
   const [one] = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two")];
   const copy = async (to: string, source: string, more = {}) =>
-    await ask("PUT", `${bucket}/${to}`, { headers: { "x-amz-copy-source": `${bucket}/${source}`, ...more } });
+    await send("PUT", `${bucket}/${to}`, { headers: { "x-amz-copy-source": `${bucket}/${source}`, ...more } });
   const copied = await copy("b", `a?versionId=${one}`);
   assert.deepEqual(
-    [copied.headers["x-amz-copy-source-version-id"], (await ask("GET", `${bucket}/b`)).text],
+    [copied.headers["x-amz-copy-source-version-id"], (await send("GET", `${bucket}/b`)).text],
     [one, "one"],
   );
   const back = await copy("a", `a?versionId=${one}`);
-  const now = await ask("GET", `${bucket}/a`);
+  const now = await send("GET", `${bucket}/a`);
   assert.deepEqual([now.text, idOf(now)], ["one", idOf(back)]);
   const renewed = await copy("a", "a", { "x-amz-metadata-directive": "REPLACE", "x-amz-meta-mtime": "1" });
   assert.notEqual(idOf(renewed), idOf(back));
-  assert.equal(linesIn((await ask("GET", `${bucket}?versions&prefix=a`)).text).length, 4);
+  assert.equal(linesIn((await send("GET", `${bucket}?versions&prefix=a`)).text).length, 4);
 });
 
 test("S3 versioning: each version has its own tags and ACL", async () => {
@@ -316,22 +319,22 @@ test("S3 versioning: each version has its own tags and ACL", async () => {
     [one, "old"],
     [two, "new"],
   ] as const)
-    assert.equal((await ask("PUT", `${bucket}/a?tagging&versionId=${id}`, { body: tagging(value) })).status, 200);
-  const told = async (query: string) =>
-    /<Value>(\w+)/.exec((await ask("GET", `${bucket}/a?tagging${query}`)).text)?.[1];
+    assert.equal((await send("PUT", `${bucket}/a?tagging&versionId=${id}`, { body: tagging(value) })).status, 200);
+  const readBack = async (query: string) =>
+    /<Value>(\w+)/.exec((await send("GET", `${bucket}/a?tagging${query}`)).text)?.[1];
   assert.deepEqual(
-    [await told(""), await told(`&versionId=${one}`), await told(`&versionId=${two}`)],
+    [await readBack(""), await readBack(`&versionId=${one}`), await readBack(`&versionId=${two}`)],
     ["new", "old", "new"],
   );
   const publish = async (id: string) =>
-    (await ask("PUT", `${bucket}/a?acl&versionId=${id}`, { headers: { "x-amz-acl": "public-read" } })).status;
+    (await send("PUT", `${bucket}/a?acl&versionId=${id}`, { headers: { "x-amz-acl": "public-read" } })).status;
   assert.deepEqual([await publish(one), await publish(two)], [200, 200]);
-  const acls = await Promise.all([one, two].map((id) => ask("GET", `${bucket}/a?acl&versionId=${id}`)));
+  const acls = await Promise.all([one, two].map((id) => send("GET", `${bucket}/a?acl&versionId=${id}`)));
   assert.deepEqual(
     acls.map(({ text }) => text.includes("AllUsers")),
     [true, true],
   );
-  const size = await ask("GET", `${bucket}/a?attributes&versionId=${one}`, {
+  const size = await send("GET", `${bucket}/a?attributes&versionId=${one}`, {
     headers: { "x-amz-object-attributes": "ObjectSize" },
   });
   assert.deepEqual([size.status, idOf(size)], [200, one]);
@@ -340,7 +343,7 @@ test("S3 versioning: each version has its own tags and ACL", async () => {
 test("S3 versioning: a key can read or delete a version only if it can do so with the object", async () => {
   const bucket = await newBucket("guarded");
   const id = await put(`${bucket}/in/a`, "one");
-  const marker = String(idOf(await ask("DELETE", `${bucket}/in/a`)));
+  const marker = String(idOf(await send("DELETE", `${bucket}/in/a`)));
   const keyFor = async (can: "read" | "add" | "write", folder: string) => {
     const { key, secret } = await cluster
       .node(0)
@@ -350,15 +353,15 @@ test("S3 versioning: a key can read or delete a version only if it can do so wit
   const statuses = async (as: { readonly clientId: string; readonly secret: string }) => {
     const of = (query: string) => `${bucket}/in/a?versionId=${query}`;
     const document = `<Delete><Object><Key>in/a</Key><VersionId>${id}</VersionId></Object></Delete>`;
-    const many = await ask("POST", `${bucket}?delete`, { as, body: document });
-    const single = await Promise.all([ask("GET", of(id), { as }), ask("DELETE", of(marker), { as })]);
+    const many = await send("POST", `${bucket}?delete`, { as, body: document });
+    const single = await Promise.all([send("GET", of(id), { as }), send("DELETE", of(marker), { as })]);
     return [...single.map(({ status }) => status), codeOf(many)];
   };
   assert.deepEqual(await statuses(await keyFor("add", "guarded/in/")), [200, 403, "AccessDenied"]);
   assert.deepEqual(await statuses(await keyFor("read", "guarded/")), [200, 403, "AccessDenied"]);
   assert.deepEqual(await statuses(await keyFor("write", "guarded/out/")), [404, 204, undefined]);
-  assert.equal((await ask("GET", `${bucket}/in/a?versionId=${id}`)).text, "one");
-  const versioned = await ask("PUT", `${bucket}?versioning`, {
+  assert.equal((await send("GET", `${bucket}/in/a?versionId=${id}`)).text, "one");
+  const versioned = await send("PUT", `${bucket}?versioning`, {
     as: await keyFor("write", "guarded/"),
     body: versioning("Suspended"),
   });
@@ -369,7 +372,7 @@ test("S3 versioning: a retry returns the version id of the first attempt, even a
   const bucket = await newBucket("repeated");
   const attempt = (method: string, number: number) => {
     const headers = { "amz-sdk-invocation-id": `the ${method}`, "amz-sdk-request": `attempt=${number}; max=3` };
-    return ask(method, `${bucket}/a`, { headers, body: method === "PUT" ? "one" : "" });
+    return send(method, `${bucket}/a`, { headers, body: method === "PUT" ? "one" : "" });
   };
   const first = await attempt("PUT", 1);
   await put(`${bucket}/a`, "two");
@@ -377,28 +380,28 @@ test("S3 versioning: a retry returns the version id of the first attempt, even a
   const deleted = await attempt("DELETE", 1);
   await put(`${bucket}/a`, "three");
   assert.equal(idOf(await attempt("DELETE", 2)), idOf(deleted));
-  assert.equal((await ask("GET", `${bucket}/a`)).text, "three");
+  assert.equal((await send("GET", `${bucket}/a`)).text, "three");
 });
 
 test("S3 versioning: a retried deletion by version id neither deletes a newer version nor restores the object again", async () => {
   const bucket = await newBucket("again");
   const remove = async (id: string, attempt: number) => {
     const headers = { "amz-sdk-invocation-id": id, "amz-sdk-request": `attempt=${attempt}; max=3` };
-    return (await ask("DELETE", `${bucket}/a?versionId=${id}`, { headers })).status;
+    return (await send("DELETE", `${bucket}/a?versionId=${id}`, { headers })).status;
   };
-  const present = async () => (await ask("GET", `${bucket}/a`)).text.slice(0, 5);
+  const present = async () => (await send("GET", `${bucket}/a`)).text.slice(0, 5);
   await put(`${bucket}/a`, "one");
-  const marker = String(idOf(await ask("DELETE", `${bucket}/a`)));
+  const marker = String(idOf(await send("DELETE", `${bucket}/a`)));
   assert.deepEqual([await remove(marker, 1), await present()], [204, "one"]);
-  const next = String(idOf(await ask("DELETE", `${bucket}/a`)));
+  const next = String(idOf(await send("DELETE", `${bucket}/a`)));
   assert.deepEqual([await remove(marker, 2), await present()], [204, "<?xml"]);
-  const byMany = `<Delete><Object><Key>a</Key><VersionId>${next}</VersionId></Object></Delete>`;
+  const batchBody = `<Delete><Object><Key>a</Key><VersionId>${next}</VersionId></Object></Delete>`;
   for (const expected of ["one", "<?xml"]) {
-    assert.match((await ask("POST", `${bucket}?delete`, { body: byMany })).text, /<Deleted>/);
+    assert.match((await send("POST", `${bucket}?delete`, { body: batchBody })).text, /<Deleted>/);
     assert.equal(await present(), expected);
-    await ask("DELETE", `${bucket}/a`);
+    await send("DELETE", `${bucket}/a`);
   }
-  await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
+  await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
   await put(`${bucket}/a`, "two");
   assert.deepEqual([await remove("null", 1), await present()], [204, "<?xml"]);
   await put(`${bucket}/a`, "three");
@@ -406,7 +409,7 @@ test("S3 versioning: a retried deletion by version id neither deletes a newer ve
   const removeMany = async (attempt: number) => {
     const headers = { "amz-sdk-invocation-id": "many", "amz-sdk-request": `attempt=${attempt}; max=3` };
     const body = "<Delete><Object><Key>a</Key><VersionId>null</VersionId></Object></Delete>";
-    return (await ask("POST", `${bucket}?delete`, { headers, body })).text.includes("<Deleted>");
+    return (await send("POST", `${bucket}?delete`, { headers, body })).text.includes("<Deleted>");
   };
   assert.deepEqual([await removeMany(1), await present()], [true, "<?xml"]);
   await put(`${bucket}/a`, "four");
@@ -415,23 +418,23 @@ test("S3 versioning: a retried deletion by version id neither deletes a newer ve
 
 test("S3 versioning: a conditional deletion of the null version does not delete one that is written concurrently", async (t) => {
   const bucket = await newBucket("overtaken");
-  await ask("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
-  const verbs = cluster.node(0).service.versions.s3;
-  const find = verbs.find.bind(verbs);
-  for (const [key, isThere] of [
+  await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
+  const operations = cluster.node(0).service.versions.s3;
+  const find = operations.find.bind(operations);
+  for (const [key, exists] of [
     ["there", true],
     ["missing", false],
   ] as const) {
     const path = `${bucket}/${key}`;
-    const tag = String((await ask("PUT", isThere ? path : `${bucket}/other`, { body: "one" })).headers.etag);
-    const overtaken = t.mock.method(verbs, "find", async (...asked: Parameters<typeof find>) => {
-      overtaken.mock.restore();
-      const found = await find(...asked);
+    const tag = String((await send("PUT", exists ? path : `${bucket}/other`, { body: "one" })).headers.etag);
+    const racing = t.mock.method(operations, "find", async (...args: Parameters<typeof find>) => {
+      racing.mock.restore();
+      const found = await find(...args);
       await put(path, "two");
       return found;
     });
-    await ask("DELETE", `${path}?versionId=null`, { headers: { "if-match": tag } });
-    assert.equal((await ask("GET", path)).text, "two", key);
+    await send("DELETE", `${path}?versionId=null`, { headers: { "if-match": tag } });
+    assert.equal((await send("GET", path)).text, "two", key);
   }
 });
 
@@ -439,8 +442,8 @@ test("S3 versioning: a deletion with If-Match is refused if it hits a delete mar
   const bucket = await newBucket("conditions");
   const id = await put(`${bucket}/a`, "one");
   const remove = async (query: string, tag: string) =>
-    (await ask("DELETE", `${bucket}/a${query}`, { headers: { "if-match": tag } })).status;
-  const tag = String((await ask("HEAD", `${bucket}/a`)).headers.etag);
+    (await send("DELETE", `${bucket}/a${query}`, { headers: { "if-match": tag } })).status;
+  const tag = String((await send("HEAD", `${bucket}/a`)).headers.etag);
   assert.deepEqual([await remove(`?versionId=${id}`, '"other"'), await remove("", tag)], [412, 204]);
   assert.deepEqual([await remove("", tag), await remove("", "*")], [412, 204]);
   assert.equal(await remove(`?versionId=${id}`, tag), 204);

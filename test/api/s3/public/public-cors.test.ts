@@ -7,12 +7,12 @@ test("Public access: a preflight for a public bucket follows the bucket's CORS r
   const page = "https://shop.example";
   /** Sends a preflight and returns the allowed origin, or undefined if the preflight is refused. */
   const allowed = async (origin: string, method: string, fields = "x-trace", path = "/media/a.png") => {
-    const asked = { "access-control-request-method": method, "access-control-request-headers": fields };
-    const answer = await fetch(`http://127.0.0.1:${s3.port}${path}`, {
+    const preflight = { "access-control-request-method": method, "access-control-request-headers": fields };
+    const response = await fetch(`http://127.0.0.1:${s3.port}${path}`, {
       method: "OPTIONS",
-      headers: { origin, ...asked },
+      headers: { origin, ...preflight },
     });
-    return answer.ok ? answer.headers.get("access-control-allow-origin") : undefined;
+    return response.ok ? response.headers.get("access-control-allow-origin") : undefined;
   };
   const headers = { "x-amz-acl": "public-read" };
   assert.equal((await s3.request("PUT", "/media", { headers })).status, 200);

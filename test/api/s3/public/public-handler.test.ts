@@ -16,8 +16,8 @@ async function read(
   { method = "GET", headers = {}, port = s3.port }: Pick<RequestOptions, "method" | "headers" | "port"> = {},
 ) {
   const sent = request({ host: "127.0.0.1", port, path, method, headers, agent: false }).end();
-  const [answer] = (await once(sent, "response")) as [IncomingMessage];
-  return { status: answer.statusCode, headers: answer.headers, text: await text(answer) };
+  const [response] = (await once(sent, "response")) as [IncomingMessage];
+  return { status: response.statusCode, headers: response.headers, text: await text(response) };
 }
 async function statuses(...paths: readonly string[]): Promise<readonly (number | undefined)[]> {
   return await Promise.all(paths.map(async (path) => (await read(path)).status));
@@ -25,7 +25,7 @@ async function statuses(...paths: readonly string[]): Promise<readonly (number |
 async function put(path: string, body = "", headers: Readonly<Record<string, string>> = {}): Promise<number> {
   return (await s3.request("PUT", path, { body, headers })).status;
 }
-const everyoneMay = (action: string, resource: string) =>
+const publicPolicy = (action: string, resource: string) =>
   JSON.stringify({
     Version: "2012-10-17",
     Statement: [{ Effect: "Allow", Principal: "*", Action: action, Resource: `arn:aws:s3:::${resource}` }],
@@ -36,13 +36,16 @@ test("Public access: anonymous requests cannot distinguish a private object from
   const [hidden, missing, nowhere] = await Promise.all(
     ["/private/cat.jpg", "/private/dog.jpg", "/none/cat.jpg"].map((path) => read(path)),
   );
-  const said = (answer: Awaited<ReturnType<typeof read>>) => [
-    answer.status,
-    /<Message>.*<\/Message>/.exec(answer.text)?.[0],
+  const statusAndMessage = (response: Awaited<ReturnType<typeof read>>) => [
+    response.status,
+    /<Message>.*<\/Message>/.exec(response.text)?.[0],
   ];
   assert.equal(hidden?.status, 403);
   assert.ok(hidden && missing && nowhere);
-  assert.deepEqual([said(missing), said(nowhere)], [said(hidden), said(hidden)]);
+  assert.deepEqual(
+    [statusAndMessage(missing), statusAndMessage(nowhere)],
+    [statusAndMessage(hidden), statusAndMessage(hidden)],
+  );
   assert.deepEqual(await statuses("/private", "/private?list-type=2", "/none", "/"), [403, 403, 403, 403]);
 });
 
@@ -54,7 +57,7 @@ test("Public access: a bucket policy allows anonymous reads, including ranges an
     "x-amz-tagging": "a=b",
   };
   assert.deepEqual([await put("/policed"), await put("/policed/cat.jpg", "a cat", meta)], [200, 200]);
-  const policy = everyoneMay("s3:GetObject", "policed/*");
+  const policy = publicPolicy("s3:GetObject", "policed/*");
   assert.equal(await put("/policed?policy", policy), 204);
   assert.equal((await s3.request("GET", "/policed?policy")).text, policy);
   const { status, headers, text: body } = await read("/policed/cat.jpg");
@@ -62,8 +65,8 @@ test("Public access: a bucket policy allows anonymous reads, including ranges an
     [status, body, headers["content-type"], headers["cache-control"]],
     [200, "a cat", "image/jpeg", "max-age=60"],
   );
-  const told = Object.keys(headers).filter((name) => /^(?:x-amz-(?!request-id)|deposito-)/.test(name));
-  assert.deepEqual(told, [], "only the client sees metadata, tags and replica counts");
+  const privateHeaders = Object.keys(headers).filter((name) => /^(?:x-amz-(?!request-id)|deposito-)/.test(name));
+  assert.deepEqual(privateHeaders, [], "only the client sees metadata, tags and replica counts");
   const part = await read("/policed/cat.jpg", { headers: { range: "bytes=2-4" } });
   assert.deepEqual([part.status, part.text], [206, "cat"]);
   const tag = String(headers.etag);
@@ -89,7 +92,7 @@ test("Public access: a page is sandboxed unless it is served from its bucket's o
     [await put("/paged"), await put("/paged/a.html", "<p>", { "content-type": "text/html" })],
     [200, 200],
   );
-  await put("/paged?policy", everyoneMay("s3:GetObject", "paged/*"));
+  await put("/paged?policy", publicPolicy("s3:GetObject", "paged/*"));
   assert.match(
     (await read("/paged/a.html")).headers["content-security-policy"]?.toString() ?? "",
     /^sandbox (?!.*allow-same-origin)/,
@@ -108,16 +111,16 @@ test("Public access: an image in the browser cache can later be read cross-origi
     /Origin/,
     "otherwise a script gets the response that was cached for an element",
   );
-  const asked = await read("/media/a.png", { headers: { origin } });
-  assert.equal(asked.headers["access-control-allow-origin"], "*");
+  const crossOrigin = await read("/media/a.png", { headers: { origin } });
+  assert.equal(crossOrigin.headers["access-control-allow-origin"], "*");
 });
 
 test("Public access: responses vary by Authorization, because a client's bucket may have the same name as a public one", async () => {
   assert.deepEqual([await put("/cached"), await put("/cached/a.txt", "a")], [200, 200]);
-  await put("/cached?policy", everyoneMay("s3:GetObject", "cached/*"));
+  await put("/cached?policy", publicPolicy("s3:GetObject", "cached/*"));
   await put("/cached?acl", "", { "x-amz-acl": "public-read" });
   const shown = await read("/cached/a.txt");
-  const answers = [
+  const responses = [
     shown,
     await read("/cached/a.txt", { method: "HEAD" }),
     await read("/cached/a.txt", { headers: { "if-none-match": String(shown.headers.etag) } }),
@@ -126,7 +129,7 @@ test("Public access: responses vary by Authorization, because a client's bucket 
     await s3.request("GET", "/cached/a.txt"),
   ];
   assert.deepEqual(
-    answers.map(({ status, headers }) => [status, /Authorization/.test(headers.vary ?? "")]),
+    responses.map(({ status, headers }) => [status, /Authorization/.test(headers.vary ?? "")]),
     [200, 200, 304, 404, 200, 200].map((status) => [status, true]),
   );
 });
@@ -164,7 +167,7 @@ test("Public access: a public access block refuses new public ACLs and policies 
   const isPublic = { "x-amz-acl": "public-read" };
   await put("/blocked");
   await put("/blocked/one", "1", isPublic);
-  await put("/blocked?policy", everyoneMay("s3:GetObject", "blocked/two"));
+  await put("/blocked?policy", publicPolicy("s3:GetObject", "blocked/two"));
   await put("/blocked/two", "2");
   assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [200, 200]);
   const block = (...names: readonly string[]) =>
@@ -177,7 +180,7 @@ test("Public access: a public access block refuses new public ACLs and policies 
     [
       await put("/blocked/new", "3", isPublic),
       await put("/blocked?acl", "", isPublic),
-      await put("/blocked?policy", everyoneMay("s3:GetObject", "blocked/*")),
+      await put("/blocked?policy", publicPolicy("s3:GetObject", "blocked/*")),
     ],
     [403, 403, 403],
   );
@@ -189,10 +192,10 @@ test("Public access: a limited key cannot remove a public access block, even by 
     "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
   await put("/shut");
   await put("/shut/one", "1");
-  await put("/shut?policy", everyoneMay("s3:GetObject", "shut/*"));
+  await put("/shut?policy", publicPolicy("s3:GetObject", "shut/*"));
   assert.deepEqual([await put("/shut?publicAccessBlock", block), await statuses("/shut/one")], [200, [403]]);
-  const terms = { label: undefined, can: "write", folder: "shut/", endsAt: undefined } as const;
-  const made = await service.addKey(cluster.grant, terms);
+  const settings = { label: undefined, can: "write", folder: "shut/", endsAt: undefined } as const;
+  const made = await service.addKey(cluster.grant, settings);
   const as = { clientId: made.key.keyId, secret: made.secret };
   assert.equal((await s3.request("DELETE", "/shut?publicAccessBlock", { as })).status, 403);
   const api = await HttpClient.open(cluster, 0);
@@ -212,10 +215,10 @@ test("Public access: a website serves its index page for folders and its error p
   assert.equal(await put("/site?website", website), 200);
   assert.match((await s3.request("GET", "/site?website")).text, /<Suffix>index.html<.*<Key>404.html</);
   assert.deepEqual(await statuses("/site/"), [403], "a website configuration does not make the bucket public");
-  await put("/site?policy", everyoneMay("s3:GetObject", "site/*"));
+  await put("/site?policy", publicPolicy("s3:GetObject", "site/*"));
   const shown = await Promise.all(["/site/", "/site/docs/", "/site/docs/?v=2", "/site/none"].map((path) => read(path)));
   assert.deepEqual(
-    shown.map((answer) => [answer.status, answer.text]),
+    shown.map((response) => [response.status, response.text]),
     [
       [200, "index.html"],
       [200, "docs/index.html"],
@@ -225,7 +228,7 @@ test("Public access: a website serves its index page for folders and its error p
   );
   const moved = await Promise.all(["/site/docs", "/site"].map((path) => read(path)));
   assert.deepEqual(
-    moved.map((answer) => [answer.status, answer.headers.location]),
+    moved.map((response) => [response.status, response.headers.location]),
     [
       [302, "./docs/"],
       [302, "./site/"],
@@ -243,7 +246,7 @@ test("Public access: a public name belongs to one client, and deleting the bucke
   assert.equal(await put("/wanted?acl", "", { "x-amz-acl": "public-read" }), 200);
   await s3.request("PUT", "/wanted", { as: other });
   const publish = async () =>
-    (await s3.request("PUT", "/wanted?policy", { as: other, body: everyoneMay("s3:GetObject", "wanted/*") })).status;
+    (await s3.request("PUT", "/wanted?policy", { as: other, body: publicPolicy("s3:GetObject", "wanted/*") })).status;
   assert.equal(await publish(), 409);
   assert.equal((await s3.request("DELETE", "/wanted")).status, 204);
   assert.equal(await publish(), 204);
@@ -251,13 +254,13 @@ test("Public access: a public name belongs to one client, and deleting the bucke
 
 test("Public access: a limited key cannot publish, but may send public-read for an object that is public anyway", async () => {
   const { service } = cluster.node(0);
-  const terms = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
+  const settings = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
   await put("/shared");
-  const made = await service.addKey(cluster.grant, terms);
+  const made = await service.addKey(cluster.grant, settings);
   const as = { clientId: made.key.keyId, secret: made.secret };
   const headers = { "x-amz-acl": "public-read" };
   const upload = async () => (await s3.request("PUT", "/shared/cat.jpg", { as, body: "cat", headers })).status;
-  const body = everyoneMay("s3:GetObject", "shared/*");
+  const body = publicPolicy("s3:GetObject", "shared/*");
   assert.deepEqual([await upload(), (await s3.request("PUT", "/shared?policy", { as, body })).status], [403, 403]);
   assert.deepEqual([await put("/shared?policy", body), await upload()], [204, 200]);
   assert.deepEqual(await statuses("/shared/cat.jpg"), [200]);
@@ -267,11 +270,11 @@ test("Public access: a folder published under a name through the HTTP API is pub
   const api = await HttpClient.open(cluster, 0);
   await put("/albums");
   await put("/albums/2026/cat.jpg", "cat");
-  const publish = async (folder: string, terms: Publishing) => {
+  const publish = async (folder: string, settings: Publishing) => {
     const headers = { "content-type": "application/json" };
     const { status, text: json } = await api.request("PUT", `/v1/public-folders/${folder}`, {
       headers,
-      body: JSON.stringify(terms),
+      body: JSON.stringify(settings),
     });
     return { status, json: JSON.parse(json) as PublicFolderJson };
   };
@@ -313,11 +316,11 @@ test("Public access: a folder published under a name through the HTTP API is pub
 test("Public access: anonymous requests are rate-limited per address, and signed requests are unaffected", async () => {
   const limited = await S3Client.open(cluster, 0, { publicReadsPerMinute: 2 });
   const { port } = limited;
-  const answers = [await read("/none", { port }), await read("/none", { port }), await read("/none", { port })];
+  const responses = [await read("/none", { port }), await read("/none", { port }), await read("/none", { port })];
   assert.deepEqual(
-    answers.map(({ status }) => status),
+    responses.map(({ status }) => status),
     [403, 403, 503],
   );
-  assert.match(String(answers[2]?.headers["retry-after"]), /^\d+$/);
+  assert.match(String(responses[2]?.headers["retry-after"]), /^\d+$/);
   assert.equal((await limited.request("GET", "/")).status, 200);
 });

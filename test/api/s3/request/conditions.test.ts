@@ -11,10 +11,14 @@ await s3.request("PUT", "/photos");
  * Uploads one part, with the conditions on CreateMultipartUpload as minio-go sends them. Returns the status of the
  * completion.
  */
-async function uploaded(key: string, headers: Readonly<Record<string, string>>, meanwhile?: string): Promise<number> {
+async function uploaded(
+  key: string,
+  headers: Readonly<Record<string, string>>,
+  concurrentBody?: string,
+): Promise<number> {
   const id = uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`, { headers }));
   const part = await s3.request("PUT", `/photos/${key}?partNumber=1&uploadId=${id}`, { body: "in parts" });
-  if (meanwhile !== undefined) await s3.request("PUT", `/photos/${key}`, { body: meanwhile });
+  if (concurrentBody !== undefined) await s3.request("PUT", `/photos/${key}`, { body: concurrentBody });
   const named = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
   const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
   return (await s3.request("POST", `/photos/${key}?uploadId=${id}`, { body })).status;

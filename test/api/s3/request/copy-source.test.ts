@@ -13,8 +13,8 @@ function copy(source: string, target: string): Promise<S3Response> {
 
 /** Returns the content of the copy, or the error code. */
 async function copied(source: string): Promise<string | undefined> {
-  const answer = await copy(source, "/plain/copy");
-  return answer.status === 200 ? (await s3.request("GET", "/plain/copy")).text : codeOf(answer);
+  const response = await copy(source, "/plain/copy");
+  return response.status === 200 ? (await s3.request("GET", "/plain/copy")).text : codeOf(response);
 }
 
 test("CopyObject: the current version can be restored by its id, like any other version", async () => {

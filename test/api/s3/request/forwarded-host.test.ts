@@ -4,17 +4,17 @@ import { test } from "node:test";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
-const { cluster, s3: stranger } = await startS3Server();
+const { cluster, s3: untrusted } = await startS3Server();
 const proxy = await S3Client.openAsProxy(cluster, 0);
 
 const publicPage = { "x-amz-acl": "public-read", "content-type": "text/html" };
-for (const bucket of ["/site", "/other"]) await stranger.request("PUT", bucket);
-await stranger.request("PUT", "/site/page", { body: "of site", headers: publicPage });
-await stranger.request("PUT", "/other/site/page", { body: "of other", headers: publicPage });
+for (const bucket of ["/site", "/other"]) await untrusted.request("PUT", bucket);
+await untrusted.request("PUT", "/site/page", { body: "of site", headers: publicPage });
+await untrusted.request("PUT", "/other/site/page", { body: "of other", headers: publicPage });
 const forwarded = { "x-forwarded-host": "other.s3.test" };
 
 test("Forwarded host: an untrusted peer cannot choose which site a URL serves", async () => {
-  const { text, headers } = await stranger.send("GET", "/site/page", { headers: forwarded });
+  const { text, headers } = await untrusted.send("GET", "/site/page", { headers: forwarded });
   assert.equal(text, "of site");
   assert.match(String(headers["content-security-policy"]), /^sandbox /);
 });
@@ -22,9 +22,9 @@ test("Forwarded host: an untrusted peer cannot choose which site a URL serves", 
 test("Forwarded host: an untrusted peer cannot choose the CORS rules of a preflight", async () => {
   const rule = "<AllowedOrigin>https://a.example</AllowedOrigin><AllowedMethod>GET</AllowedMethod>";
   const body = `<CORSConfiguration><CORSRule>${rule}</CORSRule></CORSConfiguration>`;
-  assert.equal((await stranger.request("PUT", "/other?cors", { body })).status, 200);
+  assert.equal((await untrusted.request("PUT", "/other?cors", { body })).status, 200);
   const headers = { ...forwarded, origin: "https://b.example", "access-control-request-method": "GET" };
-  assert.equal((await stranger.send("OPTIONS", "/site/page", { headers })).status, 200);
+  assert.equal((await untrusted.send("OPTIONS", "/site/page", { headers })).status, 200);
   assert.equal((await proxy.send("OPTIONS", "/site/page", { headers })).status, 403);
 });
 
@@ -36,9 +36,9 @@ test("Forwarded host: a trusted proxy chooses the site, and responses vary by X-
 });
 
 test("Forwarded host: a signed host is honored even behind an untrusted proxy", async () => {
-  const signed = stranger.sign("GET", "/site/page", { headers: { host: "other.s3.test" } });
+  const signed = untrusted.sign("GET", "/site/page", { headers: { host: "other.s3.test" } });
   const headers = { ...signed, ...forwarded, host: "10.0.0.7:4201" };
-  assert.equal((await stranger.send("GET", "/site/page", { headers })).text, "of other");
+  assert.equal((await untrusted.send("GET", "/site/page", { headers })).text, "of other");
 });
 
 test("Forwarded headers: the code reads them only through Express, which knows the trusted proxies", () => {

@@ -46,15 +46,15 @@ test("S3: the 412 of a multipart upload names the condition that the upload was 
 test("S3: an STS call is refused in the STS error format, and the message says what to do instead", async () => {
   const form = { "content-type": "application/x-www-form-urlencoded; charset=utf-8" };
   const query = "Action=GetCallerIdentity&Version=2011-06-15";
-  for (const answer of [
+  for (const response of [
     await s3.request("POST", "/", { headers: form, body: query }),
     await s3.send("POST", "/", { headers: form, body: "Action=AssumeRoleWithWebIdentity" }),
     await s3.send("POST", `/?${query}`),
     await s3.request("GET", `/?${query}`),
   ]) {
-    assert.deepEqual([answer.status, codeOf(answer)], [400, "InvalidAction"]);
-    assert.match(answer.text, /<ErrorResponse xmlns="https:\/\/sts.amazonaws.com\/doc\/2011-06-15\/"><Error><Type>/);
-    assert.match(answer.text, /<Message>STS is not supported.*deposito key add/);
+    assert.deepEqual([response.status, codeOf(response)], [400, "InvalidAction"]);
+    assert.match(response.text, /<ErrorResponse xmlns="https:\/\/sts.amazonaws.com\/doc\/2011-06-15\/"><Error><Type>/);
+    assert.match(response.text, /<Message>STS is not supported.*deposito key add/);
   }
   assert.equal(codeOf(await s3.request("POST", "/")), "MethodNotAllowed");
   const ofBucket = await s3.send("GET", `/?${query}`, { headers: { host: "photos.s3.test" } });

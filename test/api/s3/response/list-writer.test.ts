@@ -19,7 +19,7 @@ const anyObject = anyFile.map((file) => {
   const tag = s3Tag === undefined ? {} : { s3Tag: Buffer.from(s3Tag).toString("hex") };
   return { ...file, updatedAt, modifiedAt, attributes: { ...attributes, ...tag } };
 });
-const how = {
+const listOptions = {
   root: "List",
   before: {},
   after: {},
@@ -38,7 +38,11 @@ test("S3: a listing reports the same metadata for each object as GetObject", () 
       const rowOf = (file: (typeof files)[number]) =>
         listedFile(file.clientId, { key: fileKey(file.clientId, file.name), value: encodeFile(file) });
       const objects = areRows ? files.map(rowOf) : files;
-      const document = writeObjectList({ ...how, objects, escaping: parseEncodingType(new Map()).escaping }).toString();
+      const document = writeObjectList({
+        ...listOptions,
+        objects,
+        escaping: parseEncodingType(new Map()).escaping,
+      }).toString();
       assert.deepEqual(
         (parseXml(document.replace(/&#x(?!d;)[0-9a-f]+;/g, "\ufffd"), listShape).Contents ?? []).map((object) =>
           columns.map((name) => object[name]),
@@ -59,7 +63,7 @@ test("S3: keys in a listing are encoded like the rest of the document", () => {
   const { encode, escaping } = parseEncodingType(new Map([["encoding-type", "url"]]));
   fc.assert(
     fc.property(anyObject, (file) => {
-      const document = writeObjectList({ ...how, objects: [file], escaping }).toString();
+      const document = writeObjectList({ ...listOptions, objects: [file], escaping }).toString();
       assert.ok(document.includes(`<Key>${encode(file.name)}</Key>`));
     }),
   );

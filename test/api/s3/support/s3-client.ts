@@ -35,7 +35,7 @@ export class S3Client {
   readonly #cluster: InProcessCluster;
   readonly #server: Server;
   readonly fatal: unknown[] = [];
-  readonly tally: RequestLatencies;
+  readonly latencies: RequestLatencies;
   readonly metrics = createMetrics();
   port = 0;
 
@@ -53,14 +53,14 @@ export class S3Client {
     };
     const { clock } = cluster;
     this.#cluster = cluster;
-    this.tally = new RequestLatencies(clock);
+    this.latencies = new RequestLatencies(clock);
     this.#server = createS3Server({
       service,
       clock,
       random: systemRandom,
       self: id,
       replication,
-      latencies: this.tally,
+      latencies: this.latencies,
       traffic: { after: unused },
       backup: unused,
       config: {

@@ -17,9 +17,9 @@ async function makeKey(key: NewKey): Promise<NonNullable<S3RequestOptions["as"]>
 }
 
 /** Returns the error code, or the status if there is none. */
-async function outcome(method: string, url: string, asked: S3RequestOptions = {}): Promise<string | number> {
-  const answer = await s3.request(method, url, asked);
-  return codeOf(answer) ?? answer.status;
+async function outcome(method: string, url: string, options: S3RequestOptions = {}): Promise<string | number> {
+  const response = await s3.request(method, url, options);
+  return codeOf(response) ?? response.status;
 }
 
 /** `xml("A/B", "x")` is `<A><B>x</B></A>`. */
@@ -109,9 +109,9 @@ test("S3 documents: a list is refused as soon as it exceeds its limit, before th
     ["POST", "/vault?delete", "<Delete>", "<Object/>", 1000],
     ["POST", "/vault/big?uploadId=1", "<CompleteMultipartUpload>", "<Part/>", 10_000],
   ] as const;
-  for (const [method, url, start, item, most] of cases) {
-    const { text } = await s3.request(method, url, { body: `${start}${item.repeat(most + 1)}<<<` });
-    assert.match(text, new RegExp(`at most ${most} `));
+  for (const [method, url, start, item, max] of cases) {
+    const { text } = await s3.request(method, url, { body: `${start}${item.repeat(max + 1)}<<<` });
+    assert.match(text, new RegExp(`at most ${max} `));
   }
 });
 
@@ -242,8 +242,8 @@ test("S3 CreateBucket: an existing bucket is unchanged, and the response is 409 
   const settings = () =>
     Promise.all(
       ["acl", "object-lock", "versioning", "ownershipControls", "tagging"].map(async (name) => {
-        const answer = await s3.request("GET", `/existing?${name}`);
-        return codeOf(answer) ?? answer.text;
+        const response = await s3.request("GET", `/existing?${name}`);
+        return codeOf(response) ?? response.text;
       }),
     );
   const before = await settings();

@@ -41,12 +41,12 @@ function keeping(): TestCatalog {
 }
 
 /** Noncurrent versions as text, the newest of each name first: `kept/a x replaced`. */
-function formerIn(catalog: TestCatalog, contents: readonly string[], prefix = ""): readonly string[] {
-  return formerFiles(catalog, noncurrentPrefixOf(prefix)).map(({ name, blob, ended }) => {
+function noncurrentTexts(catalog: TestCatalog, contents: readonly string[], prefix = ""): readonly string[] {
+  return noncurrentFiles(catalog, noncurrentPrefixOf(prefix)).map(({ name, blob, ended }) => {
     return `${originalName(name)} ${contents.find((content) => sha(content) === blob.sha256)} ${ended?.how}`;
   });
 }
-function formerFiles(catalog: TestCatalog, prefix: string): readonly FileRecord[] {
+function noncurrentFiles(catalog: TestCatalog, prefix: string): readonly FileRecord[] {
   return catalog.range(fileRange(ann, prefix, undefined)).map(fileOfRow);
 }
 
@@ -58,7 +58,7 @@ test("Noncurrent versions: a replaced or removed file is kept with its replicas 
     catalog.deposited(deposit("two", folder === "b/" ? 3 : 4, [n1, n3], { name }));
     catalog.apply(remove({ name }));
   }
-  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two removed", "kept/a one replaced"]);
+  assert.deepEqual(noncurrentTexts(catalog, ["one", "two"]), ["kept/a two removed", "kept/a one replaced"]);
   assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n2, 1)], ["present", "doomed"]);
   assert.deepEqual([catalog.client()?.files, catalog.client()?.noncurrent], [0, { files: 2, bytes: 6 }]);
   checkCatalog(catalog);
@@ -72,9 +72,9 @@ test("Noncurrent versions: stored names sort by the original name, then newest f
     stored.toSorted((one, other) => Buffer.compare(bytes(one), bytes(other))),
     [...stored.slice(0, 2), ...stored.slice(4, 6), ...stored.slice(2, 4), ...stored.slice(6)],
   );
-  const own = noncurrentPrefixOfName(names[0] as (typeof names)[0]);
+  const namePrefix = noncurrentPrefixOfName(names[0] as (typeof names)[0]);
   assert.deepEqual(
-    stored.filter((name) => name.startsWith(own)),
+    stored.filter((name) => name.startsWith(namePrefix)),
     stored.slice(0, 2),
   );
 });
@@ -84,7 +84,7 @@ test("Noncurrent versions: a move keeps the file that it overwrites, and leaves 
   catalog.deposited(deposit("one", 1, [n1], { name: "kept/a" }));
   catalog.deposited(deposit("two", 2, [n1], { name: "kept/b" }));
   catalog.apply(edit({ name: "kept/a", newName: parseFileName("kept/b") }));
-  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/b two replaced"]);
+  assert.deepEqual(noncurrentTexts(catalog, ["one", "two"]), ["kept/b two replaced"]);
   checkCatalog(catalog);
 });
 
@@ -95,7 +95,7 @@ test("Noncurrent versions: identical bytes or a new replica count create none", 
   catalog.deposited(deposit("one", 2, [n1, n2], { name }));
   catalog.deposited(deposit("one", 3, [n1, n2], { name, renews: record.blob.blobId }));
   catalog.apply(edit({ name, replicas: count(1) }));
-  assert.deepEqual(formerIn(catalog, ["one"]), []);
+  assert.deepEqual(noncurrentTexts(catalog, ["one"]), []);
   const now = catalog.file(name);
   assert.ok(now && now.version > record.version);
   assert.deepEqual(
@@ -110,13 +110,13 @@ test("Noncurrent versions: a restored version replaces the current file", () => 
   const name = parseFileName("kept/a");
   const { record } = catalog.deposited(deposit("one", 1, [n1, n2], { name }));
   catalog.deposited(deposit("two", 2, [n1, n2], { name }));
-  const former = noncurrentName(name, record.version);
-  const back: Command = { ...(edit({ newName: name }) as Extract<Command, { type: "edit" }>), name: former };
-  assert.equal(catalog.apply(back).type, "edited");
+  const noncurrent = noncurrentName(name, record.version);
+  const restore: Command = { ...(edit({ newName: name }) as Extract<Command, { type: "edit" }>), name: noncurrent };
+  assert.equal(catalog.apply(restore).type, "edited");
   const now = catalog.file(name);
   assert.ok(now);
   assert.deepEqual([now.blob, now.ended, now.version > record.version], [record.blob, undefined, true]);
-  assert.deepEqual(formerIn(catalog, ["one", "two"]), ["kept/a two replaced"]);
+  assert.deepEqual(noncurrentTexts(catalog, ["one", "two"]), ["kept/a two replaced"]);
   assert.equal(now.updatedAt, 5000, "readers that cached the other bytes must fetch again");
   assert.deepEqual(now.earlier, [{ from: 1001, to: 1002, how: "replaced" }]);
   checkCatalog(catalog);
@@ -129,7 +129,7 @@ test("Noncurrent versions: a file that is permanently removed or has no replica 
   catalog.deposited(deposit("two", 2, [n1], { name: "kept/b", replicas: count(1) }));
   catalog.apply(report(n1, 2, "lost"));
   catalog.deposited(deposit("three", 3, [n2], { name: "kept/b" }));
-  assert.deepEqual(formerIn(catalog, []), []);
+  assert.deepEqual(noncurrentTexts(catalog, []), []);
   checkCatalog(catalog);
 });
 
@@ -140,12 +140,12 @@ test("Noncurrent versions: they are repaired like files, and deleted by removing
   catalog.apply(remove({ name }));
   catalog.apply(report(n1, 1, "lost"));
   catalog.apply(reportMade(n1, 1, 9));
-  const [former] = formerFiles(catalog, noncurrentPrefixOf(name));
-  assert.ok(former);
-  assert.equal(holdersText(former), "n1 n2");
+  const [noncurrent] = noncurrentFiles(catalog, noncurrentPrefixOf(name));
+  assert.ok(noncurrent);
+  assert.equal(holdersText(noncurrent), "n1 n2");
   assert.equal(catalog.range(expiryRange(ann)).length, 1);
-  catalog.apply({ ...(remove() as Extract<Command, { type: "remove" }>), name: former.name });
-  assert.deepEqual([formerFiles(catalog, noncurrentPrefixOf("")), catalog.range(expiryRange(ann))], [[], []]);
+  catalog.apply({ ...(remove() as Extract<Command, { type: "remove" }>), name: noncurrent.name });
+  assert.deepEqual([noncurrentFiles(catalog, noncurrentPrefixOf("")), catalog.range(expiryRange(ann))], [[], []]);
   assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.noncurrent], ["doomed", undefined]);
   checkCatalog(catalog);
 });
@@ -154,13 +154,13 @@ test("Noncurrent versions: a version or file without any replica cannot replace 
   const catalog = keeping();
   const name = parseFileName("kept/a");
   const { record } = catalog.deposited(deposit("one", 1, [n1], { name }));
-  const standing = catalog.deposited(deposit("two", 2, [n2], { name })).record;
+  const existing = catalog.deposited(deposit("two", 2, [n2], { name })).record;
   catalog.deposited(deposit("three", 3, [n1], { name: "b" }));
   for (const blob of [1, 3]) catalog.apply(report(n1, blob, "lost"));
-  const back = edit({ newName: name }) as Extract<Command, { type: "edit" }>;
+  const restore = edit({ newName: name }) as Extract<Command, { type: "edit" }>;
   for (const lost of [noncurrentName(name, record.version), parseFileName("b")])
-    assert.equal(refusal(catalog.apply({ ...back, name: lost })), "precondition-failed");
-  assert.deepEqual(catalog.file(name), standing);
+    assert.equal(refusal(catalog.apply({ ...restore, name: lost })), "precondition-failed");
+  assert.deepEqual(catalog.file(name), existing);
 });
 
 test("Noncurrent versions: a restore must fit into the client's quota", () => {
@@ -170,14 +170,14 @@ test("Noncurrent versions: a restore must fit into the client's quota", () => {
   const { record } = catalog.deposited(deposit("12345678", 1, [n1, n2], { name }));
   catalog.apply(remove({ name }));
   catalog.deposited(deposit("12345", 2, [n1, n2], { name: "kept/b" }));
-  const former = noncurrentName(parseFileName(name), record.version);
-  const back: Command = {
+  const noncurrent = noncurrentName(parseFileName(name), record.version);
+  const restore: Command = {
     ...(edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>),
-    name: former,
+    name: noncurrent,
   };
-  assert.equal(refusal(catalog.apply(back)), "not-enough-space");
+  assert.equal(refusal(catalog.apply(restore)), "not-enough-space");
   catalog.apply(remove({ name: "kept/b" }));
-  assert.equal(catalog.apply(back).type, "edited");
+  assert.equal(catalog.apply(restore).type, "edited");
   checkCatalog(catalog);
 });
 
@@ -185,12 +185,12 @@ test("Noncurrent versions: a restored version is public only if the file that it
   const catalog = keeping();
   const name = "kept/a";
   const isPublicAgain = () => {
-    const [former] = formerFiles(catalog, noncurrentPrefixOf(name)).filter(
+    const [noncurrent] = noncurrentFiles(catalog, noncurrentPrefixOf(name)).filter(
       ({ attributes }) => attributes?.isPublic === true,
     );
-    assert.ok(former !== undefined);
-    const back = edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>;
-    catalog.apply({ ...back, name: former.name });
+    assert.ok(noncurrent !== undefined);
+    const restore = edit({ newName: parseFileName(name) }) as Extract<Command, { type: "edit" }>;
+    catalog.apply({ ...restore, name: noncurrent.name });
     return catalog.file(name)?.attributes?.isPublic === true;
   };
   catalog.deposited(deposit("one", 1, [n1, n2], { name, attributes: { isPublic: true } }));

@@ -22,19 +22,19 @@ function bucketWith(s3Versions: S3Versions | null, catalog = atLevel3()): TestCa
 function put(catalog: TestCatalog, content: string, blob: number, fields = {}): Outcome {
   return catalog.apply(deposit(content, blob, [n1, n2], { name, isNewVersion: true, ...fields }));
 }
-function formers(catalog: TestCatalog): readonly FileRecord[] {
+function noncurrentVersions(catalog: TestCatalog): readonly FileRecord[] {
   return catalog.range(fileRange(ann, noncurrentPrefixOf(name), undefined)).map(fileOfRow);
 }
 /** The noncurrent versions by their S3 ids, the newest first. */
-function shown(catalog: TestCatalog): readonly (string | undefined)[] {
-  return formers(catalog).map(({ s3Version, blob }) => (s3Version === "own" ? blob.blobId : s3Version));
+function versionIds(catalog: TestCatalog): readonly (string | undefined)[] {
+  return noncurrentVersions(catalog).map(({ s3Version, blob }) => (s3Version === "own" ? blob.blobId : s3Version));
 }
 /** Redirects `command` to a noncurrent version. */
-function onFormer(command: Command, { name: former }: FileRecord): Command {
-  return { ...command, name: former } as Command;
+function onNoncurrent(command: Command, { name: noncurrent }: FileRecord): Command {
+  return { ...command, name: noncurrent } as Command;
 }
-function former(catalog: TestCatalog, at = 0): FileRecord {
-  const record = formers(catalog)[at];
+function noncurrent(catalog: TestCatalog, at = 0): FileRecord {
+  const record = noncurrentVersions(catalog)[at];
   assert.ok(record);
   return record;
 }
@@ -46,7 +46,7 @@ test("S3 versions: every deposit creates one, even with identical bytes, and the
   bucketWith("enabled", catalog);
   for (const blob of [3, 4]) put(catalog, "two", blob);
   assert.deepEqual(
-    shown(catalog),
+    versionIds(catalog),
     [id(3), "null", undefined],
     "a file replaced before versioning is only undo history",
   );
@@ -59,13 +59,13 @@ test("S3 versions: while versioning is suspended, a deposit supersedes the null 
   put(catalog, "one", 1);
   bucketWith("suspended", catalog);
   for (const [at, content] of ["two", "three"].entries()) put(catalog, content, 2 + at);
-  assert.deepEqual(shown(catalog), ["over", id(1)]);
+  assert.deepEqual(versionIds(catalog), ["over", id(1)]);
   assert.equal(catalog.file(name)?.s3Version, undefined);
   catalog.apply(remove({ name }));
-  assert.deepEqual(shown(catalog), ["over", "over", id(1)]);
-  catalog.apply(onFormer(edit({ newName: name }), former(catalog, 1)));
+  assert.deepEqual(versionIds(catalog), ["over", "over", id(1)]);
+  catalog.apply(onNoncurrent(edit({ newName: name }), noncurrent(catalog, 1)));
   assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.s3Version], [id(2), undefined]);
-  assert.deepEqual(shown(catalog), ["over", id(1)]);
+  assert.deepEqual(versionIds(catalog), ["over", id(1)]);
   checkCatalog(catalog);
 });
 
@@ -83,11 +83,11 @@ test("S3 versions: a noncurrent null version is superseded by any new content wi
     bucketWith("enabled", catalog);
     put(catalog, "one", 2);
     bucketWith("suspended", catalog);
-    assert.deepEqual(shown(catalog), ["null"]);
+    assert.deepEqual(versionIds(catalog), ["null"]);
     arrive(catalog);
-    assert.deepEqual(shown(catalog), [id(2), "over"]);
+    assert.deepEqual(versionIds(catalog), [id(2), "over"]);
     catalog.apply(remove({ name, isPermanent: true }));
-    assert.deepEqual(shown(catalog), [id(2), "over"]);
+    assert.deepEqual(versionIds(catalog), [id(2), "over"]);
     checkCatalog(catalog);
   }
 });
@@ -99,16 +99,16 @@ test("S3 versions: an add-only key supersedes no null version, and of two null v
   catalog.apply(remove({ name }));
   bucketWith("suspended", catalog);
   put(catalog, "one", 2, { sparesFormer: true });
-  assert.deepEqual(shown(catalog), ["null"]);
+  assert.deepEqual(versionIds(catalog), ["null"]);
   bucketWith("enabled", catalog);
   put(catalog, "two", 3);
-  assert.deepEqual(shown(catalog), ["null", "over"]);
-  assert.equal(former(catalog).blob.blobId, id(2));
+  assert.deepEqual(versionIds(catalog), ["null", "over"]);
+  assert.equal(noncurrent(catalog).blob.blobId, id(2));
   checkCatalog(catalog);
 });
 
 /** A suspended bucket with a noncurrent null version and a current version that has an id. */
-function behindNull(fields = {}): TestCatalog {
+function withNoncurrentNull(fields = {}): TestCatalog {
   const catalog = bucketWith(null);
   put(catalog, "zero", 1, fields);
   bucketWith("enabled", catalog);
@@ -120,26 +120,26 @@ test("S3 versions: a removal while versioning is suspended supersedes the null v
   const after = (catalog: TestCatalog, fields = {}) => {
     assert.equal(catalog.apply(remove({ name, ...fields })).type, "done");
     checkCatalog(catalog);
-    return shown(catalog);
+    return versionIds(catalog);
   };
-  assert.deepEqual(after(behindNull()), [id(2), "over"]);
-  assert.deepEqual(after(behindNull({ attributes: { isHeld: true } })), [id(2), "null"]);
-  assert.deepEqual(after(behindNull(), { sparesFormer: true }), [id(2), "null"]);
-  assert.deepEqual(after(behindNull(), { isPermanent: true }), ["null"]);
-  assert.deepEqual(after(bucketWith("enabled", behindNull())), [id(2), "null"]);
+  assert.deepEqual(after(withNoncurrentNull()), [id(2), "over"]);
+  assert.deepEqual(after(withNoncurrentNull({ attributes: { isHeld: true } })), [id(2), "null"]);
+  assert.deepEqual(after(withNoncurrentNull(), { sparesFormer: true }), [id(2), "null"]);
+  assert.deepEqual(after(withNoncurrentNull(), { isPermanent: true }), ["null"]);
+  assert.deepEqual(after(bucketWith("enabled", withNoncurrentNull())), [id(2), "null"]);
 });
 
 test("S3 versions: if the file is already removed, only an unconditional S3 delete supersedes the null version", () => {
-  const catalog = bucketWith("enabled", behindNull());
+  const catalog = bucketWith("enabled", withNoncurrentNull());
   catalog.apply(remove({ name }));
   bucketWith("suspended", catalog);
   const again = (fields: object) => catalog.apply(remove({ name, ...fields }));
   const preconditions = { ifMatch: { type: "any" }, ifNoneMatch: undefined };
   for (const fields of [{}, { allowsMissing: true, preconditions }])
     assert.equal(refusal(again(fields)), "file-not-found");
-  assert.deepEqual(shown(catalog), [id(2), "null"]);
+  assert.deepEqual(versionIds(catalog), [id(2), "null"]);
   assert.equal(again({ allowsMissing: true }).type, "done");
-  assert.deepEqual(shown(catalog), [id(2), "over"]);
+  assert.deepEqual(versionIds(catalog), [id(2), "over"]);
   assert.equal(refusal(again({ allowsMissing: true })), "file-not-found");
   checkCatalog(catalog);
 });
@@ -149,14 +149,14 @@ test("S3 versions: they are kept forever, while the undo history follows the rul
   const rules = (folder: string, change: RulesChange) =>
     catalog.apply({ type: "set-rules", clientId: ann, folder, ...change });
   const keeps = () =>
-    formers(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
+    noncurrentVersions(catalog).map((file) => historyRetentionMs(rulesOf(catalog, { clientId: ann, name }), file));
   rules("", { keepFormerMs: 7 });
   for (const blob of [1, 2]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "enabled" });
   for (const blob of [3, 4]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "suspended" });
   for (const blob of [5, 6]) put(catalog, `content ${blob}`, blob);
-  assert.deepEqual(shown(catalog), ["over", id(4), id(3), "over", undefined]);
+  assert.deepEqual(versionIds(catalog), ["over", id(4), id(3), "over", undefined]);
   assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
   rules("photos/", { keepFormerMs: 9 });
   assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket has its own rule");
@@ -171,11 +171,11 @@ test("S3 versions: a version with an id is kept when identical bytes are deposit
   put(catalog, "one", 1, { attributes: { description: "first" } });
   bucketWith("suspended", catalog);
   put(catalog, "one", 2, { attributes: { description: "second" } });
-  assert.deepEqual(shown(catalog), [id(1)]);
-  assert.deepEqual(former(catalog).attributes, { description: "first" });
+  assert.deepEqual(versionIds(catalog), [id(1)]);
+  assert.deepEqual(noncurrent(catalog).attributes, { description: "first" });
   assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.s3Version], [id(2), undefined]);
   put(catalog, "one", 3);
-  assert.deepEqual(shown(catalog), [id(1)]);
+  assert.deepEqual(versionIds(catalog), [id(1)]);
   checkCatalog(catalog);
 });
 
@@ -184,7 +184,7 @@ test("S3 versions: versioning continues when the folder's other rules are remove
   put(catalog, "one", 1);
   catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", replicas: null, keepFormerMs: null });
   put(catalog, "two", 2);
-  assert.deepEqual(shown(catalog), [id(1)]);
+  assert.deepEqual(versionIds(catalog), [id(1)]);
   assert.equal(rulesOf(catalog, { clientId: ann, name }).keepFormerMs, foreverMs);
 });
 
@@ -192,12 +192,12 @@ test("S3 versions: a version keeps its id when it becomes current because the ne
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   put(catalog, "two", 2);
-  const back = (replaces: number) =>
-    catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(replaces) }), former(catalog)));
-  assert.equal(refusal(back(7)), "precondition-failed", "a different version is current");
-  assert.equal(back(2).type, "edited");
+  const restore = (replaces: number) =>
+    catalog.apply(onNoncurrent(edit({ newName: name, replaces: id<BlobId>(replaces) }), noncurrent(catalog)));
+  assert.equal(refusal(restore(7)), "precondition-failed", "a different version is current");
+  assert.equal(restore(2).type, "edited");
   const now = catalog.file(name);
-  assert.deepEqual([now?.blob.blobId, now?.s3Version, shown(catalog)], [id(1), "own", []]);
+  assert.deepEqual([now?.blob.blobId, now?.s3Version, versionIds(catalog)], [id(1), "own", []]);
   assert.equal(
     refusal(catalog.apply(remove({ name, blobId: id<BlobId>(2), isPermanent: true }))),
     "precondition-failed",
@@ -210,18 +210,19 @@ test("S3 versions: the current version can be deleted even if the older one exce
   put(catalog, "the larger one", 1);
   put(catalog, "two", 2);
   catalog.apply({ type: "edit-client", clientId: ann, quotaBytes: 5 });
-  const back = (fields: object) => catalog.apply(onFormer(edit({ newName: name, ...fields }), former(catalog)));
-  assert.equal(refusal(back({})), "not-enough-space");
-  assert.equal(back({ replaces: id<BlobId>(2) }).type, "edited");
+  const restore = (fields: object) =>
+    catalog.apply(onNoncurrent(edit({ newName: name, ...fields }), noncurrent(catalog)));
+  assert.equal(refusal(restore({})), "not-enough-space");
+  assert.equal(restore({ replaces: id<BlobId>(2) }).type, "edited");
 });
 
 test("S3 versions: a delete marker can be removed without affecting the version before it", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   catalog.apply(remove({ name }));
-  assert.equal(former(catalog).ended?.how, "removed");
-  assert.equal(catalog.apply(onFormer(edit({ countsAs: "replaced" }), former(catalog))).type, "edited");
-  assert.equal(former(catalog).ended?.how, "replaced");
+  assert.equal(noncurrent(catalog).ended?.how, "removed");
+  assert.equal(catalog.apply(onNoncurrent(edit({ countsAs: "replaced" }), noncurrent(catalog))).type, "edited");
+  assert.equal(noncurrent(catalog).ended?.how, "replaced");
   checkCatalog(catalog);
 });
 
@@ -232,10 +233,10 @@ test("S3 versions: the version before a delete marker is not undeleted if a newe
   const seen = catalog.meta.applied.index;
   put(catalog, "two", 2);
   catalog.apply(remove({ name }));
-  const back = (fields: object) =>
-    catalog.apply(onFormer(edit({ newName: name, noOverwrite: true, ...fields }), former(catalog, 1)));
-  assert.equal(refusal(back({ seen })), "precondition-failed");
-  assert.equal(back({ seen: catalog.meta.applied.index }).type, "edited");
+  const restore = (fields: object) =>
+    catalog.apply(onNoncurrent(edit({ newName: name, noOverwrite: true, ...fields }), noncurrent(catalog, 1)));
+  assert.equal(refusal(restore({ seen })), "precondition-failed");
+  assert.equal(restore({ seen: catalog.meta.applied.index }).type, "edited");
   checkCatalog(catalog);
 });
 
@@ -260,13 +261,13 @@ test("Locks: a locked version survives every command, with and without rules", (
     isRefused(edit({ name, newName: parseFileName("elsewhere") }));
     catalog.apply({ type: "set-rules", clientId: ann, folder: "photos/", keepFormerMs: null, s3Versions: null });
     put(catalog, "one", 2);
-    assert.deepEqual(shown(catalog), [id(1)], "identical bytes do not remove the lock");
-    isRefused(onFormer(remove({ isPermanent: true, bypassesGovernance: true }), former(catalog)));
-    isRefused(onFormer(remove(), former(catalog)));
-    assert.equal(catalog.apply(onFormer(edit({ newName: name }), former(catalog))).type, "edited");
+    assert.deepEqual(versionIds(catalog), [id(1)], "identical bytes do not remove the lock");
+    isRefused(onNoncurrent(remove({ isPermanent: true, bypassesGovernance: true }), noncurrent(catalog)));
+    isRefused(onNoncurrent(remove(), noncurrent(catalog)));
+    assert.equal(catalog.apply(onNoncurrent(edit({ newName: name }), noncurrent(catalog))).type, "edited");
     put(catalog, "three", 3);
     catalog.apply(remove({ name }));
-    assert.deepEqual(shown(catalog), [id(1)]);
+    assert.deepEqual(versionIds(catalog), [id(1)]);
     checkCatalog(catalog);
   }
 });
@@ -275,18 +276,18 @@ test("Locks: restoring a version may not destroy a locked current version", () =
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1);
   put(catalog, "two", 2, { attributes: { retention: governance } });
-  const back = (fields: object) =>
-    catalog.apply(onFormer(edit({ newName: name, replaces: id<BlobId>(2), ...fields }), former(catalog)));
-  assert.equal(refusal(back({})), "forbidden");
-  assert.equal(back({ bypassesGovernance: true }).type, "edited");
+  const restore = (fields: object) =>
+    catalog.apply(onNoncurrent(edit({ newName: name, replaces: id<BlobId>(2), ...fields }), noncurrent(catalog)));
+  assert.equal(refusal(restore({})), "forbidden");
+  assert.equal(restore({ bypassesGovernance: true }).type, "edited");
 });
 
 test("Locks: a noncurrent version that is deleted by bypassing its retention is not kept under another name", () => {
   const catalog = bucketWith("enabled");
   put(catalog, "one", 1, { attributes: { retention: governance } });
   put(catalog, "two", 2);
-  assert.equal(catalog.apply(onFormer(remove({ bypassesGovernance: true }), former(catalog))).type, "done");
-  assert.deepEqual(formers(catalog), []);
+  assert.equal(catalog.apply(onNoncurrent(remove({ bypassesGovernance: true }), noncurrent(catalog))).type, "done");
+  assert.deepEqual(noncurrentVersions(catalog), []);
   checkCatalog(catalog);
 });
 

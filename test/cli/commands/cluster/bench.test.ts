@@ -15,10 +15,10 @@ test("Command line: an interrupted bench removes all its files", async () => {
   const deposit = api.service.deposit.bind(api.service);
   let deposits = 0;
   api.service.deposit = async (request) => {
-    const answer = await deposit(request);
+    const result = await deposit(request);
     if (++deposits === 100) child.kill("SIGINT");
     if (deposits >= 100) await delay(300); // the file is stored, but the response arrives after the signal
-    return answer;
+    return result;
   };
   assert.deepEqual(await once(child, "exit"), [130, null]);
   assert.deepEqual((await client.page()).records, []);

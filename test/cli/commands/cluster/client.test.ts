@@ -9,9 +9,9 @@ test("Command line: client remove reports the client's usage, and with --force r
   const { clientId } = api.client;
   for (const name of ["a", "b", "c"]) await client.put(name, name);
   const asOperator = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
-  const asked = await asOperator("client", "remove", clientId);
-  assert.equal(asked.code, 2);
-  assert.match(asked.stderr, new RegExp(`${clientId}.* has 3 files, 3 B, and there is no terminal`));
+  const unconfirmed = await asOperator("client", "remove", clientId);
+  assert.equal(unconfirmed.code, 2);
+  assert.match(unconfirmed.stderr, new RegExp(`${clientId}.* has 3 files, 3 B, and there is no terminal`));
   assert.deepEqual((await client.account()).files, 3);
   const removed = await asOperator("client", "remove", clientId, "--force", "--json");
   assert.deepEqual([removed.code, JSON.parse(removed.stdout).files], [0, 3], removed.stderr);

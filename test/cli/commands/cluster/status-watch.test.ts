@@ -11,10 +11,10 @@ import { startCliUser } from "../../support/cli-user.ts";
 test("Command line: status --watch runs until it is interrupted, even without events or a terminal", async (t) => {
   const { client, environment } = await startCliUser();
   const status = JSON.stringify(await client.cluster());
-  let looks = 0;
+  let polls = 0;
   const withoutEvents = createServer(({ url }, response) => {
     if (url !== "/v1/cluster") return response.writeHead(404).end();
-    looks += 1;
+    polls += 1;
     return response.writeHead(200, { "content-type": "application/json" }).end(status);
   });
   const endpoint = `http://127.0.0.1:${await listenOnFreePort(withoutEvents)}`;
@@ -24,7 +24,7 @@ test("Command line: status --watch runs until it is interrupted, even without ev
   });
   t.after(() => watching.kill("SIGKILL"));
   const exited = once(watching, "exit");
-  while (looks < 4) assert.ok(!(await Promise.race([exited, once(withoutEvents, "request")])).includes(13));
+  while (polls < 4) assert.ok(!(await Promise.race([exited, once(withoutEvents, "request")])).includes(13));
   watching.kill("SIGINT");
   assert.deepEqual(await exited, [0, null]);
 });

@@ -24,10 +24,10 @@ describe("Command line: which files a name selects", async () => {
       refused.stderr,
       /album is a file, and 2 files are under album\/.*\nhint: deposito rm album removes the file, deposito rm -r album\/ removes the folder/,
     );
-    const asked = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
-    await asked.waitFor("Remove the file album and all 2 files under album/? (y/N)");
-    asked.press("enter");
-    assert.equal(await asked.exited, 0);
+    const terminal = Terminal.open(t, ["rm", "-r", "album"], { environment, folder });
+    await terminal.waitFor("Remove the file album and all 2 files under album/? (y/N)");
+    terminal.press("enter");
+    assert.equal(await terminal.exited, 0);
     assert.deepEqual(await names("album"), all);
     assert.equal((await run(["rm", "album"])).code, 0);
     assert.deepEqual(await names("album"), ["album/1", "album/2"]);
@@ -44,11 +44,11 @@ describe("Command line: which files a name selects", async () => {
     await client.put("year/1", "1");
     ahead.mock.restore();
     await client.put("year/2", "2");
-    const asked = Terminal.open(t, ["rm", "-r", "year/"], { environment, folder: temporaryFolder(t) });
-    await asked.waitFor("(y/N)");
+    const terminal = Terminal.open(t, ["rm", "-r", "year/"], { environment, folder: temporaryFolder(t) });
+    await terminal.waitFor("(y/N)");
     for (const name of ["year/2", "year/3"]) await client.put(name, "newer");
-    asked.enter("y");
-    assert.equal(await asked.exited, 5);
+    terminal.enter("y");
+    assert.equal(await terminal.exited, 5);
     assert.deepEqual(await names("year/"), ["year/2", "year/3"]);
     assert.equal((await run(["rm", "-rf", "year/"])).code, 0);
   });
@@ -109,8 +109,8 @@ describe("Command line: which files a name selects", async () => {
       "home/project/secrets.env",
       "home/shop/secrets.env",
     ]);
-    for (const place of [".config/deposito", "data/deposito", "trial", "node"])
-      assert.match(stderr, new RegExp(`^skipped ${place.replaceAll(".", "\\.")}, `, "m"));
+    for (const skippedPath of [".config/deposito", "data/deposito", "trial", "node"])
+      assert.match(stderr, new RegExp(`^skipped ${skippedPath.replaceAll(".", "\\.")}, `, "m"));
     assert.equal((await put("trial")).code, 0);
     assert.deepEqual(await names("home/trial/"), [
       "home/trial/n1.log",

@@ -5,12 +5,12 @@ import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: cp copies files and folders within the cluster, with their metadata", async () => {
   const { client, run } = await startCliUser();
-  const said = { contentType: "text/x-cat", description: "the cat", sourceModifiedAt: "2020-02-03T04:05:06.789Z" };
-  await client.put("photos/cat", "miaow", { ...said, replicas: 1 });
+  const metadata = { contentType: "text/x-cat", description: "the cat", sourceModifiedAt: "2020-02-03T04:05:06.789Z" };
+  await client.put("photos/cat", "miaow", { ...metadata, replicas: 1 });
   await client.put("photos/deep/dog", "woof");
   assert.match((await run(["cp", "photos/cat", "album/"])).stdout, /^copied {2}photos\/cat → album\/cat\n$/);
   const copy = await client.stat("album/cat");
-  assert.deepEqual({ ...copy, ...said, replicas: 1 }, copy);
+  assert.deepEqual({ ...copy, ...metadata, replicas: 1 }, copy);
   assert.equal((await run(["cp", "photos/", "again/", "--replicas", "2"])).code, 0);
   const names = (await Array.fromAsync(client.list())).map(({ name }) => name);
   assert.deepEqual(names, ["again/cat", "again/deep/dog", "album/cat", "photos/cat", "photos/deep/dog"]);

@@ -14,29 +14,29 @@ describe("Commands on a folder of more than one page", async () => {
 
   /** Limits pages to 300 names and records the node's calls in order. Consecutive calls of `call` are recorded once. */
   function watch(t: TestContext, call: "changeBatch" | "retrieve"): string[] {
-    const asked: string[] = [];
+    const calls: string[] = [];
     const list = api.service.list.bind(api.service);
     t.mock.method(api.service, "list", (request: ListRequest) => {
-      if (request.limit > 1) asked.push("list");
+      if (request.limit > 1) calls.push("list");
       return list({ ...request, limit: Math.min(300, request.limit) });
     });
-    const answer = api.service[call].bind(api.service) as (...given: unknown[]) => never;
+    const original = api.service[call].bind(api.service) as (...given: unknown[]) => never;
     t.mock.method(api.service, call, (...given: unknown[]) => {
-      if (asked.at(-1) !== call) asked.push(call);
-      return answer(...given);
+      if (calls.at(-1) !== call) calls.push(call);
+      return original(...given);
     });
-    return asked;
+    return calls;
   }
 
   test("get retrieves the files of one page before it lists the next, so it never holds the whole list", async (t) => {
-    const asked = watch(t, "retrieve");
+    const calls = watch(t, "retrieve");
     const { stdout, code } = await run(["get", "many/", "--output", "-"]);
     assert.deepEqual([code, stdout.length], [0, names.length]);
-    assert.deepEqual(asked, ["list", "list", "list", "retrieve", "list", "retrieve"]);
+    assert.deepEqual(calls, ["list", "list", "list", "retrieve", "list", "retrieve"]);
   });
 
   test("rm removes all the files in a few requests", async (t) => {
-    const asked = watch(t, "changeBatch");
+    const calls = watch(t, "changeBatch");
     let requests = 0;
     const count = ({ url = "" }) => {
       if (url.startsWith("/v1/changes")) requests += 1;
@@ -44,7 +44,7 @@ describe("Commands on a folder of more than one page", async () => {
     api.server.on("request", count);
     t.after(() => api.server.off("request", count));
     assert.equal((await run(["rm", "-rf", "--quiet", "many/"])).code, 0);
-    assert.equal(asked.filter((call) => call === "list").length, 2);
+    assert.equal(calls.filter((call) => call === "list").length, 2);
     assert.ok(requests <= 3, `${requests}`);
     assert.deepEqual((await client.page()).records, []);
   });
@@ -54,9 +54,9 @@ describe("Commands that download many small files", async () => {
   const { api, client, run } = await startCliUser();
   const files = new Map(Array.from({ length: 60 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
   await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
-  let asked: string[] = [];
-  api.server.on("request", ({ url = "" }) => asked.push(url));
-  const singly = () => asked.filter((url) => url.startsWith("/v1/files/"));
+  let calls: string[] = [];
+  api.server.on("request", ({ url = "" }) => calls.push(url));
+  const singleRequests = () => calls.filter((url) => url.startsWith("/v1/files/"));
   const contentOf = (folder: string) =>
     new Map(
       readdirSync(folder)
@@ -66,7 +66,7 @@ describe("Commands that download many small files", async () => {
 
   test("get downloads them in a few requests, and requests a file that is missing from the batch separately", async (t) => {
     const folder = temporaryFolder(t);
-    asked = [];
+    calls = [];
     const retrieve = api.service.retrieve.bind(api.service);
     let failures = 1;
     t.mock.method(api.service, "retrieve", async (...given: Parameters<typeof retrieve>) => {
@@ -75,14 +75,14 @@ describe("Commands that download many small files", async () => {
     });
     const { code, stderr } = await run(["get", "small/", "--output", folder]);
     assert.deepEqual([code, stderr, contentOf(join(folder, "small"))], [0, "", files]);
-    assert.deepEqual(singly(), ["/v1/files/small/120"]);
+    assert.deepEqual(singleRequests(), ["/v1/files/small/120"]);
   });
 
   test("get skips local files that match the listed digest, and downloads the others", async (t) => {
     const folder = temporaryFolder(t);
     const get = () => run(["get", "small/", "--output", folder, "--json"]);
     assert.equal((await get()).code, 0);
-    asked = [];
+    calls = [];
     const { code, stdout } = await get();
     const outcomes = stdout
       .trim()
@@ -90,19 +90,19 @@ describe("Commands that download many small files", async () => {
       .map((line) => (JSON.parse(line) as { readonly outcome: string }).outcome);
     assert.deepEqual([code, outcomes], [0, Array.from(files, () => "unchanged")]);
     assert.deepEqual(
-      asked.filter((url) => !url.startsWith("/v1/records?")),
+      calls.filter((url) => !url.startsWith("/v1/records?")),
       [],
     );
     writeFileSync(join(folder, "small", "101"), "other bytes");
     assert.equal((await get()).code, 0);
-    assert.deepEqual([contentOf(join(folder, "small")), singly()], [files, []]);
+    assert.deepEqual([contentOf(join(folder, "small")), singleRequests()], [files, []]);
   });
 
   test("sync downloads them in a few requests, and replaces local files that differ", async (t) => {
     const folder = temporaryFolder(t);
     writeFileSync(join(folder, "101"), "other bytes");
-    asked = [];
+    calls = [];
     const { code } = await run(["sync", "small/", folder]);
-    assert.deepEqual([code, contentOf(folder), singly()], [0, files, []]);
+    assert.deepEqual([code, contentOf(folder), singleRequests()], [0, files, []]);
   });
 });

@@ -74,7 +74,7 @@ test("Command line: mv of a folder stops after one timeout if the cluster accept
   const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
   await Array.fromAsync(client.putMany(files));
   const tried = new Set<string>();
-  api.service.changeBatch = async (_asked, changes) => {
+  api.service.changeBatch = async (_context, changes) => {
     for (const { name } of changes) tried.add(name);
     throw new DepositoError("no-quorum", "the cluster is being upgraded; retry the request later");
   };
@@ -101,10 +101,10 @@ test("Command line: mv of a folder moves its files in a few log entries, and rep
 });
 
 test("Command line: mv of a folder names each locked file, and moves the others", async () => {
-  const person = await startCliUser();
-  const { client, run } = person;
+  const user = await startCliUser();
+  const { client, run } = user;
   for (const name of ["old/a", "old/b", "old/c"]) await client.put(name, name);
-  for (const name of ["old/a", "old/c"]) await setLegalHold(person, name);
+  for (const name of ["old/a", "old/c"]) await setLegalHold(user, name);
   const { code, stdout, stderr } = await run(["mv", "old/", "new/"]);
   assert.deepEqual([code, stdout], [4, "moved  old/b → new/b\n"]);
   assert.match(stderr, /old\/a was not removed: it is under legal hold\n.*old\/c was not removed/);

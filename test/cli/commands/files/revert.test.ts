@@ -10,11 +10,11 @@ import { startCliUser } from "../../support/cli-user.ts";
 /** A client that keeps versions, on nodes whose clock is far behind that of the command line. */
 async function startWithVersions() {
   const clock = new ManualClock();
-  const person = await startCliUser({ clock });
-  const { client } = person;
+  const user = await startCliUser({ clock });
+  const { client } = user;
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   return {
-    ...person,
+    ...user,
     clock,
     /** A time after all changes so far, and before all later ones. */
     mark(): string {

@@ -5,14 +5,14 @@ import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 /** A client that keeps versions. Each of `deleted` was deposited and removed. */
 async function startWithDeleted(...deleted: readonly string[]) {
-  const person = await startCliUser();
-  const { client } = person;
+  const user = await startCliUser();
+  const { client } = user;
   await client.rules.set({ folder: "", keepVersionsDays: 7 });
   for (const name of deleted) {
     await client.put(name, "deleted");
     await client.remove(name);
   }
-  return { ...person, versions: async () => (await Array.fromAsync(client.versions.list())).map(({ name }) => name) };
+  return { ...user, versions: async () => (await Array.fromAsync(client.versions.list())).map(({ name }) => name) };
 }
 
 test("rm: -r --forever deletes the versions of files that were deleted or moved away earlier", async () => {
@@ -47,10 +47,10 @@ test("rm: --forever --if-match keeps the versions of a file that does not match"
 
 for (const hasPurges of [true, false])
   test(`rm: -r --forever names the locked versions that it keeps, ${hasPurges ? "with one purge" : "on a node without purges"}`, async () => {
-    const person = await startWithDeleted("docs/gone");
-    const { api, client, run, versions } = person;
+    const user = await startWithDeleted("docs/gone");
+    const { api, client, run, versions } = user;
     for (const name of ["docs/here", "docs/held"]) for (const text of ["one", "two"]) await client.put(name, text);
-    await setLegalHold(person, "docs/held");
+    await setLegalHold(user, "docs/held");
     const missing = () => Promise.reject(new DepositoError("no-such-route", "there is no such route"));
     api.service.versions = { ...api.service.versions, ...(hasPurges ? { remove: missing } : { purgeFolder: missing }) };
     const { code, stdout, stderr } = await run(["rm", "-rf", "--forever", "docs/"]);
@@ -62,10 +62,10 @@ for (const hasPurges of [true, false])
 test("rm: -r --forever keeps the history of a file that was replaced concurrently", async () => {
   const { api, client, run, versions } = await startWithDeleted("docs/gone");
   for (const name of ["docs/busy", "docs/here"]) await client.put(name, "one");
-  const changeMany = api.service.changeBatch.bind(api.service);
+  const changeBatch = api.service.changeBatch.bind(api.service);
   api.service.changeBatch = async (...args) => {
     await client.put("docs/busy", "two");
-    return await changeMany(...args);
+    return await changeBatch(...args);
   };
   assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [5, ["docs/busy"]]);
 });

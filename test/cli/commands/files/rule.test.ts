@@ -8,8 +8,8 @@ import { startCliUser } from "../../support/cli-user.ts";
 /** `docs/` keeps versions for a week, and has two that are two minutes old. */
 async function startWithVersions() {
   const clock = new ManualClock();
-  const person = await startCliUser({ clock });
-  const { client } = person;
+  const user = await startCliUser({ clock });
+  const { client } = user;
   for (const folder of ["docs/", "docs/inner/"]) await client.rules.set({ folder, keepVersionsDays: 7 });
   for (const name of ["docs/a", "docs/a", "docs/gone", "docs/inner/a", "docs/inner/a"]) {
     await client.put(name, String(clock.wallMs()).slice(-4));
@@ -17,7 +17,7 @@ async function startWithVersions() {
   }
   await client.remove("docs/gone");
   clock.advance(120_000);
-  return { ...person, days: async () => (await client.rules.list()).map((each) => each.keepVersionsDays) };
+  return { ...user, days: async () => (await client.rules.list()).map((each) => each.keepVersionsDays) };
 }
 
 test("rule: a dry run counts the versions that a change would delete, now or sooner than before", async () => {
@@ -40,17 +40,17 @@ test("rule: a duration in m is shown as minutes", async () => {
 
 test("rule: on a terminal it asks before a change that deletes data or has a duration in m", async (t) => {
   const { environment, days, client } = await startWithVersions();
-  const answer = async (line: string, warning: string, typed: string) => {
+  const answerPrompt = async (line: string, warning: string, typed: string) => {
     const terminal = Terminal.open(t, ["rule", ...line.split(" ")], { environment, folder: temporaryFolder(t) });
     await terminal.waitFor(warning);
     await terminal.waitFor("(y/N)");
     terminal.enter(typed);
     assert.equal(await terminal.exited, 0);
   };
-  await answer("remove docs", "would permanently delete 2 versions", "n");
-  await answer("set empty --after 6m delete", "6m is 6 minutes", "n");
+  await answerPrompt("remove docs", "would permanently delete 2 versions", "n");
+  await answerPrompt("set empty --after 6m delete", "6m is 6 minutes", "n");
   assert.equal((await client.rules.list()).length, 2);
-  await answer("set docs --versions 0", "would permanently delete 2 versions", "y");
+  await answerPrompt("set docs --versions 0", "would permanently delete 2 versions", "y");
   assert.deepEqual(await days(), [0, 7]);
 });
 

@@ -23,11 +23,11 @@ describe("Command line: names as people type them", async () => {
   test("rm of a folder removes only the listed files, not those that replaced them since", async () => {
     for (const name of ["year/1", "year/2"]) await client.put(name, name);
     const { changeBatch } = api.service;
-    api.service.changeBatch = async (...asked) => {
+    api.service.changeBatch = async (...calls) => {
       api.service.changeBatch = changeBatch;
       await client.put("year/2", "newer");
       await client.put("year/1", "newer");
-      return await changeBatch(...asked);
+      return await changeBatch(...calls);
     };
     const { code, stderr } = await run(["rm", "-rf", "year/"]);
     assert.equal(code, 5, stderr);
@@ -66,19 +66,19 @@ describe("Command line: names as people type them", async () => {
     const folder = temporaryFolder(t);
     mkdirSync(join(folder, "site"));
     for (let at = 0; at < 30; at++) writeFileSync(join(folder, "site", `${at}.txt`), `${at}`);
-    const asked: string[] = [];
-    api.server.on("request", ({ method, url }) => asked.push(`${method} ${url}`));
+    const calls: string[] = [];
+    api.server.on("request", ({ method, url }) => calls.push(`${method} ${url}`));
     assert.equal((await run(["put", "site", "--type", "text/plain"], { folder })).code, 0);
     await client.put("site/5.txt", "another");
     await client.put("site/5.txt/between", "others'");
     await client.edit("site/7.txt", { contentType: "application/octet-stream" });
-    asked.length = 0;
+    calls.length = 0;
     const { stdout } = await run(["put", "site"], { folder });
     assert.equal(stdout.match(/^unchanged {2}/gm)?.length, 28, stdout);
     assert.match(stdout, /^replaced {2}site\/5\.txt /m);
-    const changes = asked.filter((line) => !line.startsWith("GET /v1/records?"));
+    const changes = calls.filter((line) => !line.startsWith("GET /v1/records?"));
     assert.deepEqual(new Set(changes), new Set(["POST /v1/archive", "POST /v1/changes"]));
-    assert.ok(asked.length - changes.length <= 3, asked.join("\n"));
+    assert.ok(calls.length - changes.length <= 3, calls.join("\n"));
     assert.ok(changes.length < 15, "unchanged files are deposited by digest, in batches");
     assert.equal((await client.stat("site/7.txt")).contentType, "text/plain; charset=utf-8");
   });
@@ -91,11 +91,11 @@ describe("Command line: names as people type them", async () => {
     assert.match(stdout, /^replaced {2}large/);
     assert.equal((await client.stat("large")).contentType, "text/csv");
     await api.cluster.loseReplicas(await api.cluster.record(0, "large"));
-    const asked: string[] = [];
+    const calls: string[] = [];
     // A large body is sent only after `100 Continue`.
     for (const event of ["request", "checkContinue"])
-      api.server.on(event, ({ method }: { readonly method: string }) => asked.push(method));
+      api.server.on(event, ({ method }: { readonly method: string }) => calls.push(method));
     await run(["put", "large"], { folder });
-    assert.ok(asked.includes("PUT"), asked.join());
+    assert.ok(calls.includes("PUT"), calls.join());
   });
 });

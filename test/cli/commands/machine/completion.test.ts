@@ -11,8 +11,8 @@ test("Completion: completes commands, options, and arguments that come from the 
   const { client, environment } = await startCliUser();
   for (const name of ["photos/1", "plan.txt"]) await client.put(name, name);
   const complete = async (...words: string[]) => {
-    const asked = ["complete-words", "--", ...words];
-    const { stdout } = await runDeposito(asked, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+    const args = ["complete-words", "--", ...words];
+    const { stdout } = await runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
     return stdout.trim().split("\n");
   };
   assert.deepEqual(await complete("pro"), ["profile"]);
@@ -24,6 +24,6 @@ test("Completion: completes commands, options, and arguments that come from the 
   assert.deepEqual(await complete("client", "set", ""), [environment["DEPOSITO_CLIENT_ID"]]);
   const file = join(temporaryFolder(t), "profiles.json");
   new Profiles({ DEPOSITO_PROFILES: file }).save("plant", { endpoints: ["http://a"] }, false);
-  const asked = ["complete-words", "--", "profile", "remove", "p"];
-  assert.equal((await runDeposito(asked, { ...environment, DEPOSITO_PROFILES: file })).stdout, "plant\n");
+  const args = ["complete-words", "--", "profile", "remove", "p"];
+  assert.equal((await runDeposito(args, { ...environment, DEPOSITO_PROFILES: file })).stdout, "plant\n");
 });

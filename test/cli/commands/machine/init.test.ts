@@ -15,16 +15,19 @@ const machines = ["10.0.0.1", "n2.example.org", "fd00::3"];
 const english = { LC_ALL: "C" };
 const analyzer = "systemd-analyze";
 
-async function init(t: TestContext, starter: ServiceManager): Promise<string> {
+async function init(t: TestContext, serviceManager: ServiceManager): Promise<string> {
   const folder = join(temporaryFolder(t), "made");
-  const { code, stderr } = await runDeposito(["init", ...machines, "--start", starter, "--out", folder], english);
+  const { code, stderr } = await runDeposito(
+    ["init", ...machines, "--start", serviceManager, "--out", folder],
+    english,
+  );
   assert.deepEqual([code, stderr], [0, ""]);
   return folder;
 }
 
 test("init: writes a configuration that passes without warnings, and puts the secrets in an owner-only file", async (t) => {
-  for (const starter of serviceManagers) {
-    const folder = await init(t, starter);
+  for (const serviceManager of serviceManagers) {
+    const folder = await init(t, serviceManager);
     const [config, secrets] = ["cluster.json", "secrets.env"].map((name) => join(folder, name));
     assert.ok(config !== undefined && secrets !== undefined);
     const { plan, warnings, problems } = checkConfig({ config, secrets }, {});

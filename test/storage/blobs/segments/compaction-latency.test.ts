@@ -18,12 +18,12 @@ test("Segments: compacting thousands of blobs does not stall the event loop", as
   await harness.counted();
   const blobs = Array.from({ length: 20_000 }, () => blobOf(100));
   for (let at = 0; at < blobs.length; at += 256) await store.store(blobs.slice(at, at + 256));
-  const gone = blobs.filter((_, at) => at % 10 < 7).map(({ info }) => info.blobId);
+  const removedIds = blobs.filter((_, at) => at % 10 < 7).map(({ info }) => info.blobId);
   const first = join(dataDir, "segments", "00000001");
-  const turns = await findEventLoopStalls(limitMs, async () => {
-    for (let at = 0; at < gone.length; at += 256) await store.remove(gone.slice(at, at + 256));
+  const stalls = await findEventLoopStalls(limitMs, async () => {
+    for (let at = 0; at < removedIds.length; at += 256) await store.remove(removedIds.slice(at, at + 256));
     while ((await systemDisk.sizeAt(first)) !== undefined) await new Promise((resolve) => setTimeout(resolve, 5));
   });
-  assert.deepEqual(turns, []);
+  assert.deepEqual(stalls, []);
   await harness.close();
 });

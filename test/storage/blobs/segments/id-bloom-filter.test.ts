@@ -4,7 +4,7 @@ import { newBlobId } from "../../../../node/base/ids.ts";
 import { idBytes, readId, writeId } from "../../../../node/storage/blobs/blob-format.ts";
 import { IdBloomFilter } from "../../../../node/storage/blobs/segments/id-bloom-filter.ts";
 
-const someIds = (count: number) =>
+const randomIds = (count: number) =>
   Array.from({ length: count }, () => {
     const blobId = newBlobId();
     const bytes = Buffer.alloc(1 + idBytes);
@@ -14,12 +14,12 @@ const someIds = (count: number) =>
   });
 
 test("Bloom filter: has no false negatives, has few false positives, and matches every id until it is complete", () => {
-  const known = new IdBloomFilter();
-  const noted = someIds(20_000);
-  const others = someIds(20_000);
-  for (const id of noted) known.add(id);
-  assert.ok(others.every((id) => known.mayContain(id)));
-  known.isComplete = true;
-  assert.ok(noted.every((id) => known.mayContain(id)));
-  assert.ok(others.filter((id) => known.mayContain(id)).length < 10);
+  const filter = new IdBloomFilter();
+  const added = randomIds(20_000);
+  const others = randomIds(20_000);
+  for (const id of added) filter.add(id);
+  assert.ok(others.every((id) => filter.mayContain(id)));
+  filter.isComplete = true;
+  assert.ok(added.every((id) => filter.mayContain(id)));
+  assert.ok(others.filter((id) => filter.mayContain(id)).length < 10);
 });

@@ -50,9 +50,9 @@ test("Segments: compaction reclaims the space of removed blobs and leaves the ot
   await store.remove(blobs.filter((_, at) => at % 10 !== 0).map(({ info }) => info.blobId));
   const limit = before / 4;
   await until(async () => (await segmentBytes(harness)) < limit);
-  const check = async (now: BlobStore) => {
-    for (const { info, bytes } of kept) assert.ok((await readBack(now, info.blobId)).equals(bytes));
-    const listed = await now.list(undefined, 1000);
+  const check = async (currentStore: BlobStore) => {
+    for (const { info, bytes } of kept) assert.ok((await readBack(currentStore, info.blobId)).equals(bytes));
+    const listed = await currentStore.list(undefined, 1000);
     assert.equal(listed.length, kept.length);
     for (const blob of listed) assert.ok(staged.has(blob.staged));
   };
@@ -67,9 +67,9 @@ test("Segments: a blob with a damaged payload is still detected as damaged after
   await harness.counted();
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   await storeAll(store, blobs);
-  const [rotten, ...others] = blobs;
-  assert.ok(rotten !== undefined);
-  const { blobId } = rotten.info;
+  const [damaged, ...others] = blobs;
+  assert.ok(damaged !== undefined);
+  const { blobId } = damaged.info;
   await harness.damage(blobId, "bytes");
   const first = join(harness.dataDir, "segments", "00000001");
   await store.remove(others.map(({ info }) => info.blobId));
@@ -80,13 +80,13 @@ test("Segments: a blob with a damaged payload is still detected as damaged after
 
 test("Segments: a transient misread during compaction does not corrupt the record", async () => {
   const readBefore = new Set<number>();
-  let errs = false;
+  let isMisreading = false;
   const disk: StorageDisk = {
     ...systemDisk,
     async read(fd, into, at) {
       const got = await systemDisk.read(fd, into, at);
       // Only the compactor reads whole records of this size.
-      if (errs && into.length === fileBytes(sizeBytes) && !readBefore.has(at)) {
+      if (isMisreading && into.length === fileBytes(sizeBytes) && !readBefore.has(at)) {
         readBefore.add(at);
         into[headerBytes + 5]! ^= 1;
       }
@@ -99,11 +99,11 @@ test("Segments: a transient misread during compaction does not corrupt the recor
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   await storeAll(store, blobs);
   const [kept, ...others] = blobs;
-  errs = true;
+  isMisreading = true;
   await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
-  errs = false;
+  isMisreading = false;
   assert.ok(readBefore.size > 0);
   assert.ok((await readBack(store, kept!.info.blobId)).equals(kept!.bytes));
   await harness.close();
@@ -116,18 +116,18 @@ test("Segments: a transient misread of an index row during the count loses no bl
   for (const blob of blobs) await harness.store.store([blob]);
   const [kept, ...others] = blobs as [TestBlob, ...TestBlob[]];
   const id = Buffer.from(kept.info.blobId.replaceAll("-", ""), "hex");
-  let hasErred = false;
+  let hasMisread = false;
   disk.snapshots = (level) => ({
     first: async (range, limit) =>
       (await level.first(range, limit)).map(({ key, value }) => {
-        if (hasErred || !id.equals(key.subarray(1))) return { key, value };
-        hasErred = true;
+        if (hasMisread || !id.equals(key.subarray(1))) return { key, value };
+        hasMisread = true;
         return { key, value: value.map((byte, at) => (at === 40 ? byte ^ 1 : byte)) };
       }),
   });
   const store = await harness.reopen();
   await store.counted;
-  assert.ok(hasErred);
+  assert.ok(hasMisread);
   await store.remove(others.map(({ info }) => info.blobId));
   const first = join(harness.dataDir, "segments", "00000001");
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
@@ -141,15 +141,15 @@ test("Segments: compaction repairs a blob if only its header is damaged", async 
   await harness.counted();
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   const [staged] = await storeAll(store, blobs);
-  const [hurt, ...others] = blobs;
-  assert.ok(hurt !== undefined);
-  const { blobId } = hurt.info;
+  const [damaged, ...others] = blobs;
+  assert.ok(damaged !== undefined);
+  const { blobId } = damaged.info;
   await harness.damage(blobId, "header");
   await assert.rejects(readBack(store, blobId), { code: "blob-damaged" });
   const first = join(harness.dataDir, "segments", "00000001");
   await store.remove(others.map(({ info }) => info.blobId));
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
-  assert.ok((await readBack(store, blobId)).equals(hurt.bytes));
+  assert.ok((await readBack(store, blobId)).equals(damaged.bytes));
   assert.deepEqual(
     (await store.list(undefined, 10)).map((blob) => blob.staged),
     [staged],
@@ -238,8 +238,9 @@ test("Segments: when space is low, mostly live segments are compacted too, and n
   assert.ok((await segmentBytes(harness)) > limit, "normally these segments are not worth compacting");
   store.reclaimSpace(Number.MAX_SAFE_INTEGER);
   await until(async () => (await segmentBytes(harness)) < limit);
-  const check = async (now: BlobStore) => {
-    for (const { info, bytes } of blobs.filter(isKept)) assert.ok((await readBack(now, info.blobId)).equals(bytes));
+  const check = async (currentStore: BlobStore) => {
+    for (const { info, bytes } of blobs.filter(isKept))
+      assert.ok((await readBack(currentStore, info.blobId)).equals(bytes));
   };
   await check(store);
   await check(await harness.reopen());
@@ -271,13 +272,13 @@ test("Segments: if the free space cannot be read, reclaiming is skipped and the 
   const harness = await blobHarness({ segments: tinySegments, disk });
   const { store } = harness;
   await harness.counted();
-  const asked = Promise.withResolvers<void>();
+  const spaceRequested = Promise.withResolvers<void>();
   disk.space = async () => {
-    asked.resolve();
+    spaceRequested.resolve();
     throw systemError("EIO");
   };
   store.reclaimSpace(Number.MAX_SAFE_INTEGER);
-  await asked.promise;
+  await spaceRequested.promise;
   const blob = blobOf(sizeBytes);
   await store.store([blob]);
   assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
@@ -292,16 +293,16 @@ test("Segments: blobs removed while space is being reclaimed are compacted too, 
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
   await storeAll(store, blobs);
   const before = await segmentBytes(harness);
-  const [asked, told] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const [spaceRequested, spaceReleased] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   disk.space = async () => {
-    asked.resolve();
-    await told.promise;
+    spaceRequested.resolve();
+    await spaceReleased.promise;
     return { freeBytes: Number.MAX_SAFE_INTEGER, totalBytes: Number.MAX_SAFE_INTEGER };
   };
   store.reclaimSpace(1);
-  await asked.promise;
+  await spaceRequested.promise;
   await store.remove(blobs.map(({ info }) => info.blobId));
-  told.resolve();
+  spaceReleased.resolve();
   await until(async () => (await segmentBytes(harness)) < before / 2);
   await harness.close();
 });
@@ -317,7 +318,7 @@ test("Segments: a segment that is being created when the startup count finishes 
     counting.resolve();
     await harness.counted();
     // Wait for more disk operations than deleting an empty segment takes.
-    for (let look = 0; look < 20; look++) await segmentBytes(harness);
+    for (let poll = 0; poll < 20; poll++) await segmentBytes(harness);
   };
   await harness.store.store([blob]);
 
@@ -328,22 +329,22 @@ test("Segments: a segment that is being created when the startup count finishes 
 test("Segments: removed blobs stay removed after a power cut, even if the segment that was open at the time is deleted", async () => {
   for (let seed = 1; seed <= 40; seed += 1) {
     const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
-    const opened = async () => {
+    const openHarness = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");
       await syncAncestors(disk, "/data");
       return await blobHarness({ segments: tinySegments, disk, dataDir: "/data" });
     };
-    const { store, counted } = await opened();
+    const { store, counted } = await openHarness();
     await counted();
-    const [full, passing] = [15, 5].map((count) => Array.from({ length: count }, () => blobOf(sizeBytes)));
+    const [full, shortLived] = [15, 5].map((count) => Array.from({ length: count }, () => blobOf(sizeBytes)));
     await storeAll(store, full!);
-    await storeAll(store, passing!);
-    const removed = [full![0]!, ...passing!].map(({ info }) => info.blobId);
+    await storeAll(store, shortLived!);
+    const removed = [full![0]!, ...shortLived!].map(({ info }) => info.blobId);
     await store.remove(removed);
     await until(async () => machine.filesIn("/data/segments").length === 1);
     machine.crash("power-cut");
-    const after = await opened();
+    const after = await openHarness();
     const left = (await after.store.list(undefined, 100)).map(({ blobId }) => blobId);
     assert.deepEqual([seed, left.length, removed.filter((blobId) => left.includes(blobId))], [seed, 14, []]);
     machine.crash("kill");

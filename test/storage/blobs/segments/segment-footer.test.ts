@@ -120,8 +120,8 @@ test("Segments: a segment is durably sealed before it is excluded from startup r
   const areSealed: boolean[] = [];
   disk.before = ({ operation, path }) => {
     if (operation !== "level-sync" || !path.endsWith("segment-index")) return;
-    const former = machine.filesIn("/data/segments").at(-2);
-    if (former !== undefined) areSealed.push(machine.durableFile(former)?.includes("contents") === true);
+    const previous = machine.filesIn("/data/segments").at(-2);
+    if (previous !== undefined) areSealed.push(machine.durableFile(previous)?.includes("contents") === true);
   };
   for (let count = 0; count < 20; count += 1) await harness.store.store([blobOf(10_000)]);
   assert.deepEqual(areSealed, [true]);

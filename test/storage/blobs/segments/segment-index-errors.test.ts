@@ -12,7 +12,7 @@ import { blobOf, readBack, rejectsWith, type TestBlob } from "../builders.ts";
 const sizeBytes = 10_000;
 
 /** Stores enough blobs to fill the first segment and start the second. */
-async function storedIn({ store }: BlobHarness): Promise<readonly [TestBlob, ...TestBlob[]]> {
+async function storeBlobs({ store }: BlobHarness): Promise<readonly [TestBlob, ...TestBlob[]]> {
   const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
   for (const blob of blobs) await store.store([blob]);
   return blobs as [TestBlob, ...TestBlob[]];
@@ -26,7 +26,7 @@ const flipped = (value: Uint8Array) => value.map((byte, at) => (at === 10 ? byte
 /**
  * Waits until the first segment is deleted. Listing the blobs, as garbage collection does, makes the compactor retry.
  */
-async function firstSegmentGoes({ dataDir }: BlobHarness, store: BlobStore): Promise<void> {
+async function waitForFirstSegmentDeletion({ dataDir }: BlobHarness, store: BlobStore): Promise<void> {
   const untilMs = performance.now() + 30_000;
   while ((await systemDisk.sizeAt(join(dataDir, "segments", "00000001"))) !== undefined) {
     assert.ok(performance.now() < untilMs, "the first segment was not deleted");
@@ -54,9 +54,9 @@ test("Segments: a temporarily unreadable index resurrects neither removed blobs 
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
-  const [healed, ...others] = await storedIn(harness);
-  await harness.damage(healed.info.blobId, "bytes");
-  await harness.store.store([healed]);
+  const [repaired, ...others] = await storeBlobs(harness);
+  await harness.damage(repaired.info.blobId, "bytes");
+  await harness.store.store([repaired]);
   const store = await harness.reopen();
   await store.counted;
   const failed = Promise.withResolvers<void>();
@@ -71,12 +71,12 @@ test("Segments: a temporarily unreadable index resurrects neither removed blobs 
   await store.remove(idsOf(others.slice(0, 14)));
   await failed.promise;
   disk.before = () => undefined;
-  for (let look = 0; look < 200; look += 1) await systemDisk.names(harness.dataDir);
+  for (let poll = 0; poll < 200; poll += 1) await systemDisk.names(harness.dataDir);
   disk.reads = () => ({});
 
-  assert.ok((await readBack(store, healed.info.blobId)).equals(healed.bytes));
-  await firstSegmentGoes(harness, store);
-  assert.deepEqual((await Array.fromAsync(store.blobIds())).flat(), idsOf([healed, ...others.slice(14)]).toSorted());
+  assert.ok((await readBack(store, repaired.info.blobId)).equals(repaired.bytes));
+  await waitForFirstSegmentDeletion(harness, store);
+  assert.deepEqual((await Array.fromAsync(store.blobIds())).flat(), idsOf([repaired, ...others.slice(14)]).toSorted());
 });
 
 test("Segments: compaction keeps a blob that the count missed, whichever read of its index row fails", async (t) => {
@@ -84,7 +84,7 @@ test("Segments: compaction keeps a blob that the count missed, whichever read of
     const disk = spyDisk();
     const harness = await blobHarness({ disk, segments: tinySegments });
     t.after(() => harness.close());
-    const [kept, ...others] = await storedIn(harness);
+    const [kept, ...others] = await storeBlobs(harness);
     const store = await countedWithout(harness, disk, kept);
     let reads = 0;
     disk.reads = (_, level) => ({
@@ -95,7 +95,7 @@ test("Segments: compaction keeps a blob that the count missed, whichever read of
     });
 
     await store.remove(idsOf(others));
-    await firstSegmentGoes(harness, store);
+    await waitForFirstSegmentDeletion(harness, store);
 
     disk.reads = () => ({});
     assert.ok((await readBack(store, kept.info.blobId)).equals(kept.bytes), `read ${failing}`);
@@ -106,21 +106,21 @@ test("Segments: an index row damaged after the count neither blocks compaction n
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
-  const blobs = await storedIn(harness);
-  const [rotten] = blobs;
+  const blobs = await storeBlobs(harness);
+  const [damaged] = blobs;
   const store = await harness.reopen();
   await store.counted;
-  disk.reads = (_, level) => ({ get: (key) => (isRowOf(rotten, key) ? flipped(level.get(key)!) : level.get(key)) });
+  disk.reads = (_, level) => ({ get: (key) => (isRowOf(damaged, key) ? flipped(level.get(key)!) : level.get(key)) });
   disk.before = ({ operation }) => {
     if (operation === "level-write") disk.reads = () => ({});
   };
-  await rejectsWith("storage-unreadable", store.open(rotten.info.blobId));
+  await rejectsWith("storage-unreadable", store.open(damaged.info.blobId));
   while (store.hasUnknownBlobs) await Array.fromAsync(store.blobIds());
-  assert.ok((await readBack(store, rotten.info.blobId)).equals(rotten.bytes));
+  assert.ok((await readBack(store, damaged.info.blobId)).equals(damaged.bytes));
 
   await store.remove(idsOf(blobs));
 
-  await firstSegmentGoes(harness, store);
+  await waitForFirstSegmentDeletion(harness, store);
   await store.close();
   assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
 });
@@ -129,7 +129,7 @@ test("Segments: removing a blob that the count missed does not make the usage ne
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
   t.after(() => harness.close());
-  const blobs = await storedIn(harness);
+  const blobs = await storeBlobs(harness);
   const store = await countedWithout(harness, disk, blobs[0]);
 
   await store.remove(idsOf(blobs));

@@ -32,32 +32,32 @@ function breakPage(disk: SpyDisk, name: string, badPage: number): void {
 test("Segments: blobs stored after the segment folder was deleted and recreated survive a power cut", async () => {
   for (let seed = 1; seed <= 10; seed += 1) {
     const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(seed) });
-    const opened = async () => {
+    const openHarness = async () => {
       const disk = machine.boot();
       await disk.makeDirectory("/data");
       await syncAncestors(disk, "/data");
       return { disk, harness: await blobHarness({ segments: tinySegments, disk, dataDir: "/data" }) };
     };
-    const { disk, harness } = await opened();
+    const { disk, harness } = await openHarness();
     await harness.close();
     await disk.removeTree("/data/segments");
     machine.crash("kill");
     const blob = blobOf(10_000);
-    await (await opened()).harness.store.store([blob]);
+    await (await openHarness()).harness.store.store([blob]);
     machine.crash("power-cut");
-    assert.ok((await readBack((await opened()).harness.store, blob.info.blobId)).equals(blob.bytes));
+    assert.ok((await readBack((await openHarness()).harness.store, blob.info.blobId)).equals(blob.bytes));
     machine.crash("kill");
   }
 });
 
 test("Segments: a record that is misread once during crash recovery is still indexed", async () => {
   const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
-  const opened = async (disk: SpyDisk) => {
+  const openHarness = async (disk: SpyDisk) => {
     await disk.makeDirectory("/data");
     return (await blobHarness({ segments: tinySegments, disk, dataDir: "/data" })).store;
   };
   const blobs = Array.from({ length: 3 }, () => blobOf(10_000));
-  await (await opened(spyDisk(machine.boot()))).store(blobs);
+  await (await openHarness(spyDisk(machine.boot()))).store(blobs);
   machine.crash("kill");
   const disk = spyDisk(machine.boot());
   const { read } = disk;
@@ -70,7 +70,7 @@ test("Segments: a record that is misread once during crash recovery is still ind
     return got;
   };
 
-  const store = await opened(disk);
+  const store = await openHarness(disk);
 
   assert.equal(disk.read, read);
   for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
@@ -79,9 +79,9 @@ test("Segments: a record that is misread once during crash recovery is still ind
 
 onEachDisk((newLocation) => {
   test("Segments: an unreadable page affects only the blob stored in it", async () => {
-    const { path: dataDir, disk: bare } = await newLocation();
-    await bare.makeDirectory(dataDir);
-    const disk = spyDisk(bare);
+    const { path: dataDir, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(dataDir);
+    const disk = spyDisk(innerDisk);
     const harness = await blobHarness({ dataDir, disk, segments: tinySegments });
     const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
     for (const blob of blobs) await harness.store.store([blob]);
@@ -90,7 +90,7 @@ onEachDisk((newLocation) => {
     breakPage(disk, "00000001", Math.ceil(offsetBytes / pageBytes) * pageBytes);
     // Simulates a power cut that lost the index rows: only the segment records where the blobs are.
     disk.before = async ({ operation, path }) => {
-      if (operation === "cut-level") await bare.removeTree(path);
+      if (operation === "cut-level") await innerDisk.removeTree(path);
     };
     const store = await harness.reopen();
     await store.counted;
@@ -102,16 +102,16 @@ onEachDisk((newLocation) => {
   });
 
   test("Segments: if a footer is unreadable, the index is rebuilt from the segment's records", async () => {
-    const { path: dataDir, disk: bare } = await newLocation();
-    await bare.makeDirectory(dataDir);
-    const disk = spyDisk(bare);
+    const { path: dataDir, disk: innerDisk } = await newLocation();
+    await innerDisk.makeDirectory(dataDir);
+    const disk = spyDisk(innerDisk);
     const harness = await blobHarness({ dataDir, disk, segments: tinySegments });
     const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
     for (const blob of blobs) await harness.store.store([blob]);
     await harness.store.close();
-    const sizeBytes = (await bare.sizeAt(`${dataDir}/segments/00000001`)) ?? 0;
+    const sizeBytes = (await innerDisk.sizeAt(`${dataDir}/segments/00000001`)) ?? 0;
     breakPage(disk, "00000001", Math.floor((sizeBytes - 1) / pageBytes) * pageBytes);
-    await bare.removeTree(`${dataDir}/segment-index`);
+    await innerDisk.removeTree(`${dataDir}/segment-index`);
     const store = await harness.reopen();
     await store.counted;
 

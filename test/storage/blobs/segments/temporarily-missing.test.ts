@@ -15,17 +15,17 @@ import { blobOf, readBack, rejectsWith, type TestBlob, temporaryFolder } from ".
 
 /** Waits longer than it takes to delete every segment without live blobs. */
 async function settled({ dataDir }: BlobHarness): Promise<void> {
-  for (let look = 0; look < 200; look += 1) await systemDisk.names(join(dataDir, "segments"));
+  for (let poll = 0; poll < 200; poll += 1) await systemDisk.names(join(dataDir, "segments"));
 }
 
-async function storedIn(harness: BlobHarness, sizeBytes: number): Promise<readonly TestBlob[]> {
+async function storeBlobs(harness: BlobHarness, sizeBytes: number): Promise<readonly TestBlob[]> {
   const blobs = Array.from({ length: 20 }, () => blobOf(sizeBytes));
   for (const blob of blobs) await harness.store.store([blob]);
   return blobs;
 }
 
-async function wholeIn(store: BlobStore, blobs: readonly TestBlob[]): Promise<number> {
-  let whole = 0;
+async function countIntact(store: BlobStore, blobs: readonly TestBlob[]): Promise<number> {
+  let intact = 0;
   for (const { info, bytes } of blobs)
     if (
       await readBack(store, info.blobId).then(
@@ -33,8 +33,8 @@ async function wholeIn(store: BlobStore, blobs: readonly TestBlob[]): Promise<nu
         () => false,
       )
     )
-      whole += 1;
-  return whole;
+      intact += 1;
+  return intact;
 }
 
 async function listed(store: BlobStore): Promise<ReadonlySet<BlobId>> {
@@ -49,15 +49,15 @@ for (const [folder, sizeBytes] of [
 ] as const)
   test(`Blobs: if ${folder}/ is missing for one start and then restored, both old and new blobs are intact`, async () => {
     const harness = await blobHarness({ segments: tinySegments });
-    const blobs = await storedIn(harness, sizeBytes);
+    const blobs = await storeBlobs(harness, sizeBytes);
     await harness.store.close();
     const path = join(harness.dataDir, folder);
     await rename(path, `${path}.away`);
     let store = await harness.reopen();
     await store.counted;
     assert.equal((await listed(store)).size, 0);
-    const meanwhile = blobOf(sizeBytes);
-    await store.store([meanwhile]);
+    const storedLater = blobOf(sizeBytes);
+    await store.store([storedLater]);
     await settled(harness);
     await store.close();
     for (const name of await systemDisk.names(path))
@@ -70,29 +70,29 @@ for (const [folder, sizeBytes] of [
       await store.counted;
       await listed(store);
       await settled(harness);
-      assert.equal(await wholeIn(store, blobs), blobs.length);
+      assert.equal(await countIntact(store, blobs), blobs.length);
     }
-    if (folder === "segments") assert.equal(await wholeIn(store, [meanwhile]), 1);
+    if (folder === "segments") assert.equal(await countIntact(store, [storedLater]), 1);
     await harness.close();
   });
 
 test("Segments: a segment that is restored while the store is open becomes readable again", async () => {
   const harness = await blobHarness({ segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
+  const blobs = await storeBlobs(harness, 10_000);
   const path = join(harness.dataDir, "segments", "00000001");
   await rename(path, join(harness.dataDir, "away"));
   const left = (await listed(harness.store)).size;
   assert.ok(left < blobs.length);
   await rename(join(harness.dataDir, "away"), path);
   assert.equal((await listed(harness.store)).size, blobs.length);
-  assert.equal(await wholeIn(harness.store, blobs), blobs.length);
+  assert.equal(await countIntact(harness.store, blobs), blobs.length);
   await harness.close();
 });
 
 test("Segments: an unindexed segment that is briefly missing during reconciliation is not deleted", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
+  const blobs = await storeBlobs(harness, 10_000);
   const [path, away] = [join(harness.dataDir, "segments", "00000001"), join(harness.dataDir, "away")];
   await harness.store.close();
   await rename(path, away);
@@ -111,13 +111,13 @@ test("Segments: an unindexed segment that is briefly missing during reconciliati
   await settled(harness);
   assert.ok((await systemDisk.sizeAt(path)) !== undefined);
   while ((await listed(store)).size < blobs.length) await settled(harness);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
+  assert.equal(await countIntact(store, blobs), blobs.length);
   await harness.close();
 });
 
 test("Segments: the numbers of the newest segments are not reused if those were missing during an index rebuild", async () => {
   const harness = await blobHarness({ segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
+  const blobs = await storeBlobs(harness, 10_000);
   await harness.store.close();
   const folder = join(harness.dataDir, "segments");
   const newest = (await systemDisk.names(folder))
@@ -127,8 +127,8 @@ test("Segments: the numbers of the newest segments are not reused if those were 
   for (const name of newest) await rename(join(folder, name), join(harness.dataDir, name));
   await rm(join(harness.dataDir, "segment-index"), { recursive: true });
   let store = await harness.reopen();
-  const meanwhile = Array.from({ length: 20 }, () => blobOf(10_000));
-  for (const blob of meanwhile) await store.store([blob]);
+  const storedLater = Array.from({ length: 20 }, () => blobOf(10_000));
+  for (const blob of storedLater) await store.store([blob]);
   await store.close();
   const names = await systemDisk.names(folder);
   assert.deepEqual(
@@ -137,13 +137,13 @@ test("Segments: the numbers of the newest segments are not reused if those were 
   );
   for (const name of newest) await rename(join(harness.dataDir, name), join(folder, name));
   store = await harness.reopen();
-  while ((await listed(store)).size < blobs.length + meanwhile.length) await settled(harness);
-  assert.equal(await wholeIn(store, [...blobs, ...meanwhile]), blobs.length + meanwhile.length);
+  while ((await listed(store)).size < blobs.length + storedLater.length) await settled(harness);
+  assert.equal(await countIntact(store, [...blobs, ...storedLater]), blobs.length + storedLater.length);
   await harness.close();
 });
 
 /** Reopens the store without its index while all segment reads fail, so that the rebuild finds nothing. */
-async function reopenedUnread(harness: BlobHarness, disk: SpyDisk): Promise<BlobStoreOnDisk> {
+async function reopenWithUnreadableSegments(harness: BlobHarness, disk: SpyDisk): Promise<BlobStoreOnDisk> {
   await harness.store.close();
   await rm(join(harness.dataDir, "segment-index"), { recursive: true });
   disk.before = ({ operation, path }) => {
@@ -164,16 +164,16 @@ async function readAgain(harness: BlobHarness, disk: SpyDisk, store: BlobStoreOn
 test("Segments: blobs that cannot be read during an index rebuild are unreadable rather than missing, and come back", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
-  const store = await reopenedUnread(harness, disk);
+  const blobs = await storeBlobs(harness, 10_000);
+  const store = await reopenWithUnreadableSegments(harness, disk);
   await store.counted;
   for (const { info } of blobs) await rejectsWith("storage-unreadable", store.open(info.blobId));
   disk.before = () => undefined;
   await settled(harness);
 
   while ((await listed(store)).size < blobs.length) await settled(harness);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
-  assert.equal(await wholeIn(await harness.reopen(), blobs), blobs.length);
+  assert.equal(await countIntact(store, blobs), blobs.length);
+  assert.equal(await countIntact(await harness.reopen(), blobs), blobs.length);
   await harness.close();
 });
 
@@ -185,11 +185,11 @@ test("Segments: if a recovered segment has two records of a blob and the first i
   const [twice] = blobs as [TestBlob];
   await harness.damage(twice.info.blobId, "bytes");
   await harness.store.store([twice]);
-  const store = await reopenedUnread(harness, disk);
+  const store = await reopenWithUnreadableSegments(harness, disk);
   await store.counted;
   await settled(harness);
   await readAgain(harness, disk, store);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
+  assert.equal(await countIntact(store, blobs), blobs.length);
   await harness.close();
 });
 
@@ -198,15 +198,15 @@ test("Segments: blobs recovered from a previously unreadable segment survive an 
   const harness = await blobHarness({ disk, segments: tinySegments });
   const blobs = Array.from({ length: 9 }, () => blobOf(10_000));
   for (const blob of blobs) await harness.store.store([blob]);
-  const store = await reopenedUnread(harness, disk);
+  const store = await reopenWithUnreadableSegments(harness, disk);
   await readAgain(harness, disk, store);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
+  assert.equal(await countIntact(store, blobs), blobs.length);
   const { path: dataDir, remove } = await temporaryFolder();
   await cp(harness.dataDir, dataDir, { recursive: true });
   await harness.close();
 
   const next = await blobHarness({ dataDir, segments: tinySegments });
-  assert.equal(await wholeIn(next.store, blobs), blobs.length);
+  assert.equal(await countIntact(next.store, blobs), blobs.length);
   await next.close();
   await remove();
 });
@@ -214,7 +214,7 @@ test("Segments: blobs recovered from a previously unreadable segment survive an 
 test("Segments: a segment that was missing during an index rebuild is read once it is back, without a restart", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
+  const blobs = await storeBlobs(harness, 10_000);
   await harness.store.close();
   await rm(join(harness.dataDir, "segment-index"), { recursive: true });
   disk.before = ({ operation, path }) => {
@@ -224,8 +224,8 @@ test("Segments: a segment that was missing during an index rebuild is read once 
   await store.counted;
   await settled(harness);
   disk.before = () => undefined;
-  for (let look = 0; look < 100 && (await listed(store)).size < blobs.length; look += 1) await settled(harness);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
+  for (let poll = 0; poll < 100 && (await listed(store)).size < blobs.length; poll += 1) await settled(harness);
+  assert.equal(await countIntact(store, blobs), blobs.length);
   await harness.close();
 });
 
@@ -233,7 +233,7 @@ test("Segments: an index table that cannot be opened during the count loses no b
   const disk = spyDisk();
   const clock = new ManualClock();
   const harness = await blobHarness({ disk, segments: tinySegments, clock });
-  const blobs = await storedIn(harness, 1000);
+  const blobs = await storeBlobs(harness, 1000);
   // LevelDB skips the rows of such a table and reports the error only at the end of the iteration.
   let unopened: Error | undefined = systemError("EMFILE");
   disk.snapshots = (level) => ({
@@ -250,14 +250,14 @@ test("Segments: an index table that cannot be opened during the count loses no b
   clock.advance(60_000);
   await store.counted;
   assert.deepEqual([store.isCounted, store.usage().files], [true, blobs.length]);
-  assert.equal(await wholeIn(store, blobs), blobs.length);
+  assert.equal(await countIntact(store, blobs), blobs.length);
   await harness.close();
 });
 
 test("Segments: a flipped bit in an index row loses no blob", async () => {
   const disk = spyDisk();
   const harness = await blobHarness({ disk, segments: tinySegments });
-  const blobs = await storedIn(harness, 10_000);
+  const blobs = await storeBlobs(harness, 10_000);
   const [first, ...others] = blobs as [TestBlob, ...TestBlob[]];
   await harness.store.close();
   const memory = { writeBufferBytes: 1 << 20, cacheBytes: 1 << 20 };
@@ -269,9 +269,9 @@ test("Segments: a flipped bit in an index row loses no blob", async () => {
   await level.close();
 
   const store = await harness.reopen();
-  const shown = Promise.withResolvers<void>();
+  const readGate = Promise.withResolvers<void>();
   disk.before = ({ operation, path }) =>
-    operation === "read" && path.includes("/segments/") ? shown.promise : undefined;
+    operation === "read" && path.includes("/segments/") ? readGate.promise : undefined;
   await store.counted;
   const { files } = store.usage();
   assert.deepEqual(
@@ -279,11 +279,11 @@ test("Segments: a flipped bit in an index row loses no blob", async () => {
     [others.length, true],
     "a node that is being removed must not appear empty yet",
   );
-  shown.resolve();
+  readGate.resolve();
   await store.remove(others.map(({ info }) => info.blobId));
   while (!(await listed(store)).has(first.info.blobId)) await settled(harness);
   await settled(harness);
-  assert.equal(await wholeIn(store, [first]), 1);
+  assert.equal(await countIntact(store, [first]), 1);
   assert.deepEqual([store.usage().files, store.hasUnknownBlobs], [1, false]);
   await harness.close();
 });

@@ -14,15 +14,15 @@ async function openHarness(): Promise<void> {
   disk = spyDisk();
   harness = await blobHarness({ disk, segments: onlyFiles });
   await harness.counted();
-  await harness.store.store([onOneShelf(blobOf(0))]); // creates the shard directory
+  await harness.store.store([inSameShard(blobOf(0))]); // creates the shard directory
   disk.done.length = 0;
 }
 
 /** Gives the blob an id that starts with `name`, which puts it in that shard directory. */
-function onShelf(name: string, blob: TestBlob): TestBlob {
+function inShard(name: string, blob: TestBlob): TestBlob {
   return { ...blob, info: { ...blob.info, blobId: `${name}${newBlobId().slice(2)}` as BlobId } };
 }
-const onOneShelf = (blob: TestBlob) => onShelf("ab", blob);
+const inSameShard = (blob: TestBlob) => inShard("ab", blob);
 
 const timesDone = (operation: DiskOperation) => disk.done.filter((call) => call.operation === operation).length;
 
@@ -35,7 +35,7 @@ describe("File blob store: durability before acknowledgement", () => {
     ["a streamed blob", (blob: TestBlob) => stream(harness.store, blob)],
   ] as const)
     test(`${how} is written, synced, renamed and its directory synced, in this order, before it is acknowledged`, async () => {
-      await put(onOneShelf(blobOf(200_000)));
+      await put(inSameShard(blobOf(200_000)));
       const order = disk.done.map((call) => call.operation).filter((operation) => operation !== "write");
       assert.deepEqual(order, ["create", "sync-file", "rename", "sync-directory"]);
       const lastWrite = disk.done.findLastIndex((call) => call.operation === "write");
@@ -52,20 +52,20 @@ describe("File blob store: durability before acknowledgement", () => {
         reached.resolve();
         await gate.promise;
       };
-      let answered = false;
-      const stored = harness.store.store([onOneShelf(blobOf(10))]).then(() => {
-        answered = true;
+      let isAcknowledged = false;
+      const stored = harness.store.store([inSameShard(blobOf(10))]).then(() => {
+        isAcknowledged = true;
       });
       await reached.promise;
       await new Promise(setImmediate);
-      assert.equal(answered, false);
+      assert.equal(isAcknowledged, false);
       gate.resolve();
       await stored;
       await harness.close();
     });
 
   test("a new shard directory is created once, and its parent is synced before a blob is staged for it", async () => {
-    await Promise.all([1, 2, 3].map(() => harness.store.store([onShelf("cd", blobOf(10))])));
+    await Promise.all([1, 2, 3].map(() => harness.store.store([inShard("cd", blobOf(10))])));
     assert.deepEqual(
       disk.done.slice(0, 3).map(({ operation, path }) => [operation, basename(path)]),
       [
@@ -79,7 +79,7 @@ describe("File blob store: durability before acknowledgement", () => {
   });
 
   test("opening the store syncs renames that a killed process may have left unsynced", async () => {
-    await harness.store.store([onShelf("ef", blobOf(10))]);
+    await harness.store.store([inShard("ef", blobOf(10))]);
     disk.done.length = 0;
     await harness.reopen();
     const syncs = disk.done.filter(({ operation }) => operation === "sync-directory");
@@ -91,7 +91,7 @@ describe("File blob store: durability before acknowledgement", () => {
   });
 
   test("a removal is acknowledged after its directory is synced, even if the file does not exist", async () => {
-    const { info } = onOneShelf(blobOf(1));
+    const { info } = inSameShard(blobOf(1));
     await harness.store.remove([info.blobId]);
     assert.equal(disk.done.at(-1)?.operation, "sync-directory");
     await harness.close();
@@ -103,9 +103,9 @@ describe("File blob store: group commit", () => {
 
   test("concurrent commits share directory syncs", async () => {
     await openHarness();
-    await harness.store.store(Array.from({ length: 32 }, () => onOneShelf(blobOf(1000))));
+    await harness.store.store(Array.from({ length: 32 }, () => inSameShard(blobOf(1000))));
     assert.equal(timesDone("sync-directory"), 1);
-    await Promise.all(Array.from({ length: 32 }, () => stream(harness.store, onOneShelf(blobOf(1000)))));
+    await Promise.all(Array.from({ length: 32 }, () => stream(harness.store, inSameShard(blobOf(1000)))));
     assert.ok(timesDone("sync-directory") < 32, `${timesDone("sync-directory")} syncs for 33 commits`);
     await harness.close();
   });
@@ -150,7 +150,7 @@ describe("File blob store: a failed write or sync stops the store", () => {
     disk.before = ({ operation }) => {
       if (operation === "sync-directory") throw systemError("EIO");
     };
-    const commits = Array.from({ length: 8 }, () => stream(harness.store, onOneShelf(blobOf(10))));
+    const commits = Array.from({ length: 8 }, () => stream(harness.store, inSameShard(blobOf(10))));
     for (const result of await Promise.allSettled(commits))
       assert.ok(result.status === "rejected" && hasCode(result.reason, "storage-failed"));
     await harness.close();
@@ -205,7 +205,7 @@ describe("File blob store: full disk", () => {
   test("running out of space for a new directory fails only that upload", async () => {
     await harness.close();
     await openHarness();
-    const blob = onShelf("cd", blobOf(10));
+    const blob = inShard("cd", blobOf(10));
     disk.before = ({ operation }) => {
       if (operation === "make-directory") throw systemError("ENOSPC");
     };

@@ -72,15 +72,15 @@ describe("File blob store: reading", () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
     const buffers = new ReadBufferPool(new FairSharePool(64 << 20));
-    const begin = async () => {
+    const startReading = async () => {
       const reader = await harness.store.open(blob.info.blobId);
       const chunks = reader.read({ start: 0, end: blob.bytes.length }, buffers)[Symbol.asyncIterator]();
       const { value } = await chunks.next();
       return { chunks, first: value?.length ?? 0 };
     };
     const slow = [];
-    for (let reader = 0; reader < 16; reader++) slow.push(await begin());
-    const late = await begin();
+    for (let reader = 0; reader < 16; reader++) slow.push(await startReading());
+    const late = await startReading();
     assert.ok(slow.every(({ first }) => first === 16 * blockBytes));
     assert.equal(late.first, blockBytes);
     let rest = late.first;
@@ -91,7 +91,7 @@ describe("File blob store: reading", () => {
     assert.equal(rest, blob.bytes.length);
 
     for (const { chunks } of slow) await chunks.return?.();
-    const last = await begin();
+    const last = await startReading();
     assert.equal(last.first, 16 * blockBytes);
     await last.chunks.return?.();
   });
@@ -214,29 +214,29 @@ describe("File blob store: reading", () => {
   });
 
   test("listing the blobs corrects the usage after files were deleted by hand", async () => {
-    const own = await blobHarness({ segments: onlyFiles });
+    const freshHarness = await blobHarness({ segments: onlyFiles });
     const [remade, removed, kept] = [blobOf(100), blobOf(20), blobOf(3)];
-    await own.counted();
-    for (const blob of [remade, removed, kept]) await stream(own.store, blob);
-    for (const { info } of [remade, removed]) await rm(own.pathOf(info.blobId));
-    await stream(own.store, remade);
-    await Array.fromAsync(own.store.blobIds());
-    const usage = own.store.usage();
-    await own.close();
+    await freshHarness.counted();
+    for (const blob of [remade, removed, kept]) await stream(freshHarness.store, blob);
+    for (const { info } of [remade, removed]) await rm(freshHarness.pathOf(info.blobId));
+    await stream(freshHarness.store, remade);
+    await Array.fromAsync(freshHarness.store.blobIds());
+    const usage = freshHarness.store.usage();
+    await freshHarness.close();
     assert.deepEqual(usage, { files: 2, bytes: 103 });
   });
 
   test("removing a file that was added by hand does not make the usage negative", async () => {
-    const own = await blobHarness({ segments: onlyFiles });
+    const freshHarness = await blobHarness({ segments: onlyFiles });
     const blob = blobOf(300_000);
-    await stream(own.store, blob);
-    const path = own.pathOf(blob.info.blobId);
+    await stream(freshHarness.store, blob);
+    const path = freshHarness.pathOf(blob.info.blobId);
     const encoded = await readFile(path);
-    await own.store.remove([blob.info.blobId]);
+    await freshHarness.store.remove([blob.info.blobId]);
     await writeFile(path, encoded);
-    await own.store.remove([blob.info.blobId]);
-    assert.deepEqual(own.store.usage(), { files: 0, bytes: 0 });
-    await own.close();
+    await freshHarness.store.remove([blob.info.blobId]);
+    assert.deepEqual(freshHarness.store.usage(), { files: 0, bytes: 0 });
+    await freshHarness.close();
   });
 });
 
@@ -252,16 +252,16 @@ describe("File blob store: descriptors", () => {
     const before = openFilesBelow(harness.dataDir);
     if (before === undefined) return t.skip("NOT RUN: this system does not list open files");
     const range = { start: 0, end: 3_000_000 };
-    const begin = async () => (await harness.store.open(blob.info.blobId)).read(range)[Symbol.asyncIterator]();
+    const startReading = async () => (await harness.store.open(blob.info.blobId)).read(range)[Symbol.asyncIterator]();
 
     for await (const _ of (await harness.store.open(blob.info.blobId)).read(range)) break;
     await assert.rejects(async () => {
       for await (const _ of (await harness.store.open(blob.info.blobId)).read(range))
         throw new Error("the consumer failed");
     }, /the consumer failed/);
-    await (await begin()).return?.();
-    await assert.rejects(async () => (await begin()).throw?.(new Error("thrown in")), /thrown in/);
-    const inTheMiddle = await begin();
+    await (await startReading()).return?.();
+    await assert.rejects(async () => (await startReading()).throw?.(new Error("thrown in")), /thrown in/);
+    const inTheMiddle = await startReading();
     await Promise.all([inTheMiddle.next(), inTheMiddle.next(), inTheMiddle.return?.()]);
     const reader = await harness.store.open(blob.info.blobId);
     const closedFromOutside = reader.read(range)[Symbol.asyncIterator]();
@@ -304,12 +304,12 @@ describe("File blob store: memory", () => {
     const writer = await harness.store.stage(newBlobId(), undefined);
     disk.before = ({ operation }) => (operation === "write" ? stall.promise : undefined);
     for (let written = 0; written < 7; written += 1) await writer.write(Buffer.alloc(blockBytes));
-    let isTaken = false;
+    let isAccepted = false;
     const eighth = writer.write(Buffer.alloc(blockBytes)).then(() => {
-      isTaken = true;
+      isAccepted = true;
     });
     await new Promise(setImmediate);
-    assert.equal(isTaken, false);
+    assert.equal(isAccepted, false);
     stall.resolve();
     await eighth;
     await writer.cancel();
@@ -321,16 +321,16 @@ describe("File blob store: memory", () => {
     harness = await blobHarness({ disk, segments: onlyFiles });
     const writer = await harness.store.stage(newBlobId(), undefined);
     disk.done.length = 0;
-    let begun = 0;
+    let syncsStarted = 0;
     disk.before = async ({ operation }) => {
       if (operation !== "sync-file") return;
-      begun += 1;
+      syncsStarted += 1;
       const done = disk.done.filter((call) => call.operation === "sync-file").length;
-      assert.equal(begun - done, 1);
+      assert.equal(syncsStarted - done, 1);
       await setTimeout(100); // the slow disk
     };
     for (let written = 0; written < 50; written += 1) await writer.write(Buffer.alloc(1024 * 1024));
-    assert.equal(begun, 3);
+    assert.equal(syncsStarted, 3);
     await writer.cancel();
     await harness.close();
   });

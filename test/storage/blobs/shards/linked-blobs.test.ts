@@ -54,10 +54,10 @@ const writtenBytes = ({ done }: SpyDisk) =>
 
 onEachDisk((newLocation) => {
   async function open(): Promise<{ readonly disk: SpyDisk; readonly harness: BlobHarness } & AsyncDisposable> {
-    const place = await newLocation();
-    const disk = spyDisk(place.disk);
-    await disk.makeDirectory(place.path);
-    const harness = await blobHarness({ disk, dataDir: place.path });
+    const location = await newLocation();
+    const disk = spyDisk(location.disk);
+    await disk.makeDirectory(location.path);
+    const harness = await blobHarness({ disk, dataDir: location.path });
     await harness.counted();
     return { disk, harness, [Symbol.asyncDispose]: () => harness.close() };
   }
@@ -202,16 +202,16 @@ test("Linked blob: writing and reading a blob with many parts keeps few files op
   t.after(() => harness.close());
   const [part] = await storeParts(harness.store, [700]);
   const before = openFilesBelow(harness.dataDir) ?? 0;
-  let most = 0;
+  let maxOpen = 0;
   disk.before = ({ operation }) => {
-    if (operation === "open") most = Math.max(most, openFilesBelow(harness.dataDir) ?? 0);
+    if (operation === "open") maxOpen = Math.max(maxOpen, openFilesBelow(harness.dataDir) ?? 0);
   };
   const { info, bytes } = await link(
     harness.store,
     Array.from({ length: 200 }, () => part!),
   );
   assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
-  assert.ok(most <= before + 3, `${most} files were open, ${before} before`);
+  assert.ok(maxOpen <= before + 3, `${maxOpen} files were open, ${before} before`);
 });
 
 test("Linked blob: closing the store removes an uncommitted blob", async () => {

@@ -64,9 +64,9 @@ describe("clients", async () => {
     const { files, lastUsedAt, disabled } = clientEntry.strict().parse((await http.get(path).set(operator)).body);
     assert.deepEqual([files, lastUsedAt, disabled], [1, null, false]);
     // Each command takes longer than the time budget of one request.
-    cluster.node(0).replication.intercept = (command, order) => {
+    cluster.node(0).replication.intercept = (command, propose) => {
       if (command.type !== "edit-client") clock.advance(60_000);
-      return order();
+      return propose();
     };
     const remove = async () => clientRemoval.strict().parse((await http.delete(path).set(operator)).body);
     assert.deepEqual(await remove(), { clientId: body.clientId, removed: false, files: 0, bytes: 0 });
@@ -107,9 +107,9 @@ describe("clients", async () => {
     assert.deepEqual(reply.body, { ...clientEntry.strict().parse(reply.body), ...change });
     const unknown = await http.patch("/v1/clients/nobody").set(operator).send({ disabled: true });
     assertProblem(unknown, "client-not-found");
-    const lent = { Authorization: basicOf(client.clientId, client.secret) };
-    assertProblem(await http.get("/v1/clients").set(lent), "forbidden");
-    assertProblem(await http.patch(`/v1/clients/${body.clientId}`).set(lent).send(change), "forbidden");
+    const clientAuth = { Authorization: basicOf(client.clientId, client.secret) };
+    assertProblem(await http.get("/v1/clients").set(clientAuth), "forbidden");
+    assertProblem(await http.patch(`/v1/clients/${body.clientId}`).set(clientAuth).send(change), "forbidden");
   });
 
   test("secrets may contain colons; the id may not", async () => {
@@ -123,10 +123,10 @@ describe("replacing a secret aborts the requests in flight that use it", async (
   const { http, service, port } = await startApi({ clock });
 
   /** Resolves once the node has authenticated the client and waits for the body. */
-  async function begin({ basic }: TestClient, line: string, sizeBytes: number, ...fields: readonly string[]) {
+  async function startRequest({ basic }: TestClient, line: string, sizeBytes: number, ...fields: readonly string[]) {
     const connection = await RawConnection.open(port);
-    const usual = ["Host: x", `Authorization: ${basic}`, `Content-Length: ${sizeBytes}`, "Expect: 100-continue"];
-    connection.write(head(`${line} HTTP/1.1`, ...usual, ...fields));
+    const defaults = ["Host: x", `Authorization: ${basic}`, `Content-Length: ${sizeBytes}`, "Expect: 100-continue"];
+    connection.write(head(`${line} HTTP/1.1`, ...defaults, ...fields));
     assert.equal((await connection.reply()).status, 100);
     return connection;
   }
@@ -149,7 +149,7 @@ describe("replacing a secret aborts the requests in flight that use it", async (
           "Content-Type: application/offset+octet-stream",
         ],
       }[route];
-      const connection = await begin(client, line ?? "", 14, ...fields);
+      const connection = await startRequest(client, line ?? "", 14, ...fields);
       const { secret } = await service.resetSecret(client.clientId as ClientId);
       connection.write('{"replicas":1}');
       assertProblem(await connection.reply(), "unauthenticated");
@@ -161,7 +161,7 @@ describe("replacing a secret aborts the requests in flight that use it", async (
   test("an idle upload and an idle download are disconnected", async () => {
     const client = await newClient(service);
     await http.put("/v1/files/a").set("Authorization", client.basic).send("a file");
-    const upload = await begin(client, "PUT /v1/files/b", 10);
+    const upload = await startRequest(client, "PUT /v1/files/b", 10);
     service.readScript = async function* (bytes, signal) {
       yield bytes.subarray(0, 1);
       await once(signal, "abort");
@@ -179,7 +179,7 @@ describe("replacing a secret aborts the requests in flight that use it", async (
   test("after a body that took a second, the secret is checked again with a quorum, regardless of local state", async (t) => {
     const client = await newClient(service);
     t.mock.method(service, "isValid", () => true);
-    const upload = await begin(client, "PUT /v1/files/a", 1);
+    const upload = await startRequest(client, "PUT /v1/files/a", 1);
     await service.resetSecret(client.clientId as ClientId);
     clock.advance(1000);
     upload.write("a");
@@ -188,16 +188,16 @@ describe("replacing a secret aborts the requests in flight that use it", async (
 
   test("the periodic credential check stops when the request completes", async (t) => {
     const client = await newClient(service);
-    const looks = t.mock.method(service, "isValid");
-    const upload = await begin(client, "PUT /v1/files/a", 1);
+    const validityChecks = t.mock.method(service, "isValid");
+    const upload = await startRequest(client, "PUT /v1/files/a", 1);
     clock.advance(1000);
-    assert.equal(looks.mock.callCount(), 1);
+    assert.equal(validityChecks.mock.callCount(), 1);
     upload.write("a");
     assert.equal((await upload.reply()).status, 201);
     await http.get("/v1/files/a").set("Authorization", client.basic);
-    const count = looks.mock.callCount();
+    const count = validityChecks.mock.callCount();
     clock.advance(10_000);
-    assert.equal(looks.mock.callCount(), count);
+    assert.equal(validityChecks.mock.callCount(), count);
   });
 });
 

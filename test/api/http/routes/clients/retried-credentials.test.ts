@@ -50,9 +50,9 @@ describe("API: retries after a response with credentials was lost", async () => 
   });
 
   test("the client library retries both registration and rotation", async () => {
-    let answers = 0;
+    let responseCount = 0;
     const wire = await startFaultyProxy(endpoint, {
-      toClient: () => (bytes) => (answers++ % 2 === 0 ? undefined : bytes),
+      toClient: () => (bytes) => (responseCount++ % 2 === 0 ? undefined : bytes),
     });
     const credentials = await DepositoClient.register({ endpoints: [wire] });
     const { secret } = await new DepositoClient({ endpoints: [wire], ...credentials }).rotateSecret();

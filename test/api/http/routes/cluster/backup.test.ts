@@ -49,7 +49,7 @@ describe("GET /v1/cluster/backup", async () => {
   });
 
   test("stops reading the backup when the operator disconnects", async () => {
-    const left = Promise.withResolvers<void>();
+    const stopped = Promise.withResolvers<void>();
     let pieces = 0;
     api.backup = async function* () {
       try {
@@ -58,7 +58,7 @@ describe("GET /v1/cluster/backup", async () => {
           yield Buffer.alloc(1 << 20);
         }
       } finally {
-        left.resolve();
+        stopped.resolve();
       }
     };
     const headers = { Authorization: operator };
@@ -68,7 +68,7 @@ describe("GET /v1/cluster/backup", async () => {
     reply.on("error", () => undefined);
     await once(reply, "readable");
     sent.destroy();
-    await left.promise;
+    await stopped.promise;
     assert.ok(pieces < 100, `${pieces} MiB were read although the operator disconnected`);
     assert.deepEqual(api.fatal, []);
   });

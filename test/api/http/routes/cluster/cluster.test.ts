@@ -109,9 +109,9 @@ describe("/v1/cluster", async () => {
     await cluster.loseReplicas({ blob, holders: holders.filter(({ node }) => node === n2) });
     for (const name of ["short", "short too"]) await deposit(name);
     cluster.takeDown(2);
-    const ask = async () => clusterStatus.strict().parse((await http.get("/v1/cluster").set(operator)).body);
-    let status = await ask();
-    while (!status.files.isExact) status = await ask();
+    const getStatus = async () => clusterStatus.strict().parse((await http.get("/v1/cluster").set(operator)).body);
+    let status = await getStatus();
+    while (!status.files.isExact) status = await getStatus();
     assert.deepEqual(status.replicas, { wanted: 12, present: 5, missing: 4, damaged: 4, away: 3, unplaced: 0 });
     assert.deepEqual(status.files, { total: 4, short: 4, atRisk: 1, unreadable: 1, lost: 1, isExact: true });
     assert.deepEqual(
@@ -147,8 +147,8 @@ describe("/v1/cluster", async () => {
     });
     const { body } = await http.get("/v1/cluster").set(operator);
     service.statusScript = undefined;
-    const [told, silent] = clusterStatus.strict().parse(body).nodes;
-    assert.deepEqual(told?.raft, {
+    const [reported, silent] = clusterStatus.strict().parse(body).nodes;
+    assert.deepEqual(reported?.raft, {
       match: 9,
       applied: 8,
       role: "follower",
@@ -160,13 +160,13 @@ describe("/v1/cluster", async () => {
       snapshots: consensus.snapshots,
       queues: consensus.queues,
     });
-    assert.deepEqual(told.progress, { match: 7, lag: 2, state: "probe", isActive: true });
-    assert.deepEqual(told.scrub, {
+    assert.deepEqual(reported.progress, { match: 7, lag: 2, state: "probe", isActive: true });
+    assert.deepEqual(reported.scrub, {
       roundStartedAt: "2026-03-08T00:00:00.000Z",
       done: 0.25,
       uncheckedSince: "2026-03-01T00:00:00.000Z",
     });
-    assert.equal(told.takesBytes, false);
+    assert.equal(reported.takesBytes, false);
     assert.deepEqual([silent?.raft, silent?.progress, silent?.scrub, silent?.takesBytes], [null, null, null, null]);
   });
 
@@ -213,14 +213,14 @@ describe("/v1/cluster", async () => {
     ["an unknown key", { id: "n4", peer, role: "voter" }, /role/],
     ["a list", [], /object/],
   ];
-  for (const [what, body, says] of bodies) {
+  for (const [what, body, detail] of bodies) {
     test(`POST /v1/cluster/nodes with ${what} returns invalid-body`, async (t) => {
       const additions = t.mock.method(service, "addMember");
       const reply = await http
         .post("/v1/cluster/nodes")
         .set(operator)
         .send(body as object);
-      assert.match(assertProblem(reply, "invalid-body"), says);
+      assert.match(assertProblem(reply, "invalid-body"), detail);
       assert.equal(additions.mock.callCount(), 0);
     });
   }

@@ -21,19 +21,19 @@ describe("GET /v1/cluster/events", async () => {
   const fileListeners = new Map<(event: FileEvent) => void, string>();
   const { clusterEvents, fileEvents } = service;
   service.clusterEvents = (listener) => {
-    const end = clusterEvents(listener);
+    const unsubscribe = clusterEvents(listener);
     listeners.add(listener);
     return () => {
       listeners.delete(listener);
-      end();
+      unsubscribe();
     };
   };
   service.fileEvents = (grant, listener) => {
-    const end = fileEvents(grant, listener);
+    const unsubscribe = fileEvents(grant, listener);
     fileListeners.set(listener, grant.clientId);
     return () => {
       fileListeners.delete(listener);
-      end();
+      unsubscribe();
     };
   };
   const request = (authorization: string) =>
@@ -44,17 +44,17 @@ describe("GET /v1/cluster/events", async () => {
     await connection.until('"term":1}\n\n');
     return connection;
   };
-  const gone = async (): Promise<void> => {
+  const waitForNoListeners = async (): Promise<void> => {
     while (listeners.size > 0) await new Promise((resolve) => setImmediate(resolve));
   };
-  const tell = (count: number): void => {
+  const emitNodeEvents = (count: number): void => {
     for (const listener of listeners)
       for (let each = 0; each < count; each++) listener({ type: "node", node: n2, state: "down" });
   };
 
   test("starts with the current state and then sends each change, also to clients", async () => {
     const connection = await open(client.basic);
-    tell(1);
+    emitNodeEvents(1);
     for (const listener of listeners) listener({ type: "member", node: n2, membership: "removed" });
     const text = await connection.until('"removed"}\n\n');
     assert.match(text, /^HTTP\/1.1 200 OK\r\n/);
@@ -63,17 +63,17 @@ describe("GET /v1/cluster/events", async () => {
     assert.match(text, /event: node\ndata: {"id":"n2","state":"down"}\n\n/);
     assert.match(text, /event: member\ndata: {"id":"n2","membership":"removed"}\n\n/);
     connection.socket.destroy();
-    await gone();
+    await waitForNoListeners();
   });
 
   test("sends no more events after its secret is replaced, and closes soon even if it is idle", async () => {
     const { client: owner, secret } = await service.registerClient(undefined);
     const basic = `Basic ${Buffer.from(`${owner.clientId}:${secret}`).toString("base64")}`;
-    const told = await open(basic);
+    const stream = await open(basic);
     await service.resetSecret(owner.clientId);
-    tell(1);
-    assert.ok(!(await told.until("\r\n0\r\n\r\n")).includes('"down"'));
-    await gone();
+    emitNodeEvents(1);
+    assert.ok(!(await stream.until("\r\n0\r\n\r\n")).includes('"down"'));
+    await waitForNoListeners();
     const renewed = await service.registerClient(undefined);
     const quiet = await open(`Basic ${Buffer.from(`${renewed.client.clientId}:${renewed.secret}`).toString("base64")}`);
     const operator = await open();
@@ -82,7 +82,7 @@ describe("GET /v1/cluster/events", async () => {
     await quiet.until("\r\n0\r\n\r\n");
     assert.equal(listeners.size, 1, "the operator's stream stays open");
     operator.socket.destroy();
-    await gone();
+    await waitForNoListeners();
   });
 
   test("sends repair and drain events only to operators, and file events to the client that owns the file", async () => {
@@ -97,7 +97,7 @@ describe("GET /v1/cluster/events", async () => {
     const progress = { name: "a" as FileName, version: 7 as Version, ...counts };
     assert.deepEqual([...fileListeners.values()], [client.clientId]);
     for (const listener of fileListeners.keys()) listener({ type: "file", ...progress });
-    tell(1);
+    emitNodeEvents(1);
     const all = await operators.until('"down"}\n\n');
     assert.ok(all.includes(`event: repair\ndata: ${JSON.stringify(lacking)}\n\n`), all);
     assert.ok(
@@ -107,7 +107,7 @@ describe("GET /v1/cluster/events", async () => {
     assert.ok(clientText.includes(`event: file\ndata: ${JSON.stringify(progress)}\n\n`), clientText);
     assert.doesNotMatch(clientText, /repair|emptying/);
     for (const { socket } of [operators, clients]) socket.destroy();
-    await gone();
+    await waitForNoListeners();
     assert.equal(fileListeners.size, 0);
   });
 
@@ -116,15 +116,15 @@ describe("GET /v1/cluster/events", async () => {
     clock.advance(15_000);
     await connection.until(": keep-alive\n\n");
     connection.socket.destroy();
-    await gone();
+    await waitForNoListeners();
   });
 
   test("disconnects a client that does not read its events", async () => {
     const connection = await open();
     connection.socket.pause();
-    for (let rounds = 0; listeners.size > 0; rounds++) {
-      assert.ok(rounds < 10_000, "the client was never disconnected");
-      tell(500);
+    for (let batches = 0; listeners.size > 0; batches++) {
+      assert.ok(batches < 10_000, "the client was never disconnected");
+      emitNodeEvents(500);
       await new Promise((resolve) => setImmediate(resolve));
     }
   });
@@ -136,9 +136,9 @@ describe("GET /v1/cluster/events", async () => {
     streams.push(await open((await newClient(service)).basic));
     for (const _ of [1, 2, 3]) streams.push(await open());
     for (const { socket } of streams) socket.destroy();
-    await gone();
+    await waitForNoListeners();
     (await open(client.basic)).socket.destroy();
-    await gone();
+    await waitForNoListeners();
   });
 
   test("a client that disconnects during authentication takes no slot", async () => {
@@ -160,7 +160,7 @@ describe("GET /v1/cluster/events", async () => {
     const connection = await open();
     api.closeStreams();
     await connection.until("\r\n0\r\n\r\n");
-    await gone();
+    await waitForNoListeners();
   });
 
   test("HEAD returns the content type and does not stream", async () => {

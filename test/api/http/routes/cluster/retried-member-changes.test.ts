@@ -12,7 +12,7 @@ import { HttpClient, operatorToken } from "../../../s3/support/http-client.ts";
 const [n1, n2, n3, n4] = ["n1", "n2", "n3", "n4"] as NodeId[] as [NodeId, NodeId, NodeId, NodeId];
 const peer = { host: "127.0.0.1", port: 4104 };
 
-async function openGroup(t: TestContext) {
+async function openCluster(t: TestContext) {
   const cluster = await InProcessCluster.start({ nodes: 3 }, t);
   const coordinators = [await HttpClient.open(cluster, 0), await HttpClient.open(cluster, 1)];
   const endpoints = coordinators.map(({ port }) => `http://127.0.0.1:${port}`);
@@ -30,14 +30,14 @@ async function openGroup(t: TestContext) {
       assert.equal((await replication.propose({ type: "forget-member", node, life })).type, "done");
     },
     /** Returns an operator client that loses its first response. The callback runs before the client retries. */
-    losing(meanwhile: () => Promise<unknown>): OperatorClient {
+    losing(beforeRetry: () => Promise<unknown>): OperatorClient {
       let isLost = false;
-      const losingFirst: typeof fetch = async (...asked) => {
-        const answer = await fetch(...asked);
-        if (isLost) return answer;
+      const losingFirst: typeof fetch = async (...args) => {
+        const response = await fetch(...args);
+        if (isLost) return response;
         isLost = true;
-        await answer.arrayBuffer();
-        await meanwhile();
+        await response.arrayBuffer();
+        await beforeRetry();
         throw new TypeError("fetch failed", { cause: Object.assign(new Error("reset"), { code: "ECONNRESET" }) });
       };
       return new OperatorClient({ endpoints, adminToken: operatorToken, fetch: losingFirst });
@@ -46,7 +46,7 @@ async function openGroup(t: TestContext) {
 }
 
 test("Retries: a retried drain or cancellation does not undo another operator's later change", async (t) => {
-  const { service, losing, stateOf } = await openGroup(t);
+  const { service, losing, stateOf } = await openCluster(t);
   await losing(() => service.drainMember(n3, { cancel: true })).drain(n3);
   assert.equal(stateOf(n3), "member");
   await losing(() => service.drainMember(n3, { cancel: false })).cancelDrain(n3);
@@ -54,7 +54,7 @@ test("Retries: a retried drain or cancellation does not undo another operator's 
 });
 
 test("Retries: a retried removal does not remove a node that was added again in the meantime", async (t) => {
-  const { service, losing, stateOf, forget } = await openGroup(t);
+  const { service, losing, stateOf, forget } = await openCluster(t);
   await service.addMember(n4, peer);
   const addAgain = () => forget(n4).then(() => service.addMember(n4, peer));
   await losing(addAgain).removeNode(n4, { acceptDataLoss: true });
@@ -63,14 +63,14 @@ test("Retries: a retried removal does not remove a node that was added again in 
 });
 
 test("Retries: a retried addition does not bring back a node that was removed in the meantime", async (t) => {
-  const { service, losing, stateOf, forget } = await openGroup(t);
+  const { service, losing, stateOf, forget } = await openCluster(t);
   const remove = () => service.removeMember(n4, { acceptLoss: false }).then(() => forget(n4));
   await losing(remove).addNode({ id: n4, peer });
   assert.equal(stateOf(n4), undefined);
 });
 
 test("Retries: a refused membership change is evaluated again", async (t) => {
-  const { service, losing, stateOf } = await openGroup(t);
+  const { service, losing, stateOf } = await openCluster(t);
   for (const node of [n1, n2]) await service.drainMember(node, { cancel: false });
   await assert.rejects(losing(async () => undefined).drain(n3), { slug: "node-busy" });
   await losing(() => service.drainMember(n1, { cancel: true })).drain(n3);
@@ -78,7 +78,7 @@ test("Retries: a refused membership change is evaluated again", async (t) => {
 });
 
 test("Retries: a script with fixed idempotency keys, which earlier releases ignored, can replace a node twice", async (t) => {
-  const { endpoints, stateOf, forget } = await openGroup(t);
+  const { endpoints, stateOf, forget } = await openCluster(t);
   const step = async (key: string, path: string, init: RequestInit) => {
     const headers = {
       authorization: `Bearer ${operatorToken}`,

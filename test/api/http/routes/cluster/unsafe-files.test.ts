@@ -31,14 +31,14 @@ describe("unsafe files", async () => {
     });
     await cluster.loseReplicas(record);
   }
-  const ask = async (authorization: string, query = "") => {
+  const listUnsafe = async (authorization: string, query = "") => {
     const reply = await http.get(`/v1/cluster/unsafe-files${query}`).set("Authorization", authorization);
     assert.equal(reply.status, 200, reply.text);
     return { ...unsafeFilePage.strict().parse(reply.body), text: reply.text };
   };
 
   test("a client sees its own files, with names and remedies", async () => {
-    const { files, next } = await ask(client.basic);
+    const { files, next } = await listUnsafe(client.basic);
     assert.deepEqual(
       files.map(({ client: owner, name, state, remedy }) => [owner, name, state, remedy]),
       ["secret plans", "taxes"].map((name) => [client.clientId, name, "lost", "deposit"]),
@@ -51,12 +51,12 @@ describe("unsafe files", async () => {
     const unfinished: string[] = [];
     let query = "?limit=1";
     for (let next: string | null = ""; next !== null; query = `?limit=1&after=${next}`) {
-      const page = await ask(operator, query);
+      const page = await listUnsafe(operator, query);
       owners.push(...page.files.map((file) => file.client));
       unfinished.push(...page.files.filter((file) => file.unfinished).map((file) => file.client));
       next = page.next;
-      const told = page.text + Buffer.from(next ?? "", "base64url").toString("latin1");
-      assert.doesNotMatch(told, /secret|taxes|love/);
+      const exposed = page.text + Buffer.from(next ?? "", "base64url").toString("latin1");
+      assert.doesNotMatch(exposed, /secret|taxes|love/);
     }
     const { clientId } = other;
     assert.deepEqual(owners.toSorted(), [client.clientId, client.clientId, clientId, clientId].toSorted());

@@ -26,27 +26,27 @@ interface Sent {
   readonly end: ArchiveEnd;
 }
 
-interface RequestContext extends RequestInit {
+interface RequestOptions extends RequestInit {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-async function ask(path: string, init: RequestContext = {}): Promise<Response> {
+async function request(path: string, init: RequestOptions = {}): Promise<Response> {
   const authorization = `Basic ${btoa(`${cluster.client}:${cluster.secret}`)}`;
   return await fetch(`http://127.0.0.1:${api.port}${path}`, { ...init, headers: { authorization, ...init.headers } });
 }
 
 async function send(archive: Buffer, headers: Record<string, string> = {}): Promise<Sent> {
   const path = `/v1/archive?prefix=${encodeURIComponent(folder)}`;
-  const answer = await ask(path, {
+  const response = await request(path, {
     method: "POST",
     body: new Uint8Array(archive),
     headers: { "content-type": "application/x-tar", ...headers },
   });
-  const all = (await answer.text())
+  const all = (await response.text())
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line) as never);
-  return { status: answer.status, lines: all.slice(0, -1), end: all.at(-1) as never };
+  return { status: response.status, lines: all.slice(0, -1), end: all.at(-1) as never };
 }
 
 function archiveOf(files: Readonly<Record<string, string | Buffer>>, records: Readonly<Record<string, string>> = {}) {
@@ -88,7 +88,7 @@ describe("POST /v1/archive", () => {
   test("reports each file as a single deposit does, and reports resent files as unchanged", async () => {
     const archive = archiveOf({ "a.txt": "one", "b.txt": "two" });
     const [first] = (await send(archive)).lines;
-    const put = await ask(`/v1/files/${folder}a.txt`, { method: "PUT", body: Buffer.from("one") });
+    const put = await request(`/v1/files/${folder}a.txt`, { method: "PUT", body: Buffer.from("one") });
     assert.deepEqual({ ...((await put.json()) as object), outcome: "created" }, first);
     assert.deepEqual(outcomes(await send(archive)), [
       ["a.txt", "unchanged"],
@@ -119,22 +119,22 @@ describe("POST /v1/archive", () => {
   test("without a quorum, fails the whole request with the cause instead of refusing each file", async () => {
     const { replication } = cluster.node(0);
     const noQuorum = new DepositoError("no-quorum", "no majority answered in time");
-    let ordered = 0;
-    replication.intercept = (command, order) => {
-      if (command.type !== "deposit" || !command.name.includes("large")) return order();
-      ordered += 1;
+    let proposed = 0;
+    replication.intercept = (command, propose) => {
+      if (command.type !== "deposit" || !command.name.includes("large")) return propose();
+      proposed += 1;
       return Promise.reject(noQuorum);
     };
     const large = Array.from({ length: 20 }, (_, at) => [`large ${at}`, someBytes(70_000)] as const);
     try {
-      const refused = await ask("/v1/archive", {
+      const refused = await request("/v1/archive", {
         method: "POST",
         body: new Uint8Array(archiveOf(Object.fromEntries(large))),
         headers: { "content-type": "application/x-tar" },
       });
       const { type, detail } = (await refused.json()) as Record<string, unknown>;
       assert.deepEqual([refused.status, type, detail], [503, "/problems/no-quorum", noQuorum.message]);
-      assert.ok(ordered < 10, `${ordered} files were tried`);
+      assert.ok(proposed < 10, `${proposed} files were tried`);
 
       const { lines, end } = await send(archiveOf({ "first.txt": "one", ...Object.fromEntries(large) }));
       assert.deepEqual(
@@ -143,7 +143,7 @@ describe("POST /v1/archive", () => {
       );
       assert.deepEqual([end.files, end.refused, end.problem?.detail], [1, 0, noQuorum.message]);
     } finally {
-      replication.intercept = (_, order) => order();
+      replication.intercept = (_, propose) => propose();
     }
   });
 
@@ -298,21 +298,21 @@ describe("POST /v1/archive", () => {
       .set({ Authorization: client.basic, "Content-Type": "application/x-tar" })
       .buffer()
       .send(archiveOf({ a: "a".repeat(1000), b: "b".repeat(1001), c: "c" }));
-    const said = text.match(/(?<="outcome":")\w+|file-too-large/g);
-    assert.deepEqual([status, said], [200, ["created", "refused", "file-too-large", "created"]]);
+    const reported = text.match(/(?<="outcome":")\w+|file-too-large/g);
+    assert.deepEqual([status, reported], [200, ["created", "refused", "file-too-large", "created"]]);
   });
 
   test("refuses a body that is not a tar archive", async () => {
-    const answer = await ask("/v1/archive", {
+    const response = await request("/v1/archive", {
       method: "POST",
       body: "x".repeat(600),
       headers: { "content-type": "application/x-tar" },
     });
     assert.deepEqual(
-      [answer.status, ((await answer.json()) as { type: string }).type],
+      [response.status, ((await response.json()) as { type: string }).type],
       [400, "/problems/invalid-body"],
     );
-    const form = await ask("/v1/archive", { method: "POST", body: new FormData() });
+    const form = await request("/v1/archive", { method: "POST", body: new FormData() });
     assert.equal(form.status, 415);
   });
 });
@@ -325,9 +325,9 @@ describe("GET /v1/archive", () => {
       await send(archiveOf(Object.fromEntries(names.map((name) => [name, name]))));
       const large = someBytes(1_000_000);
       await cluster.deposit(0, `${folder}large.bin`, large);
-      const answer = await ask(`/v1/archive?prefix=${folder}&format=${format}`);
+      const response = await request(`/v1/archive?prefix=${folder}&format=${format}`);
       const local = temporaryFolder(t);
-      const archive = Buffer.from(await answer.arrayBuffer());
+      const archive = Buffer.from(await response.arrayBuffer());
       if (format === "tar") assert.equal(spawnSync("tar", ["-x", "-C", local], { input: archive }).status, 0);
       else {
         writeFileSync(join(local, "a.zip"), archive);
@@ -342,7 +342,7 @@ describe("GET /v1/archive", () => {
   test("returns all of the selected files, or 404 if one is missing", async () => {
     await send(archiveOf({ "a.txt": "one", "b.txt": "two" }));
     const choose = (...chosen: readonly string[]) =>
-      ask("/v1/archive/selection", {
+      request("/v1/archive/selection", {
         method: "POST",
         headers: { "content-type": "application/json" },
         body: JSON.stringify({ names: chosen.map((name) => `${folder}${name}`), folder }),
@@ -354,32 +354,32 @@ describe("GET /v1/archive", () => {
 
   test("a lone surrogate in the folder is replaced in the archive's file name", async () => {
     await send(archiveOf({ "a.txt": "one" }));
-    const answer = await ask("/v1/archive/selection", {
+    const response = await request("/v1/archive/selection", {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ names: [`${folder}a.txt`], folder: "a\ud800b/" }),
     });
-    await answer.arrayBuffer();
-    assert.match(answer.headers.get("content-disposition") ?? "", /a%EF%BF%BDb\.tar/);
+    await response.arrayBuffer();
+    assert.match(response.headers.get("content-disposition") ?? "", /a%EF%BF%BDb\.tar/);
   });
 
   for (const format of ["tar", "zip"])
     test(`a ${format} archive has no entry that would be extracted outside the target folder`, async () => {
-      for (const [beginning, name] of [
+      for (const [prefix, name] of [
         ["", "/etc/passwd"],
         ["deep", "/file"],
         ["up", "../file"],
         ["up/.", "../file"],
       ] as const) {
-        const whole = `${folder}${beginning}${name}`;
-        await cluster.deposit(0, whole, Buffer.from("x"));
-        const answer = await ask(`/v1/archive/selection?format=${format}`, {
+        const fullName = `${folder}${prefix}${name}`;
+        await cluster.deposit(0, fullName, Buffer.from("x"));
+        const response = await request(`/v1/archive/selection?format=${format}`, {
           method: "POST",
           headers: { "content-type": "application/json" },
-          body: JSON.stringify({ names: [whole], folder: `${folder}${beginning}` }),
+          body: JSON.stringify({ names: [fullName], folder: `${folder}${prefix}` }),
         });
-        const archive = Buffer.from(await answer.arrayBuffer());
-        assert.ok(archive.includes(whole), whole);
+        const archive = Buffer.from(await response.arrayBuffer());
+        assert.ok(archive.includes(fullName), fullName);
       }
     });
 
@@ -388,9 +388,9 @@ describe("GET /v1/archive", () => {
     const { record } = await cluster.deposit(0, `${folder}2`, someBytes(3_000_000));
     for (const { node } of record.holders) cluster.readFailureOffsets.set(node, 2_000_000);
     try {
-      const answer = await ask(`/v1/archive?prefix=${folder}`);
-      assert.equal(answer.status, 200);
-      await assert.rejects(answer.arrayBuffer());
+      const response = await request(`/v1/archive?prefix=${folder}`);
+      assert.equal(response.status, 200);
+      await assert.rejects(response.arrayBuffer());
     } finally {
       cluster.readFailureOffsets.clear();
     }
@@ -400,8 +400,8 @@ describe("GET /v1/archive", () => {
 describe("POST /v1/changes", () => {
   const change = async (changes: readonly object[], headers: Record<string, string> = {}) => {
     const own = { "content-type": "application/json", ...headers };
-    const answer = await ask("/v1/changes", { method: "POST", headers: own, body: JSON.stringify({ changes }) });
-    return (await answer.json()) as {
+    const response = await request("/v1/changes", { method: "POST", headers: own, body: JSON.stringify({ changes }) });
+    return (await response.json()) as {
       results: { name: string; outcome: string; replicas?: number; problem?: { status: number } }[];
     };
   };

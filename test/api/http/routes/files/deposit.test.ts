@@ -17,15 +17,15 @@ describe("PUT /v1/files/{name}", async () => {
       .set("Deposito-Replicas", "3")
       .send("bytes");
     assert.equal(reply.status, 201);
-    const answer = depositResponse.strict().parse(reply.body);
-    assert.equal(answer.outcome, "created");
-    assert.equal(answer.name, "photos/bär one.txt");
-    assert.equal(answer.size, 5);
-    assert.equal(answer.sha256, sha256Of("bytes"));
-    assert.equal(answer.contentType, "text/plain");
-    assert.equal(answer.replicas, 3);
+    const result = depositResponse.strict().parse(reply.body);
+    assert.equal(result.outcome, "created");
+    assert.equal(result.name, "photos/bär one.txt");
+    assert.equal(result.size, 5);
+    assert.equal(result.sha256, sha256Of("bytes"));
+    assert.equal(result.contentType, "text/plain");
+    assert.equal(result.replicas, 3);
     assert.deepEqual(
-      answer.placement.map(({ state }) => state),
+      result.placement.map(({ state }) => state),
       ["present", "present", "present"],
     );
     assert.equal(reply.headers["etag"], `"${sha256Of("bytes")}"`);
@@ -35,8 +35,8 @@ describe("PUT /v1/files/{name}", async () => {
   test("a media range, as generated clients send it, is treated as no content type", async () => {
     const typeOf = async (name: string, type: string) =>
       (await put(name).set("Content-Type", type).send(Buffer.from("bytes"))).body.contentType;
-    const unsaid = (await put("unsaid.txt").unset("Content-Type").send(Buffer.from("bytes"))).body.contentType;
-    assert.deepEqual([await typeOf("any.txt", "*/*"), await typeOf("some.txt", "image/*")], [unsaid, unsaid]);
+    const defaultType = (await put("unsaid.txt").unset("Content-Type").send(Buffer.from("bytes"))).body.contentType;
+    assert.deepEqual([await typeOf("any.txt", "*/*"), await typeOf("some.txt", "image/*")], [defaultType, defaultType]);
     assert.equal(await typeOf("said.txt", "image/jpeg"), "image/jpeg");
   });
 

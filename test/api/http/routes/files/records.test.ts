@@ -28,22 +28,22 @@ describe("records", async () => {
   test("GET with verify=true responds once the replicas are read, and sends keep-alive bytes until then", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
-    const own = { Authorization: slow.client.basic };
-    await slow.http.put("/v1/files/large").set(own).send("large");
-    const [begun, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const slowAuth = { Authorization: slow.client.basic };
+    await slow.http.put("/v1/files/large").set(slowAuth).send("large");
+    const [started, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const { verify } = slow.service;
     slow.service.verify = async (...args) => {
-      begun.resolve();
+      started.resolve();
       await read.promise;
       return verify(...args);
     };
-    const pending = fetch(`http://127.0.0.1:${slow.port}/v1/records/large?verify=true`, { headers: own });
-    await begun.promise;
+    const pending = fetch(`http://127.0.0.1:${slow.port}/v1/records/large?verify=true`, { headers: slowAuth });
+    await started.promise;
     clock.advance(25_000);
-    const answer = await pending;
-    assert.equal(answer.status, 200);
+    const response = await pending;
+    assert.equal(response.status, 200);
     read.resolve();
-    const text = await answer.text();
+    const text = await response.text();
     assert.match(text, /^ +\{/);
     const { placement } = fileRecord.strict().parse(JSON.parse(text));
     assert.ok(placement.every(({ verifiedAt }) => verifiedAt !== undefined));
@@ -54,22 +54,22 @@ describe("records", async () => {
     const ben = await newClient(busy.service);
     for (const { basic } of [busy.client, ben])
       await busy.http.put("/v1/files/a").set("Authorization", basic).send(basic);
-    const begun: string[] = [];
-    const [isBensTurn, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const started: string[] = [];
+    const [benStarted, read] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
     const { verify } = busy.service;
     busy.service.verify = async (record, signal) => {
-      begun.push(record.clientId);
-      if (record.clientId === ben.clientId) isBensTurn.resolve();
+      started.push(record.clientId);
+      if (record.clientId === ben.clientId) benStarted.resolve();
       await read.promise;
       return verify(record, signal);
     };
-    const ask = ({ basic }: TestClient) =>
+    const send = ({ basic }: TestClient) =>
       fetch(`http://127.0.0.1:${busy.port}/v1/records/a?verify=true`, { headers: { Authorization: basic } });
-    const pending = [...Array.from({ length: 20 }, () => ask(busy.client)), ask(ben)];
-    await isBensTurn.promise;
-    assert.ok(begun.length <= 3, `${begun.length} at once`);
+    const pending = [...Array.from({ length: 20 }, () => send(busy.client)), send(ben)];
+    await benStarted.promise;
+    assert.ok(started.length <= 3, `${started.length} at once`);
     read.resolve();
-    for (const answer of await Promise.all(pending)) assert.equal(answer.status, 200);
+    for (const response of await Promise.all(pending)) assert.equal(response.status, 200);
   });
 
   test("GET with verify=true also returns the record's ETag", async () => {
@@ -139,8 +139,8 @@ describe("records", async () => {
       cluster.ids.find((id) => !holders.some(({ node }) => node === id)) ?? assert.fail("every node holds a replica");
     cluster.freeBytes.set(free, minFreeBytes + 123_456_789);
     const seen = await http.get("/v1/records/planned").set(auth);
-    const ask = (query: string) => http.patch(`/v1/records/planned?${query}`).set(auth);
-    const plan = await ask("dryRun=true").send({ replicas: 3 });
+    const send = (query: string) => http.patch(`/v1/records/planned?${query}`).set(auth);
+    const plan = await send("dryRun=true").send({ replicas: 3 });
     assert.equal(plan.status, 200);
     assert.deepEqual(editPlan.strict().parse(plan.body), {
       replicas: 3,
@@ -149,15 +149,15 @@ describe("records", async () => {
       copyTo: [{ node: free, roomAfter: 120_000_000 }],
       freeOn: [],
     });
-    const lower = await ask("dryRun=true").send({ replicas: 1 });
+    const lower = await send("dryRun=true").send({ replicas: 1 });
     const { freeOn, bytesToFree } = editPlan.strict().parse(lower.body);
     assert.deepEqual([freeOn.length, bytesToFree], [1, seen.body.size]);
     assert.ok(holders.some(({ node }) => node === freeOn[0]?.node));
     assert.deepEqual((await http.get("/v1/records/planned").set(auth)).body, seen.body);
-    assertProblem(await ask("dryRun=true").send({ replicas: 9 }), "replicas-out-of-range");
-    assertProblem(await ask("dryRun=true").set("If-Match", '"v0"').send({ replicas: 1 }), "precondition-failed");
-    assertProblem(await ask("dryRun=yes").send({ replicas: 1 }), "invalid-query");
-    assert.equal((await ask("dryRun=false").send({ replicas: 1 })).body.replicas, 1);
+    assertProblem(await send("dryRun=true").send({ replicas: 9 }), "replicas-out-of-range");
+    assertProblem(await send("dryRun=true").set("If-Match", '"v0"').send({ replicas: 1 }), "precondition-failed");
+    assertProblem(await send("dryRun=yes").send({ replicas: 1 }), "invalid-query");
+    assert.equal((await send("dryRun=false").send({ replicas: 1 })).body.replicas, 1);
   });
 
   test("Prefer: wait=N on PUT and PATCH returns the record as of the end of the wait, and sets Preference-Applied", async (t) => {
@@ -192,15 +192,15 @@ describe("records", async () => {
   test("the wait for replicas is aborted when the client disconnects", async (t) => {
     await put("left");
     const { whenReplicated } = service;
-    const begun = Promise.withResolvers<{ readonly wait: Promise<unknown>; readonly signal: AbortSignal }>();
+    const started = Promise.withResolvers<{ readonly wait: Promise<unknown>; readonly signal: AbortSignal }>();
     t.mock.method(service, "whenReplicated", (...args: Parameters<Service["whenReplicated"]>) => {
       const wait = whenReplicated(...args);
-      begun.resolve({ wait, signal: args[1].signal });
+      started.resolve({ wait, signal: args[1].signal });
       return wait;
     });
     const pending = http.patch("/v1/records/left").set(auth).set("Prefer", "wait=60").send({ replicas: 3 });
     const gone = assert.rejects(pending.then((reply) => reply));
-    const { wait, signal } = await begun.promise;
+    const { wait, signal } = await started.promise;
     pending.abort();
     await Promise.all([wait, gone]);
     assert.ok(signal.aborted);
@@ -250,8 +250,8 @@ describe("records", async () => {
   test("a page has 100 records by default and at most 1000", async () => {
     const lister = { Authorization: (await newClient(service)).basic };
     await Promise.all(Array.from({ length: 102 }, (_, at) => http.put(`/v1/files/${at}`).set(lister)));
-    const usual = await http.get("/v1/records").set(lister);
-    assert.equal(usual.body.records.length, 100);
+    const defaultPage = await http.get("/v1/records").set(lister);
+    assert.equal(defaultPage.body.records.length, 100);
     assert.equal((await http.get("/v1/records?limit=1000").set(lister)).body.records.length, 102);
     assert.equal((await http.get("/v1/records?limit=1").set(lister)).body.records.length, 1);
   });
@@ -263,9 +263,9 @@ describe("many concurrent list requests", async () => {
   test("only a few run at a time, and queued requests of disconnected clients are dropped", async () => {
     const { promise, resolve } = Promise.withResolvers<void>();
     const list = service.list.bind(service);
-    let begun = 0;
+    let started = 0;
     service.list = async (request) => {
-      begun += 1;
+      started += 1;
       await promise;
       return list(request);
     };
@@ -274,14 +274,14 @@ describe("many concurrent list requests", async () => {
     const request = head("GET /v1/records HTTP/1.1", "Host: x", `Authorization: ${client.basic}`);
     const connections = await Promise.all(Array.from({ length: 16 }, () => RawConnection.open(port)));
     for (const connection of connections) connection.write(request);
-    while (arrived < connections.length || begun < 8) await turn();
-    await turn();
-    assert.equal(begun, 8);
+    while (arrived < connections.length || started < 8) await nextTick();
+    await nextTick();
+    assert.equal(started, 8);
     for (const { socket } of connections) socket.destroy();
     await waitForNoConnections(server);
     resolve();
     assert.equal((await http.get("/v1/records").set("Authorization", client.basic)).status, 200);
-    assert.equal(begun, 9);
+    assert.equal(started, 9);
   });
 });
 
@@ -301,6 +301,6 @@ test("a client that stops reading a compressed page of records is disconnected a
   assert.ok(limits.includes(60_000), limits.join());
 });
 
-function turn(): Promise<void> {
+function nextTick(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

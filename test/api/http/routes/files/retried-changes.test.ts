@@ -13,15 +13,15 @@ await cluster.node(0).service.rules.set(cluster.grant, "", { keepFormerMs: 7 * 8
 /** Sends one request twice, and calls `between` in between. Returns the JSON of both responses. */
 async function twice(method: string, path: string, json: unknown, between: () => Promise<unknown>, more = {}) {
   const headers = { "idempotency-key": randomUUID(), "content-type": "application/json", ...more };
-  const asked = { headers, body: json === undefined ? "" : JSON.stringify(json) };
-  const answers: unknown[] = [];
+  const options = { headers, body: json === undefined ? "" : JSON.stringify(json) };
+  const responses: unknown[] = [];
   for (const coordinator of [first, second]) {
-    const { status, text } = await coordinator.request(method, path, asked);
+    const { status, text } = await coordinator.request(method, path, options);
     assert.ok(status < 300, text);
-    answers.push(text === "" ? undefined : JSON.parse(text));
+    responses.push(text === "" ? undefined : JSON.parse(text));
     if (coordinator === first) await between();
   }
-  return answers;
+  return responses;
 }
 
 async function put(name: string, text: string): Promise<void> {
@@ -67,13 +67,13 @@ test("Retries: a retried change to rules or public folders does not undo another
     const body = JSON.stringify(json);
     assert.equal((await second.request("PATCH", "/v1/rules", { headers, body })).status, 200);
   };
-  const [, told] = await twice(
+  const [, retried] = await twice(
     "PATCH",
     "/v1/rules",
     { folder: "logs/", deleteAfterDays: 1 },
     rule({ folder: "logs/", deleteAfterDays: null }),
   );
-  assert.deepEqual(told, { folder: "logs/" });
+  assert.deepEqual(retried, { folder: "logs/" });
   const path = "/v1/public-folders/site/";
   const publish = async () => {
     const headers = { "content-type": "application/json" };
@@ -93,9 +93,9 @@ test("Retries: a retried edit of a client does not undo another operator's later
   const { clientId } = (await service.registerClient("guest")).client;
   const enable = () => service.editClient(clientId, { isDisabled: false });
   const authorization = `Bearer ${operatorToken}`;
-  const answers = await twice("PATCH", `/v1/clients/${clientId}`, { disabled: true }, enable, { authorization });
+  const responses = await twice("PATCH", `/v1/clients/${clientId}`, { disabled: true }, enable, { authorization });
   assert.deepEqual(
-    answers.map((answer) => (answer as { disabled: boolean }).disabled),
+    responses.map((response) => (response as { disabled: boolean }).disabled),
     [true, false],
   );
 });

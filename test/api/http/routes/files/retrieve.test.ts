@@ -65,27 +65,27 @@ describe("GET and HEAD /v1/files/{name}", async () => {
   });
 
   test("a cached file gets the same responses as a file read from disk, including ranges", async () => {
-    const answers = async (blobCacheBytes: number) => {
+    const responsesWith = async (blobCacheBytes: number) => {
       const { http, client, cluster } = await startApi({ blobCacheBytes, clock: new ManualClock() });
       await cluster.deposit(0, "small", bytes.subarray(0, 60_000));
-      const ask = (verb: "get" | "head") => http[verb]("/v1/files/small").set("Authorization", client.basic);
-      const read = () => ask("get").responseType("blob");
-      const replies = [await read(), await read().set("Range", "bytes=5-50000"), await ask("head")];
+      const send = (method: "get" | "head") => http[method]("/v1/files/small").set("Authorization", client.basic);
+      const read = () => send("get").responseType("blob");
+      const replies = [await read(), await read().set("Range", "bytes=5-50000"), await send("head")];
       assert.equal(
         cluster.calls.some(({ type }) => type === "read"),
         blobCacheBytes === 0,
       );
       return replies;
     };
-    const [fromDisk, cached] = [await answers(0), await answers(1 << 20)];
+    const [fromDisk, cached] = [await responsesWith(0), await responsesWith(1 << 20)];
     // These headers differ in every response.
-    const own = ["date", "x-request-id"];
-    const said = (reply: (typeof cached)[number] | undefined) => [
+    const perResponseHeaders = ["date", "x-request-id"];
+    const observed = (reply: (typeof cached)[number] | undefined) => [
       reply?.status,
-      Object.entries(reply?.headers ?? {}).filter(([field]) => !own.includes(field)),
+      Object.entries(reply?.headers ?? {}).filter(([field]) => !perResponseHeaders.includes(field)),
       reply?.body,
     ];
-    for (const [at, reply] of cached.entries()) assert.deepEqual(said(reply), said(fromDisk[at]));
+    for (const [at, reply] of cached.entries()) assert.deepEqual(observed(reply), observed(fromDisk[at]));
   });
 
   test("?download makes browsers save the file", async () => {
@@ -175,7 +175,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
     ["If-None-Match is evaluated before Range", { "If-None-Match": tag, Range: "bytes=0-9" }, 304],
   ];
   test("a browser that has cached the file receives a corrected content type, although the bytes are unchanged", async () => {
-    const file = (verb: "get" | "put") => http[verb]("/v1/files/notes").set("Authorization", client.basic);
+    const file = (method: "get" | "put") => http[method]("/v1/files/notes").set("Authorization", client.basic);
     const show = (fields: Readonly<Record<string, string>>) =>
       file("get").set({ "Sec-Fetch-Dest": "document", ...fields });
     await file("put").set("Content-Type", "text/html").send("the same bytes");
@@ -203,7 +203,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
   });
 
   test("If-Modified-Since never returns 304 for a file that was replaced within the same second", async () => {
-    const file = (verb: "get" | "put") => http[verb]("/v1/files/changing").set("Authorization", client.basic);
+    const file = (method: "get" | "put") => http[method]("/v1/files/changing").set("Authorization", client.basic);
     await file("put").send("before");
     const seen = await file("get").responseType("blob");
     await file("put").send("after");
@@ -229,12 +229,12 @@ describe("GET and HEAD /v1/files/{name}", async () => {
 
   test("an empty file returns 200 without a body, also for a range that starts at 0", async () => {
     await http.put("/v1/files/empty").set("Authorization", client.basic);
-    const ask = (range: string) => http.get("/v1/files/empty").set("Authorization", client.basic).set("Range", range);
+    const send = (range: string) => http.get("/v1/files/empty").set("Authorization", client.basic).set("Range", range);
     for (const range of ["", "bytes=0-", "bytes=0-499", "bytes=-5"]) {
-      const whole = await ask(range);
+      const whole = await send(range);
       assert.deepEqual([whole.status, whole.headers["content-length"]], [200, "0"], range);
     }
-    const range = await ask("bytes=1-");
+    const range = await send("bytes=1-");
     assertProblem(range, "range-not-satisfiable");
     assert.equal(range.headers["content-range"], "bytes */0");
   });
@@ -255,8 +255,8 @@ describe("a retrieval that fails", async () => {
       const { http, client, cluster } = await startApi({ blobCacheBytes });
       const { record } = await cluster.deposit(0, "lost", Buffer.from("bytes"));
       await cluster.loseReplicas(record, { keepsBytes });
-      const ask = (verb: "get" | "head") => http[verb]("/v1/files/lost").set("Authorization", client.basic);
-      return [(await ask("head")).status, (await ask("get")).status];
+      const send = (method: "get" | "head") => http[method]("/v1/files/lost").set("Authorization", client.basic);
+      return [(await send("head")).status, (await send("get")).status];
     };
     assert.deepEqual(await statuses({}), [410, 410]);
     assert.deepEqual(await statuses({ blobCacheBytes: 1 << 20 }), [200, 200], "the coordinator has the file cached");
@@ -301,7 +301,7 @@ describe("a retrieval that fails", async () => {
 
   test("a file over 1 GiB disables nginx buffering, which would pause too long for a slow client", async () => {
     const { service, port } = api;
-    const said = [];
+    const observed = [];
     for (const sizeBytes of [2 ** 30, 2 ** 30 + 1]) {
       service.sizeScript = sizeBytes;
       service.readScript = async function* (whole, signal) {
@@ -310,10 +310,10 @@ describe("a retrieval that fails", async () => {
       };
       const connection = await RawConnection.open(port);
       connection.write(request);
-      said.push(/^X-Accel-Buffering: no\r$/im.test(await connection.until("\r\n\r\n")));
+      observed.push(/^X-Accel-Buffering: no\r$/im.test(await connection.until("\r\n\r\n")));
       connection.socket.destroy();
     }
-    assert.deepEqual(said, [false, true]);
+    assert.deepEqual(observed, [false, true]);
   });
 
   test("a client that reads nothing applies backpressure, and is disconnected after the idle timeout", async () => {
@@ -376,8 +376,8 @@ test("the next chunk is read only after the previous one is sent, because they m
       yield buffer;
     }
   };
-  const answer = await api.http.get("/v1/files/reused").set("Authorization", api.client.basic).responseType("blob");
-  assert.ok(deposited.equals(answer.body as Buffer));
+  const response = await api.http.get("/v1/files/reused").set("Authorization", api.client.basic).responseType("blob");
+  assert.ok(deposited.equals(response.body as Buffer));
 });
 
 test("a slow but steady reader gets the whole file, however long one chunk takes", async () => {

@@ -20,15 +20,15 @@ describe("/v1/uploads", async () => {
   const { http, client, cluster, service } = api;
   const url = `http://127.0.0.1:${api.port}`;
 
-  const begin = (sizeBytes: number, metadata: Record<string, string>, by: TestClient = client) =>
+  const create = (sizeBytes: number, metadata: Record<string, string>, by: TestClient = client) =>
     http.post("/v1/uploads").set({
       ...tus,
       Authorization: by.basic,
       "Upload-Length": String(sizeBytes),
       "Upload-Metadata": encoded(metadata),
     });
-  const begun = async (sizeBytes: number, metadata: Record<string, string>): Promise<string> => {
-    const reply = await begin(sizeBytes, metadata);
+  const created = async (sizeBytes: number, metadata: Record<string, string>): Promise<string> => {
+    const reply = await create(sizeBytes, metadata);
     assert.equal(reply.status, 201, reply.text);
     return String(reply.headers["location"]);
   };
@@ -37,10 +37,11 @@ describe("/v1/uploads", async () => {
       .patch(upload)
       .set({ ...tus, Authorization: client.basic, "Upload-Offset": String(offset), "Content-Type": partType, ...more })
       .send(bytes);
-  const look = (upload: string, by: TestClient = client) => http.head(upload).set({ ...tus, Authorization: by.basic });
+  const headUpload = (upload: string, by: TestClient = client) =>
+    http.head(upload).set({ ...tus, Authorization: by.basic });
   const stored = (name: string) => cluster.retrieve(0, name);
   /** Returns the response to a request during which every proposal fails with `no-quorum`. */
-  const withoutMajority = async <Reply>(t: TestContext, request: PromiseLike<Reply>): Promise<Reply> => {
+  const withoutQuorum = async <Reply>(t: TestContext, request: PromiseLike<Reply>): Promise<Reply> => {
     const refuse = () => Promise.reject(new DepositoError("no-quorum", "no majority answered"));
     const { mock } = t.mock.method(cluster.node(0).replication, "intercept", refuse);
     const reply = await request;
@@ -63,7 +64,7 @@ describe("/v1/uploads", async () => {
 
   test("tus-js-client resumes after a node restart, whichever errors the node returns in the meantime", async () => {
     const bytes = randomBytes(600_000);
-    const answers: string[] = [];
+    const responses: string[] = [];
     const refusals = ["no-quorum", "too-many-requests", "no-quorum"] as const;
     let refused = 0;
     const { uploads } = service;
@@ -88,20 +89,20 @@ describe("/v1/uploads", async () => {
         metadata: { name: "restarted" },
         partBytes: 300_000,
         retryDelaysMs: [1, 1, 1, 1, 1, 1],
-        onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+        onResponse: (method, response) => responses.push(`${method} ${response.getStatus()}`),
       });
     } finally {
       service.uploads = uploads;
     }
-    assert.equal(answers.filter((answer) => answer.startsWith("POST")).length, 1, answers.join(", "));
-    assert.equal(answers.filter((answer) => answer === "HEAD 423").length, 3, answers.join(", "));
+    assert.equal(responses.filter((response) => response.startsWith("POST")).length, 1, responses.join(", "));
+    assert.equal(responses.filter((response) => response === "HEAD 423").length, 3, responses.join(", "));
     assert.ok(bytes.equals(await stored("restarted")));
   });
 
   test("tus-js-client resumes after a long pause within a part, and after a part that was sent too early", async () => {
     const slow = await startApi({ uploadIdleMs: 100 });
     const bytes = randomBytes(2_000_000);
-    const answers: string[] = [];
+    const responses: string[] = [];
     const through = await openPausingPort(slow.port, 1_000_000);
     const { uploads } = slow.service;
     let refused = false;
@@ -118,14 +119,14 @@ describe("/v1/uploads", async () => {
       authorization: slow.client.basic,
       metadata: { name: "paused" },
       retryDelaysMs: [1, 1, 1],
-      onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+      onResponse: (method, response) => responses.push(`${method} ${response.getStatus()}`),
     });
-    assert.deepEqual(answers, ["POST 201", "PATCH 409", "HEAD 200", "PATCH 423", "HEAD 200", "PATCH 204"]);
+    assert.deepEqual(responses, ["POST 201", "PATCH 409", "HEAD 200", "PATCH 423", "HEAD 200", "PATCH 204"]);
   });
 
   test("tus-js-client restarts the upload by itself when the node that held it is lost", async () => {
     const { uploads } = service;
-    const answers: string[] = [];
+    const responses: string[] = [];
     let lost: string | undefined;
     service.uploads = {
       ...uploads,
@@ -147,13 +148,13 @@ describe("/v1/uploads", async () => {
         metadata: { name: "begun-anew" },
         partBytes: 100_000,
         retryDelaysMs: [1],
-        onResponse: (method, answer) => answers.push(`${method} ${answer.getStatus()}`),
+        onResponse: (method, response) => responses.push(`${method} ${response.getStatus()}`),
       });
     } finally {
       service.uploads = uploads;
     }
-    const anew = ["PATCH 409", "HEAD 404", "POST 201", "PATCH 204", "PATCH 204"];
-    assert.deepEqual(answers, ["POST 201", "PATCH 204", ...anew]);
+    const restarted = ["PATCH 409", "HEAD 404", "POST 201", "PATCH 204", "PATCH 204"];
+    assert.deepEqual(responses, ["POST 201", "PATCH 204", ...restarted]);
     assert.ok(bytes.equals(await stored("begun-anew")));
   });
 
@@ -163,31 +164,31 @@ describe("/v1/uploads", async () => {
     const { uploads } = slow.service;
     const headers = { ...tus, Authorization: slow.client.basic };
     const metadata = encoded({ name: "waits" });
-    const begun = await slow.http
+    const created = await slow.http
       .post("/v1/uploads")
       .set({ ...headers, "Upload-Length": "5", "Upload-Metadata": metadata });
-    const upload = String(begun.headers["location"]);
-    let looks = 0;
+    const upload = String(created.headers["location"]);
+    let statusCalls = 0;
     let isBackAfter = 10;
     slow.service.uploads = {
       ...uploads,
       status: async (grant, uploadId) => {
-        looks += 1;
+        statusCalls += 1;
         // Advance the clock once the route has started to wait.
         setImmediate(() => setImmediate(() => clock.advance(1000)));
-        if (looks > isBackAfter) return uploads.status(grant, uploadId);
+        if (statusCalls > isBackAfter) return uploads.status(grant, uploadId);
         throw new DepositoError("upload-unreachable", "its node cannot be reached");
       },
     };
     assert.equal((await slow.http.head(upload).set(headers)).status, 200);
-    [looks, isBackAfter] = [0, Number.POSITIVE_INFINITY];
+    [statusCalls, isBackAfter] = [0, Number.POSITIVE_INFINITY];
     assert.equal((await slow.http.head(upload).set(headers)).status, 423);
-    looks = 0;
+    statusCalls = 0;
     assertProblem(
       await slow.http.post(upload).set({ ...headers, "X-HTTP-Method-Override": "HEAD" }),
       "upload-unreachable",
     );
-    assert.equal(looks, 1);
+    assert.equal(statusCalls, 1);
   });
 
   test("while the file is being deposited, the client gets a response every 20 seconds, and then the outcome", async () => {
@@ -202,9 +203,9 @@ describe("/v1/uploads", async () => {
       api: `http://127.0.0.1:${slow.port}`,
       authorization: slow.client.basic,
       metadata: { name: "large", ifNoneMatch: "*" },
-      onResponse: (method, answer) => {
+      onResponse: (method, response) => {
         if (method !== "PATCH") return;
-        offsets.push(String(answer.getHeader("Upload-Offset")));
+        offsets.push(String(response.getHeader("Upload-Offset")));
         if (offsets.length === 4) decided.resolve();
       },
     }).finally(() => (isDone = true));
@@ -219,11 +220,11 @@ describe("/v1/uploads", async () => {
   });
 
   test("forwarding headers from proxies do not affect the protocol", async () => {
-    const upload = await begun(5, { name: "behind/proxies" });
+    const upload = await created(5, { name: "behind/proxies" });
     const added = { "X-Forwarded-Proto": "https,http", "X-Forwarded-Host": "a, b", Forwarded: "host=a, host=b" };
-    assert.equal((await look(upload).set(added)).status, 200);
+    assert.equal((await headUpload(upload).set(added)).status, 200);
     assert.equal((await part(upload, 0, "bytes", added)).status, 204);
-    const reply = await begin(5, { name: "behind/proxies" }).set(added);
+    const reply = await create(5, { name: "behind/proxies" }).set(added);
     assert.match(String(reply.headers["location"]), /^\/v1\/uploads\/[^/]+$/);
   });
 
@@ -255,10 +256,10 @@ describe("/v1/uploads", async () => {
   });
 
   test("an empty file is deposited when its upload is created, and the creating request may carry the first part", async (t) => {
-    const empty = await begin(0, { name: "empty" });
+    const empty = await create(0, { name: "empty" });
     assert.deepEqual([empty.status, empty.headers["deposito-outcome"]], [201, "created"]);
-    assertProblem(await withoutMajority(t, begin(0, { name: "empty-again" })), "no-quorum");
-    const first = await begin(10, { name: "with-upload" }).set("Content-Type", partType).send("01234");
+    assertProblem(await withoutQuorum(t, create(0, { name: "empty-again" })), "no-quorum");
+    const first = await create(10, { name: "with-upload" }).set("Content-Type", partType).send("01234");
     assert.deepEqual([first.status, first.headers["upload-offset"]], [201, "5"]);
     const last = await part(String(first.headers["location"]), 5, "56789");
     assert.deepEqual([last.status, last.headers["upload-offset"]], [204, "10"]);
@@ -267,7 +268,7 @@ describe("/v1/uploads", async () => {
 
   test("if the connection breaks at any byte, the received bytes are kept and the upload can be resumed", async () => {
     const bytes = randomBytes(400_000);
-    const upload = await begun(bytes.length, { name: "broken", sha256: sha256Of(bytes) });
+    const upload = await created(bytes.length, { name: "broken", sha256: sha256Of(bytes) });
     let offset = 0;
     for (const sentBytes of [0, 1, 4095, 65_536, 100_001, 17]) {
       const connection = await RawConnection.open(api.port);
@@ -280,7 +281,7 @@ describe("/v1/uploads", async () => {
       await new Promise<void>((resolve) => connection.socket.end(resolve));
       await connection.closed();
       offset += sentBytes;
-      assert.equal((await look(upload)).headers["upload-offset"], String(offset));
+      assert.equal((await headUpload(upload)).headers["upload-offset"], String(offset));
     }
     const last = await part(upload, offset, bytes.subarray(offset));
     assert.equal(last.headers["deposito-outcome"], "created", last.text);
@@ -288,37 +289,37 @@ describe("/v1/uploads", async () => {
   });
 
   test("the final offset is reported only once the file is deposited, and resending the last byte returns the outcome", async (t) => {
-    const upload = await begun(10, { name: "no-majority" });
-    const refused = await withoutMajority(t, part(upload, 0, "0123456789"));
+    const upload = await created(10, { name: "no-majority" });
+    const refused = await withoutQuorum(t, part(upload, 0, "0123456789"));
     assert.equal(assertProblem(refused, "no-quorum"), "no majority answered");
-    assert.equal((await look(upload)).headers["upload-offset"], "9");
+    assert.equal((await headUpload(upload)).headers["upload-offset"], "9");
     assertProblem(await part(upload, 0, "0123456789"), "upload-conflict");
     const again = await part(upload, 9, "9");
     assert.deepEqual([again.status, again.headers["deposito-outcome"]], [204, "created"]);
     const repeated = await part(upload, 9, "9");
     assert.deepEqual([repeated.status, repeated.headers["deposito-outcome"]], [204, "created"]);
-    const after = await look(upload);
+    const after = await headUpload(upload);
     assert.deepEqual([after.headers["upload-offset"], after.headers["deposito-outcome"]], ["10", "created"]);
     assert.equal((await part(upload, 10, "")).headers["deposito-outcome"], "created");
   });
 
   test("a wrong digest or a failed precondition stores nothing, and HEAD repeats the error", async () => {
-    const wrong = await begun(4, { name: "wrong", sha256: sha256Of("other") });
+    const wrong = await created(4, { name: "wrong", sha256: sha256Of("other") });
     assertProblem(await part(wrong, 0, "four"), "digest-mismatch");
-    assert.equal((await look(wrong)).status, 422);
+    assert.equal((await headUpload(wrong)).status, 422);
     await assert.rejects(stored("wrong"), { code: "file-not-found" });
-    const second = await begun(4, { name: "there", ifNoneMatch: "*" });
+    const second = await created(4, { name: "there", ifNoneMatch: "*" });
     await tusUpload(Buffer.from("there"), { api: url, authorization: client.basic, metadata: { name: "there" } });
     assertProblem(await part(second, 0, "four"), "precondition-failed");
-    assert.equal((await look(second)).status, 412);
-    assertProblem(await begin(4, { name: "there", ifNoneMatch: "*" }), "precondition-failed");
+    assert.equal((await headUpload(second)).status, 412);
+    assertProblem(await create(4, { name: "there", ifNoneMatch: "*" }), "precondition-failed");
     assert.equal(String(await stored("there")), "there");
   });
 
   test("a conditional header that an upload would ignore is refused, and the detail names the metadata key to use", async () => {
     const date = { "If-Unmodified-Since": "Sun, 06 Nov 1994 08:49:37 GMT" };
     for (const condition of [{ "If-Match": '"a"' }, { "If-None-Match": "*" }, date]) {
-      const reply = await begin(1, { name: "conditional" }).set(condition);
+      const reply = await create(1, { name: "conditional" }).set(condition);
       assertProblem(reply, "invalid-header");
       assert.match(reply.body.detail, /use if(?:None)?Match in Upload-Metadata instead/);
     }
@@ -328,13 +329,13 @@ describe("/v1/uploads", async () => {
     const path = "/v1/files/shown";
     await http.put(path).set("Authorization", client.basic).send("seen");
     const shown = await http.get(path).set({ Authorization: client.basic, "Sec-Fetch-Dest": "image" });
-    const upload = await begun(4, { name: "shown", ifMatch: String(shown.headers["etag"]) });
+    const upload = await created(4, { name: "shown", ifMatch: String(shown.headers["etag"]) });
     assert.equal((await part(upload, 0, "next")).headers["deposito-outcome"], "replaced");
   });
 
   test("another client's upload is indistinguishable from a missing upload, for every method", async () => {
     const otherClient = await newClient(service);
-    const upload = await begun(10, { name: "private" });
+    const upload = await created(10, { name: "private" });
     const missing = upload.replace(/[0-9a-f]{12}$/, "000000000000");
     for (const send of [
       (path: string) => http.patch(path).set({ "Upload-Offset": "0", "Content-Type": partType }).send("x"),
@@ -347,8 +348,8 @@ describe("/v1/uploads", async () => {
       const details = replies.map((reply) => assertProblem(reply, "upload-not-found").replace(/\S+\.\S+/, "…"));
       assert.equal(details[0], details[1]);
     }
-    assert.deepEqual([(await look(upload, otherClient)).status, (await look(missing)).status], [404, 404]);
-    assert.equal((await look(upload)).headers["upload-offset"], "0");
+    assert.deepEqual([(await headUpload(upload, otherClient)).status, (await headUpload(missing)).status], [404, 404]);
+    assert.equal((await headUpload(upload)).headers["upload-offset"], "0");
   });
 
   test("a part that cannot be written yet applies backpressure to the client", async () => {
@@ -378,7 +379,7 @@ describe("/v1/uploads", async () => {
       body: Buffer.alloc(4_000_000),
     });
     await taken.promise;
-    for (let asked = 0; asked < 5; asked++) await slow.http.get("/livez"); // gives any read-ahead time to happen
+    for (let count = 0; count < 5; count++) await slow.http.get("/livez"); // gives any read-ahead time to happen
     const bytes = sockets[0]?.bytesRead ?? 0;
     assert.ok(bytes < 200_000, `${bytes} bytes`);
     written.resolve();
@@ -386,10 +387,10 @@ describe("/v1/uploads", async () => {
   });
 
   test("a part with a checksum is stored completely or not at all", async () => {
-    const upload = await begun(10, { name: "checked" });
+    const upload = await created(10, { name: "checked" });
     const sha1 = createHash("sha1").update("01234").digest("base64");
     assertProblem(await part(upload, 0, "0123X", { "Upload-Checksum": `sha1 ${sha1}` }), "checksum-mismatch");
-    assert.equal((await look(upload)).headers["upload-offset"], "0");
+    assert.equal((await headUpload(upload)).headers["upload-offset"], "0");
     assertProblem(await part(upload, 0, "01234", { "Upload-Checksum": `crc7 ${sha1}` }), "invalid-header");
     assert.equal((await part(upload, 0, "01234", { "Upload-Checksum": `sha1 ${sha1}` })).headers["upload-offset"], "5");
     await part(upload, 5, "56789");
@@ -398,17 +399,17 @@ describe("/v1/uploads", async () => {
 
   test("DELETE terminates an upload, and does not delete the file of a completed upload", async () => {
     const end = (path: string) => http.delete(path).set({ ...tus, Authorization: client.basic });
-    const upload = await begun(10, { name: "given-up" });
+    const upload = await created(10, { name: "given-up" });
     assert.equal((await end(upload)).status, 204);
-    assert.equal((await look(upload)).status, 404);
-    const done = await begun(4, { name: "done" });
+    assert.equal((await headUpload(upload)).status, 404);
+    const done = await created(4, { name: "done" });
     await part(done, 0, "done");
     assert.equal((await end(done)).status, 204);
     assert.equal(String(await stored("done")), "done");
   });
 
   test("a client that cannot send PATCH can use X-HTTP-Method-Override", async () => {
-    const upload = await begun(4, { name: "overridden" });
+    const upload = await created(4, { name: "overridden" });
     const post = (method: string) =>
       http
         .post(upload)
@@ -421,13 +422,13 @@ describe("/v1/uploads", async () => {
   });
 
   test("a full disk returns 507 on creation and on a later part, and the received bytes are kept", async () => {
-    const upload = await begun(10, { name: "full" });
+    const upload = await created(10, { name: "full" });
     await part(upload, 0, "01234");
     for (const id of cluster.ids) cluster.freeBytes.set(id, minFreeBytes + 3);
-    assertProblem(await begin(10, { name: "another" }), "not-enough-space");
+    assertProblem(await create(10, { name: "another" }), "not-enough-space");
     assertProblem(await part(upload, 5, "56789"), "not-enough-space");
     cluster.freeBytes.clear();
-    assert.equal((await look(upload)).headers["upload-offset"], "5");
+    assert.equal((await headUpload(upload)).headers["upload-offset"], "5");
     assert.equal((await part(upload, 5, "56789")).status, 204);
   });
 
@@ -438,7 +439,7 @@ describe("/v1/uploads", async () => {
     assert.equal(headers["tus-extension"], "creation,creation-with-upload,checksum,expiration,termination");
     assert.equal(headers["tus-checksum-algorithm"], "sha1,sha256,sha512,md5");
     assert.equal(headers["tus-max-size"], "10000000");
-    const reply = await begin(1, { name: "a" }).set("Tus-Resumable", "0.2.2");
+    const reply = await create(1, { name: "a" }).set("Tus-Resumable", "0.2.2");
     assertProblem(reply, "precondition-failed");
     assert.equal(reply.headers["tus-version"], "1.0.0");
   });
@@ -462,14 +463,14 @@ describe("/v1/uploads", async () => {
   ];
   for (const [what, fields, code] of refused) {
     test(`${what} returns ${code}, and no upload is created`, async () => {
-      assertProblem(await begin(10, { name: "a" }).set(fields), code);
+      assertProblem(await create(10, { name: "a" }).set(fields), code);
     });
   }
 
   test("a file over the size limit is refused with the limit, and a client's abort is not an internal error", async () => {
-    const reply = await begin(10_000_001, { name: "large" });
+    const reply = await create(10_000_001, { name: "large" });
     assert.match(assertProblem(reply, "file-too-large"), /10000000 bytes/);
-    const upload = await begun(4, { name: "broken" });
+    const upload = await created(4, { name: "broken" });
     const { uploads } = api.service;
     api.service.uploads = {
       ...uploads,
@@ -480,7 +481,7 @@ describe("/v1/uploads", async () => {
   });
 
   test("a part without an offset or content type, or beyond the upload's length, is refused", async () => {
-    const upload = await begun(4, { name: "strict" });
+    const upload = await created(4, { name: "strict" });
     const patch = () => http.patch(upload).set({ ...tus, Authorization: client.basic });
     assertProblem(await patch().set("Content-Type", partType).send("four"), "invalid-header");
     assertProblem(await patch().set({ "Upload-Offset": "0" }).send("four"), "unsupported-media-type");
@@ -488,7 +489,7 @@ describe("/v1/uploads", async () => {
     const fields = [`Authorization: ${client.basic}`, `Content-Type: ${partType}`, "Tus-Resumable: 1.0.0", "Host: a"];
     const chunked = head(`PATCH ${upload} HTTP/1.1`, ...fields, "Upload-Offset: 0", "Transfer-Encoding: chunked");
     assertProblem(await rawRequest(api.port, `${chunked}5\r\nfives\r\n0\r\n\r\n`), "file-too-large");
-    assert.equal((await look(upload)).headers["upload-offset"], "0");
+    assert.equal((await headUpload(upload)).headers["upload-offset"], "0");
   });
 });
 

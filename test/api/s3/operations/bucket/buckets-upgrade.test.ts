@@ -95,11 +95,11 @@ test("Upgrade: a level 3 ExpiredObjectDeleteMarker is migrated to a rule", async
 /** Raises the level and finishes the migration just before the next request's first command. */
 function upgradeFirst(buckets: Buckets): void {
   const { replication } = buckets;
-  replication.intercept = async (_, order) => {
+  replication.intercept = async (_, propose) => {
     replication.intercept = (__, next) => next();
     await raise(buckets);
     await migrate(buckets);
-    return order();
+    return propose();
   };
 }
 

@@ -14,9 +14,9 @@ const json = { "content-type": "application/json" };
 
 test("Buckets: each setting takes one command and creates no file", async () => {
   const { requestOk, replication, service, cluster } = await openBuckets();
-  const commandsOf = async (path: string, asked: Parameters<typeof requestOk>[2]) => {
+  const commandsOf = async (path: string, options: Parameters<typeof requestOk>[2]) => {
     replication.proposed.length = 0;
-    await requestOk("PUT", path, asked);
+    await requestOk("PUT", path, options);
     return replication.proposed.map(({ type }) => type).filter((type) => type !== "note-uses");
   };
   const headers = { ...publicRead, "x-amz-bucket-object-lock-enabled": "true" };
@@ -78,9 +78,9 @@ for (const step of [1, 2])
     await requestOk("PUT", "/raced");
     await requestOk("PUT", "/raced?tagging", { body: documents.tagging });
     let seen = 0;
-    replication.intercept = async ({ type }, order) => {
+    replication.intercept = async ({ type }, propose) => {
       if (type === "delete-bucket" && ++seen === step) await cluster.deposit(0, "raced/late", Buffer.from("x"));
-      return order();
+      return propose();
     };
     assert.equal(codeOf(await s3.request("DELETE", "/raced")), "BucketNotEmpty");
     assert.deepEqual(await settings("raced"), ["tagging"]);
@@ -96,10 +96,10 @@ test("Buckets: a limited key cannot delete a bucket with rules or publications, 
     await requestOk("DELETE", `/${name}`, { as });
   }
   await requestOk("PUT", "/late");
-  replication.intercept = async (command, order) => {
+  replication.intercept = async (command, propose) => {
     if (command.type === "delete-bucket" && command.emptyAt !== undefined)
       await service.rules.set(cluster.grant, "late/tmp/", { removeAfterMs: 1000 });
-    return order();
+    return propose();
   };
   assert.equal(await status("DELETE", "/late", { as: await key("write", "late/") }), 403);
   assert.equal((await service.rules.list(cluster.grant)).length, 1);
@@ -197,10 +197,10 @@ test("Buckets: if enabling object lock races with suspending versioning, the sec
     const { requestOk, s3, replication } = await openBuckets();
     await requestOk("PUT", "/vault");
     await requestOk("PUT", "/vault?versioning", { body: versioning("Enabled") });
-    replication.intercept = async (_, order) => {
+    replication.intercept = async (_, propose) => {
       replication.intercept = (__, next) => next();
       await requestOk("PUT", `/vault?${otherName}`, { body: otherBody });
-      return order();
+      return propose();
     };
     assert.equal(codeOf(await s3.request("PUT", `/vault?${name}`, { body })), "InvalidBucketState", name);
   }

@@ -10,7 +10,7 @@ await s3.request("PUT", "/photos/film", { body: "the whole film" });
 const textOf = async (key: string) => (await s3.request("GET", `/photos/${key}`)).text;
 
 /** Creates a multipart upload and returns its id. */
-async function begun(key: string): Promise<string> {
+async function startUpload(key: string): Promise<string> {
   return uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
 }
 
@@ -18,7 +18,7 @@ test("S3: Content-Range is refused for objects and parts, so a fragment never re
   const headers = { "content-range": "bytes 10-13/14" };
   assert.equal((await s3.request("PUT", "/photos/film", { headers, body: "film" })).status, 400);
   assert.equal(await textOf("film"), "the whole film");
-  const part = `/photos/film?partNumber=1&uploadId=${await begun("film")}`;
+  const part = `/photos/film?partNumber=1&uploadId=${await startUpload("film")}`;
   assert.equal((await s3.request("PUT", part, { headers, body: "film" })).status, 400);
 });
 
@@ -48,10 +48,13 @@ for (const [field, headers] of framed)
       200,
     );
     assert.equal(await textOf("a"), "hello");
-    const id = await begun("b");
+    const id = await startUpload("b");
     const part = `/photos/b?partNumber=1&uploadId=${id}`;
-    const { headers: told } = await s3.request("PUT", part, { headers: { ...headers, ...unsigned }, body: frames });
-    const named = `<Part><PartNumber>1</PartNumber><ETag>${told.etag}</ETag></Part>`;
+    const { headers: partHeaders } = await s3.request("PUT", part, {
+      headers: { ...headers, ...unsigned },
+      body: frames,
+    });
+    const named = `<Part><PartNumber>1</PartNumber><ETag>${partHeaders.etag}</ETag></Part>`;
     const body = `<CompleteMultipartUpload>${named}</CompleteMultipartUpload>`;
     assert.equal((await s3.request("POST", `/photos/b?uploadId=${id}`, { body })).status, 200);
     assert.equal(await textOf("b"), "hello");
@@ -69,7 +72,7 @@ test("S3: an aws-chunked body signed with its framing is refused, and one withou
 });
 
 test("S3: parts in the wrong order cause InvalidPartOrder, even if they are also too small", async () => {
-  const upload = `/photos/ordered?uploadId=${await begun("ordered")}`;
+  const upload = `/photos/ordered?uploadId=${await startUpload("ordered")}`;
   const parts: string[] = [];
   for (const number of [1, 2]) {
     const { headers } = await s3.request("PUT", `${upload}&partNumber=${number}`, { body: `part ${number}` });
