@@ -29,7 +29,10 @@ export type Term = Brand<number, "Term">;
 export type LogIndex = Brand<number, "LogIndex">;
 /** The version of a file: the index of the log entry that last changed it. Increases cluster-wide. */
 export type Version = Brand<number, "Version">;
-/** The sequence number that a node assigns to a blob it has made durable. Increases per node, even across restarts. */
+/**
+ * The sequence number that a node assigns to a blob once the blob is durable. Despite the name, such a blob is no
+ * longer a staging file. The numbers increase across restarts, and begin again only in a new data directory.
+ */
 export type Staged = Brand<number, "Staged">;
 /** How many replicas a file should have: an integer ≥ 1. */
 export type ReplicaCount = Brand<number, "ReplicaCount">;

@@ -41,7 +41,10 @@ export interface RequestContext {
   readonly idempotency?: RequestIdempotency | undefined;
   /** The log refuses the change if the secret behind this grant has been replaced. */
   readonly grant: Grant;
-  /** Set for one file of a batch request. The files share a log entry, and their bytes go to the same nodes. */
+  /**
+   * Set for one file of a request that changes many, such as an archive upload. The files share a log entry, and their
+   * bytes go to the same nodes.
+   */
   readonly batch?: SharedProposer | undefined;
   /** Passes the read barrier; called only if needed. From `authenticateOptimistically`; omitted if already passed. */
   readonly confirm?: (() => Promise<void>) | undefined;

@@ -89,7 +89,7 @@ export class Authenticator {
   }
 
   /**
-   * Authenticates optimistically, for routes that start work before the credentials are confirmed.
+   * Authenticates against this node's catalog, without the read barrier. For routes with `handleAhead` (`route.ts`).
    * @throws {DepositoError} the same errors as `authenticate`; `confirm` throws them too.
    */
   async authenticateAhead(request: Request, response: Response): Promise<OptimisticGrant> {

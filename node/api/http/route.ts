@@ -44,8 +44,9 @@ export type Route = RouteBase &
         readonly handle: (exchange: Exchange, grant: Grant) => Promise<void>;
       }
     /**
-     * The handler starts while the credentials are still being confirmed, and awaits the confirmation before it
-     * responds.
+     * The handler starts with a grant from this node's catalog, which may be stale. It must not respond on that basis
+     * alone: either the log checks the credentials when it applies the handler's command, or the handler first awaits
+     * `confirm`, the read barrier. A successful small PUT normally relies on the log and never calls `confirm`.
      */
     | { readonly auth: "client"; readonly handleAhead: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void> }
     /** `grant` is undefined for an operator. */

@@ -13,13 +13,12 @@ import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 
-/**
- * A copy of a blob that a node has made durable. `staged` is its sequence number, which restarts with each incarnation
- * of the node.
- */
+/** A copy of a blob that a node has made durable. */
 export interface Copy {
   readonly node: NodeId;
+  /** The node's membership epoch. The copy does not count if the node has been removed and added again since. */
   readonly life: LogIndex;
+  /** The copy's sequence number on the node. The numbers begin again in a new data directory (a new incarnation). */
   readonly staged: Staged;
 }
 

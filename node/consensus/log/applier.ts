@@ -1,6 +1,8 @@
 /**
- * Applies committed Raft entries to the catalog, in order and in batches. Changes are visible at once, and are written
- * to disk by the next checkpoint.
+ * Applies committed Raft entries to the catalog, in order and in batches. Changes are visible at once, but the catalog
+ * is synced to disk only every `syncEveryEntries` entries. After a crash, the rest is replayed from the Raft log.
+ *
+ * A checkpoint here is a log index at which nodes compare their catalogs (`checkpoints.ts`). It does not imply a sync.
  */
 
 import type { Clock } from "../../base/clock.ts";

@@ -1,6 +1,7 @@
 /**
  * Both sides of the peer calls for resumable uploads: create, get status, append and remove. An unfinished upload is
- * stored on one node, and other nodes forward client requests to it with these calls.
+ * stored on one node, and other nodes forward client requests to it with these calls. An ordinary PUT does not use
+ * them: its copies travel through `small-blob-batcher.ts` or `remote-sink.ts`.
  */
 
 import { z } from "zod";

@@ -12,7 +12,10 @@ import { TextDetector } from "../../base/media-type.ts";
 import { freeTransient, markTransient } from "../../base/transient-buffers.ts";
 import type { DelegatedDigests, DepositRequest } from "../request/file-requests.ts";
 
-/** A body up to this size is held in memory and sent to each node in one piece. */
+/**
+ * The coordinator holds a body up to this size in memory, and sends it to each node in one piece. Whether a node then
+ * packs the blob into a segment depends on a separate, higher limit (`storage/blobs/segments/segment-tuning.ts`).
+ */
 export const smallBytes = 64 * 1024;
 /**
  * The sizes of the pieces sent to holders, chosen by how much memory the body may use. Each piece costs every holder

@@ -188,7 +188,9 @@ async function handleRefusal(
     if (more.copies.length > durable.copies.length)
       return await commitDeposit(options, { deposit, plan, durable: more });
   }
-  // After these two refusals an earlier command may refer to the copies, so they are left to garbage collection.
+  // `behind-fence`: garbage collection may already have deleted a copy. `expired`: the proposal is too old for the log
+  // to tell whether it is a duplicate. In both cases an earlier command may refer to the copies, so they are left to
+  // garbage collection. The client gets `not-enough-nodes`, which asks it to retry.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
   throw refusalError(refusal);
 }

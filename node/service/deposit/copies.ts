@@ -24,12 +24,13 @@ export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadByt
   readonly candidates: readonly NodeId[];
   /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */
   readonly ranking: readonly NodeId[];
+  /** Each node's membership epoch: the log index that added it. Commands call this number `life`. */
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
   /** How many copies are wanted. */
   readonly count: number;
   /** The write quorum: how many copies must be durable before the deposit may be proposed. */
   readonly minCopies: number;
-  /** The most bytes that a limited key may send, for a body without a declared length. */
+  /** The most bytes that a restricted key may send, for a body without a declared length. */
   readonly maxBytes?: number | undefined;
   /**
    * The local file extent that holds the first bytes of the body. This node's copy links it instead of rewriting it.
@@ -93,8 +94,9 @@ export function storeOnSpares(
 }
 
 /**
- * For larger blobs, a finished copy does not wait for other nodes to pull theirs: no command refers to it yet, so
- * garbage collection might delete it first. Copies that the coordinator streams to all nodes finish at the same time.
+ * The largest blob that other nodes may pull during a server-side copy. Pulling a larger one would keep the finished
+ * copies waiting. No command refers to them yet, so garbage collection might delete them first. The coordinator streams
+ * such a blob to all nodes instead, so that all copies finish at the same time.
  */
 const maxPulledBytes = 16 * 1024 * 1024;
 
@@ -153,7 +155,7 @@ export function addCopies(
   );
 }
 
-/** Deletes copies that no record refers to. Copies on unreachable nodes remain as orphaned blobs. */
+/** Deletes at once the copies that no record refers to. Copies on unreachable nodes remain as orphaned blobs. */
 export async function discardCopies(options: ServiceOptions, durable: DurableCopies): Promise<void> {
   const { self, holder, peers, logger, replication } = options;
   // If a response was lost, the deposit may have succeeded, and its file may have been renamed since.
@@ -260,7 +262,7 @@ export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly
   return new DepositoError(code, message, { cause: failed[0]?.error });
 }
 
-/** A node that has made its copy durable. */
+/** A node that has made its copy durable, and the sequence number that it gave the copy. */
 export type StagedCopy = Pick<Copy, "node" | "staged">;
 
 /** A node that could not make its copy, and why. */

@@ -1,11 +1,15 @@
 /**
  * The entry point of a deposit (a PUT). The coordinator, the node that received the request, runs these stages:
  *
- *   1. Check the request against the local catalog, and choose nodes      pending-deposit.ts
+ *   1. Check the request against the local catalog                        pending-deposit.ts
  *   2. Read and hash the body                                             body-reader.ts
- *   3. Write copies to the chosen nodes; a majority of them must sync     up to 64 KiB: deposit-batcher.ts
- *                                                                         larger: stream-copies.ts
+ *   3. Write copies to the chosen nodes, and wait for all of them.        up to 64 KiB: deposit-batcher.ts
+ *      The stage succeeds if a majority of the copies is synced.          larger: stream-copies.ts
  *   4. Propose one command to the Raft log; respond once it is applied    commit-deposit.ts
+ *
+ * A small body is read completely, and its batch then chooses the nodes. For a larger body the nodes are chosen first,
+ * and stages 2 and 3 overlap. The 64 KiB limit concerns only the coordinator: each node stores a blob of up to 256 KiB
+ * in a shared segment, and a larger one in a file of its own (`storage/blobs/blob-store.ts`).
  *
  * The bytes never pass through the log, and the record comes last: until the command is applied, the copies are
  * orphaned blobs that no client can see. Stage 3 may be skipped if the file already has the same bytes. Retries are
@@ -43,10 +47,13 @@ export async function deposit(options: DepositOptions, request: DepositRequest):
   try {
     if (request.idempotency?.needsDigest === true) await identifyByBytes(request, body);
     return await runChange(options.replication, request, {
-      // The optimistic attempt is skipped for a large body, which cannot be read twice, and for `If-None-Match` with
-      // tags, which leaves no way to add the precondition that detects a stale read.
+      // An attempt without the read barrier may rest on a stale read. Its command then gets an added precondition, so
+      // that the log refuses it and the attempt is repeated (`pending-deposit.ts`). Two kinds of request cannot work
+      // that way: a large body cannot be read twice, and `If-None-Match` with ETags leaves no place for the addition.
       needsBarrier: !body.isSmall || request.preconditions.ifNoneMatch?.type === "tags",
       replay: (stored) => replayDeposit(options, request, stored, body),
+      // `stored` is set for a retry whose first attempt succeeded, but whose replicas are no longer readable. The retry
+      // stores the bytes again, and reports the first attempt's outcome.
       attempt: (consistency, stored) =>
         stored?.type === "deposited"
           ? attemptDeposit(options, restoringRequest(request, stored.record, body), body, consistency).then(
@@ -58,6 +65,8 @@ export async function deposit(options: DepositOptions, request: DepositRequest):
           : attemptDeposit(options, request, body, consistency),
     });
   } catch (error) {
+    // The cause of the refusal may be an earlier attempt of this request, which created the file or used up the space.
+    // If the body's digest identifies such an attempt, the request has succeeded.
     const isRefused = hasCode(error, "precondition-failed") || hasCode(error, "not-enough-space");
     const record = isRefused ? await findEarlierDeposit(options, request, body) : undefined;
     if (record === undefined) throw error;
@@ -101,7 +110,8 @@ async function attemptDeposit(
   }
   let bytes = body.readIfBuffered();
   if (bytes === undefined) {
-    // Nodes are chosen before the body is requested, so that the client does not send it in vain.
+    // Planning comes before `100 Continue`, so that the client does not send a body for which there is no space. Only a
+    // streamed body uses this plan. For a small body, the batcher chooses the nodes again.
     const plan = pending.plan(blobId, declaredBytes ?? 0);
     if (plan.maxBytes !== undefined) body.limitTo(plan.maxBytes, reserveRefusal);
     request.requestBody();

@@ -134,8 +134,8 @@ export class PendingDeposit {
   }
 
   /**
-   * Whether the read barrier must be passed first, because the content type depends on more than a precondition can
-   * check.
+   * Whether the read barrier must be passed first. A detected content type may replace the existing file's type only if
+   * no client chose that type. The local record may be stale, and a precondition cannot check a file's content type.
    */
   get needsBarrier(): boolean {
     return (

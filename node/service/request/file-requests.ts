@@ -55,7 +55,7 @@ export interface DepositRequest extends RequestContext {
   /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
   readonly completes?: CompletedUpload | undefined;
   readonly preconditions: Preconditions;
-  /** No noncurrent versions are evicted to make space for this deposit. */
+  /** The deposit may not evict or replace any noncurrent ("former") version. Set for an add-only key, for example. */
   readonly sparesFormer?: true | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
@@ -65,7 +65,10 @@ export interface DepositRequest extends RequestContext {
   readonly expectsContinue: boolean;
   /** The id for the new blob, which must never be reused. Default: a random id. */
   readonly blobId?: BlobId;
-  /** Called when the body is needed, possibly twice. A body that is not needed is never read. */
+  /**
+   * Tells the client to send the body, with `100 Continue` if it waits for that. May be called twice. A body that is
+   * not needed is never read.
+   */
   requestBody(): void;
 }
 

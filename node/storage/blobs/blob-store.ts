@@ -1,6 +1,7 @@
 /**
- * The on-disk `BlobStore`, which holds a node's replicas, and the entry point to this folder. It packs small blobs into
- * shared segment files (`segments/`) and gives each large blob a file of its own (`shards/`).
+ * The on-disk `BlobStore`, which holds a node's replicas, and the entry point to this folder. It packs blobs of up to
+ * 256 KiB into shared segment files (`segments/`) and gives each larger blob a file of its own (`shards/`). This limit
+ * is independent of the 64 KiB above which a coordinator streams a body: a streamed blob may end up in a segment too.
  */
 
 import { join } from "node:path";
@@ -56,8 +57,9 @@ export interface BlobStoreOptions {
   readonly logger: Logger;
   readonly metrics: Metrics | undefined;
   /**
-   * Called once, on the first failed write or sync; the process must then exit. A failure during opening rejects
-   * `openBlobStore` instead.
+   * Called once, on the first failed write or sync; the process must then exit. Running out of space or file
+   * descriptors while writing unacknowledged data is exempt (`guardStaging`). A failure during opening rejects
+   * `openBlobStore`.
    */
   readonly onFatal: (error: unknown) => void;
   readonly random?: RandomSource | undefined;

@@ -1,6 +1,7 @@
 /**
- * A lenient variant of `FailStop.guard` for operations that nothing acknowledged depends on yet: creating or writing a
- * staging file, and listing a directory. Running out of space or file descriptors fails only that call, not the store.
+ * A lenient variant of `FailStop.guard` for operations that nothing acknowledged depends on yet, such as writing a
+ * staging file, appending to a segment before its sync, or opening a directory. Running out of space or file
+ * descriptors fails only that call, not the store.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -10,8 +11,8 @@ import { systemErrorCode } from "./storage-disk.ts";
 /**
  * Runs one such operation. Which failures stop the whole store, and why:
  *
- *   no space while writing    Does not stop it. The file is known to be incomplete, is invisible, and is removed.
- *   a staging file            Only that upload fails, with `not-enough-space`, and its space is freed.
+ *   no space in a write       Does not stop it. The bytes are known to be incomplete, are invisible, and are removed.
+ *                             Only the uploads in that write fail, with `not-enough-space`.
  *   fdatasync, fsync          Stops it. The kernel may have dropped dirty pages and marked them clean, including
  *                             directory entries of other, acknowledged blobs. A second sync would succeed and prove
  *                             nothing; only a restart shows what is on disk. This includes ENOSPC, which a file

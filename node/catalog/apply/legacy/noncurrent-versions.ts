@@ -1,7 +1,9 @@
 /**
- * Keeps noncurrent versions at cluster levels 1 to 3, which store no delete markers and no moves. A replaced or removed
- * file moves to a hidden name if a rule of its folder keeps versions. Used by the legacy deposit, edit and remove
- * rules.
+ * Keeps a replaced or removed file as a noncurrent version, in a cluster that still runs at feature levels 1 to 3
+ * (`model/level.ts`). If the file's folder is set to keep versions, its record is renamed to a hidden name. At these
+ * levels, a file's history consists only of such records: it has no entries for delete markers or moves.
+ *
+ * Used by the code in this folder that applies the `deposit`, `edit` and `remove` commands.
  */
 
 import { rulesOf } from "../../folders/read-folders.ts";

@@ -68,6 +68,7 @@ async function deposit(
       declaredBytes,
       ...declaration,
       expectsContinue: body.awaitsContinue && otherDigests.length === 0,
+      // The read barrier. The service calls it only if it cannot leave the checks to the log.
       confirm,
       requestBody: () => body.sendContinue(),
     });
@@ -86,6 +87,7 @@ async function deposit(
 function declaredDigest(exchange: Exchange): Sha256 | undefined {
   const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
   const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
+  // The digests agree if they are equal, or if at least one is missing.
   if ((reprDigest ?? contentDigest) === (contentDigest ?? reprDigest)) return reprDigest ?? contentDigest;
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
 }
