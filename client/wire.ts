@@ -611,7 +611,7 @@ export const clusterStatus = z
         description: "The subset of `unreadable` that has no replica on any node",
       }),
       isExact: z.boolean().meta({
-        description: "False while the counts are being updated after a node went down or came back",
+        description: "False while a node is unreachable and the first count of its files has not finished",
       }),
     }),
     trouble: z.string().nullable().meta({

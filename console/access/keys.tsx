@@ -13,7 +13,7 @@ import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 
-/** A user who signed in with a limited key gets no create or remove buttons. */
+/** A user who signed in with a restricted key gets no create or remove buttons. */
 export function Keys({ client }: { readonly client: DepositoClient }) {
   const { access: strings } = text.value;
   const [changes, setChanges] = useState(0);

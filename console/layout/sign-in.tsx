@@ -35,7 +35,7 @@ export function SignIn() {
       {registered !== undefined ? (
         <NewClient client={registered} />
       ) : (
-        <div class="doors">
+        <div class="sign-in-options">
           <section>
             <h2>{strings.client}</h2>
             <p class="dim">{strings.clientHelp}</p>

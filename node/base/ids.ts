@@ -33,7 +33,7 @@ export type Version = Brand<number, "Version">;
  * The sequence number that a node assigns to a blob once the blob is durable. Despite the name, such a blob is no
  * longer a staging file. The numbers increase across restarts, and begin again only in a new data directory.
  */
-export type Staged = Brand<number, "Staged">;
+export type BlobSequence = Brand<number, "Staged">;
 /** How many replicas a file should have: an integer ≥ 1. */
 export type ReplicaCount = Brand<number, "ReplicaCount">;
 /** A SHA-256 digest as 64 lower-case hexadecimal digits. */
@@ -71,7 +71,7 @@ export function nodeOfUpload(uploadId: UploadId): NodeId {
 export const term = brandedInteger<Term>;
 export const logIndex = brandedInteger<LogIndex>;
 export const version = brandedInteger<Version>;
-export const staged = brandedInteger<Staged>;
+export const staged = brandedInteger<BlobSequence>;
 
 function brandedInteger<Branded extends number>(value: number): Branded {
   invariant(Number.isSafeInteger(value) && value >= 0, () => `expected a non-negative integer, got ${value}`);

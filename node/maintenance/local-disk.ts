@@ -3,7 +3,7 @@
  * use, with listing, garbage collection and space reservation. `BlobHolder` implements it.
  */
 
-import type { BlobId, Staged } from "../base/ids.ts";
+import type { BlobId, BlobSequence } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/local-holder.ts";
 import type { CollectResult } from "../storage/types.ts";
 import type { Reservation } from "./disk/space-budget.ts";
@@ -12,10 +12,10 @@ export interface LocalDisk extends LocalHolder {
   /** See `blobIds`, `missingIds` and `lastStaged` in `BlobStore`. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   missingIds(): AsyncIterable<readonly BlobId[]>;
-  readonly lastStaged: Staged;
+  readonly lastStaged: BlobSequence;
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
-  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): Staged | undefined;
-  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<CollectResult>;
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): BlobSequence | undefined;
+  collect(blobIds: readonly BlobId[], upTo: BlobSequence): Promise<CollectResult>;
   /** Reserves space for bytes that are not a blob yet. @throws {DepositoError} `not-enough-space` */
   reserve(bytes: number): Reservation;
 }

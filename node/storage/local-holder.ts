@@ -3,7 +3,7 @@
  * streams one blob to this node or to a peer. Coordinators and the handlers of peer requests use both.
  */
 
-import type { BlobId, NodeId, Sha256, Staged } from "../base/ids.ts";
+import type { BlobId, BlobSequence, NodeId, Sha256 } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
@@ -18,7 +18,7 @@ export interface BlobSink {
    * the sink was opened with `hasChecksum`.
    * @throws {DepositoError} `peer-unreachable`, `digest-mismatch`, `not-enough-space`.
    */
-  commit(info: BlobInfo, checksum?: number): Promise<Staged>;
+  commit(info: BlobInfo, checksum?: number): Promise<BlobSequence>;
   /** Discards what was written. Idempotent, and may be called at any time. */
   abort(): Promise<void>;
 }
@@ -86,12 +86,12 @@ export interface LocalHolder {
    * may still refer to it. If `from` is this node, the existing blob gets a new staging number, so that commands may
    * refer to it. `onBytes` reports the progress of a large blob.
    */
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged>;
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence>;
   /**
    * Copies a local blob to a new blob id, and verifies and syncs the copy.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`. Nothing is kept on
    * failure.
    */
-  copy(source: BlobId, info: BlobInfo): Promise<Staged>;
+  copy(source: BlobId, info: BlobInfo): Promise<BlobSequence>;
   discard(blobIds: readonly BlobId[]): Promise<void>;
 }

@@ -3,7 +3,17 @@
  * catalog store and the blob store, each with its durability guarantees.
  */
 
-import type { BackupId, BlobId, ClusterId, Incarnation, LogIndex, NodeId, Sha256, Staged, Term } from "../base/ids.ts";
+import type {
+  BackupId,
+  BlobId,
+  BlobSequence,
+  ClusterId,
+  Incarnation,
+  LogIndex,
+  NodeId,
+  Sha256,
+  Term,
+} from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
 import type { StoredBlob } from "./blobs/blob-format.ts";
@@ -222,7 +232,7 @@ export interface BlobStore {
    */
   stageLinked(blobId: BlobId): Promise<LinkingWriter>;
   /** Blobs up to this size are packed into segments. */
-  readonly smallBytes: number;
+  readonly maxSegmentBlobBytes: number;
   /**
    * Stages and commits a batch of small blobs with as few syncs as possible. Returns one result per blob, in order.
    * @throws {DepositoError} `not-enough-space`, in which case no blob is kept.
@@ -254,12 +264,12 @@ export interface BlobStore {
   /** Yields the ids of small blobs that are invisible because their segment is missing. `collect` forgets them. */
   missingIds(): AsyncIterable<readonly BlobId[]>;
   /** The highest staging number issued so far. No visible blob has a higher one. */
-  readonly lastStaged: Staged;
+  readonly lastStaged: BlobSequence;
   /**
    * Removes each of the given blobs whose staging number is at most `maxStaged`; durable when it resolves. The check
    * and the removal are atomic for each blob, so a newer blob that has just replaced it is kept.
    */
-  collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<CollectResult>;
+  collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<CollectResult>;
   /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void;
   /**
@@ -278,7 +288,7 @@ export interface CollectResult {
   /** The content size of the removed blobs. */
   readonly bytes: number;
   /** The lowest staging number among the blobs that were kept; undefined if none was kept. */
-  readonly lowestRemaining: Staged | undefined;
+  readonly lowestRemaining: BlobSequence | undefined;
 }
 
 /**

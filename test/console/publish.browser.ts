@@ -63,7 +63,7 @@ test("Console: a folder is published, and made private again", async (t) => {
 
   assert.deepEqual(visitor.externalRequests, []);
 
-  await t.test("a limited key gets a message that it cannot publish", async () => {
+  await t.test("a restricted key gets a message that it cannot publish", async () => {
     const { keyId, secret } = await client.addKey({ can: "write", folder: "photos/" });
     const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });

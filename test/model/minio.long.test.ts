@@ -18,7 +18,7 @@ const operations: readonly Operation[] = [
   "policy",
 ];
 
-/** Removes ACLs and limited keys from the steps: MinIO has no ACLs, and its users are not keys of one client. */
+/** Removes ACLs and restricted keys from the steps: MinIO has no ACLs, and its users are not keys of one client. */
 function adapt(steps: readonly Step[]): readonly Step[] {
   const supported = (key: string, value: unknown) =>
     key === "public" || (key === "by" && value !== "anonymous") ? undefined : value;

@@ -91,7 +91,7 @@ export class Model extends Store {
     if (step.operation === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
     const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
     refuseIf(by === "anonymous" || !isFileOperation, "rights");
-    // Programs request a public ACL even if a policy already makes the object public. A limited key then sets no ACL.
+    // Programs request a public ACL even if a policy already makes the object public. A restricted key then sets no ACL.
     if ("public" in step && step.public) refuseIf(!this.isPublished(`${bucketOf(step.name)}/`, step.name), "rights");
     refuseIf(("name" in step && !canAccess(by, step.name)) || ("to" in step && !canAccess(by, step.to)), "rights");
     if (by !== "adder") return;

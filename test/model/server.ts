@@ -95,7 +95,7 @@ export class Connection {
 
 const adminToken = "the token of an operator, for tests";
 
-/** Starts three nodes with one client and its limited keys. The first node serves the HTTP API and S3. */
+/** Starts three nodes with one client and its restricted keys. The first node serves the HTTP API and S3. */
 export async function startNodes(): Promise<Server> {
   // Time jumps by days without firing timers, because some would fire millions of times.
   const startMs = Date.parse("2030-01-01T12:00:00Z");

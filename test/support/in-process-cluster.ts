@@ -234,7 +234,7 @@ export class InProcessCluster implements TestNetwork {
       metadata: pickMetadata(overrides),
       preconditions: noPreconditions,
       expectsContinue: false,
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
       ...overrides,
     });
   }

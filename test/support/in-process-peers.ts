@@ -3,7 +3,7 @@
 import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { unlessAborted } from "../../node/base/flow/abort.ts";
-import type { BlobId, NodeId, Staged } from "../../node/base/ids.ts";
+import type { BlobId, BlobSequence, NodeId } from "../../node/base/ids.ts";
 import type { Address, BlobInfo } from "../../node/catalog/model/types.ts";
 import type { LocalDisk } from "../../node/maintenance/local-disk.ts";
 import type { ReplicaMaintenance } from "../../node/maintenance/replica-maintenance.ts";
@@ -62,7 +62,7 @@ export class InProcessPeers implements PeerClient {
     this.#network = network;
   }
 
-  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (Staged | undefined)[]> {
+  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (BlobSequence | undefined)[]> {
     await this.#intercept("store", to);
     const results = await this.#network.holder(to).storeSmall(blobs);
     return results.map((stored) => ("failed" in stored ? undefined : stored.staged));
@@ -101,12 +101,12 @@ export class InProcessPeers implements PeerClient {
     return unlessAborted(signal, this.#network.prove(on, blobs, signal));
   }
 
-  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<Staged> {
+  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<BlobSequence> {
     await this.#intercept("pull", on);
     return this.#network.holder(on).pull(from, info);
   }
 
-  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<Staged> {
+  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<BlobSequence> {
     await this.#intercept("copy", on);
     return this.#network.holder(on).copy(source, info);
   }

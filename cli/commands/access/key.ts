@@ -49,7 +49,7 @@ export function addKey(program: Command): void {
     key
       .command("ls")
       .summary("list the keys")
-      .description("Lists the client's keys, without their secrets. A limited key sees only its own permissions."),
+      .description("Lists the client's keys, without their secrets. A restricted key sees only its own permissions."),
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;

@@ -133,7 +133,7 @@ async function noVersionHint(session: Session, name: string): Promise<string> {
     .client()
     .rules.list({ signal })
     .catch((error: unknown) => {
-      // A limited key is not allowed to read rules.
+      // A restricted key is not allowed to read rules.
       if (!(error instanceof DepositoProblem)) throw error;
       return undefined;
     });

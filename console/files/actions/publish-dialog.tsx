@@ -74,7 +74,7 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
   );
 }
 
-/** Explains why the public folders could not be loaded. A limited key is not allowed to read them. */
+/** Explains why the public folders could not be loaded. A restricted key is not allowed to read them. */
 export function PublishingProblem({ error }: { readonly error: unknown }) {
   const isLimited = error instanceof DepositoProblem && error.slug === "forbidden";
   return <ErrorMessage error={error} message={isLimited ? text.value.publish.limited : undefined} />;

@@ -89,10 +89,10 @@ export class Authenticator {
   }
 
   /**
-   * Authenticates against this node's catalog, without the read barrier. For routes with `handleAhead` (`route.ts`).
+   * Authenticates against this node's catalog, without the read barrier. For routes with `handleOptimistically` (`route.ts`).
    * @throws {DepositoError} the same errors as `authenticate`; `confirm` throws them too.
    */
-  async authenticateAhead(request: Request, response: Response): Promise<OptimisticGrant> {
+  async authenticateOptimistically(request: Request, response: Response): Promise<OptimisticGrant> {
     try {
       const authorization = this.#authorizationOf(request);
       if (authorization.type === "bearer") {

@@ -21,7 +21,7 @@ import { noQuery, readQuery } from "./validation.ts";
 /** The dependencies of the mounted routes. */
 export interface MountOptions {
   readonly clock: ApiOptions["clock"];
-  readonly authenticator: Pick<Authenticator, "authenticate" | "authenticateAhead">;
+  readonly authenticator: Pick<Authenticator, "authenticate" | "authenticateOptimistically">;
   readonly access: ClientAccess;
   readonly problems: ProblemHandler;
   readonly throttle: EventLoopThrottle;
@@ -61,10 +61,13 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (refusesConditions(route)) refuseConditions(request);
   if (route.auth === "none") return route.handle(exchange);
   const reauthenticate = () => authenticator.authenticate(request, response, "client");
-  if ("handleAhead" in route) {
-    const { grant, confirm } = await authenticator.authenticateAhead(request, response);
+  if ("handleOptimistically" in route) {
+    const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
     access.admit(grant, response, reauthenticate);
-    return route.handleAhead(exchange, { grant, confirm: () => confirm().then(() => access.throttleAfterBarrier()) });
+    return route.handleOptimistically(exchange, {
+      grant,
+      confirm: () => confirm().then(() => access.throttleAfterBarrier()),
+    });
   }
   const caller = await authenticator.authenticate(request, response, route.auth, "replacesSecret" in route);
   if (caller.type === "operator") response.locals.requester = { operator: true };

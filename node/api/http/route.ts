@@ -48,7 +48,10 @@ export type Route = RouteBase &
      * alone: either the log checks the credentials when it applies the handler's command, or the handler first awaits
      * `confirm`, the read barrier. A successful small PUT normally relies on the log and never calls `confirm`.
      */
-    | { readonly auth: "client"; readonly handleAhead: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void> }
+    | {
+        readonly auth: "client";
+        readonly handleOptimistically: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void>;
+      }
     /** `grant` is undefined for an operator. */
     | {
         readonly auth: "either";

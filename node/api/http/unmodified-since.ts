@@ -30,16 +30,16 @@ export function withUnmodifiedSince(
     const file = { grant, name: fileNameOf(exchange, prefix), tagOf, changedMs, mayBeRetry };
     Object.assign(request.headers, await resolveUnmodifiedSince(options, request.headers, file));
   };
-  if ("handleAhead" in route)
+  if ("handleOptimistically" in route)
     return {
       ...route,
       readsConditions: true,
-      handleAhead: async (exchange, ahead) => {
+      handleOptimistically: async (exchange, ahead) => {
         if (exchange.request.headers["if-unmodified-since"] !== undefined) {
           await ahead.confirm();
           await resolveCondition(exchange, ahead.grant);
         }
-        await route.handleAhead(exchange, ahead);
+        await route.handleOptimistically(exchange, ahead);
       },
     };
   if (route.auth !== "client") return route;

@@ -29,7 +29,7 @@ export function copyDepositFields(
   source: Retrieval,
 ): Pick<
   DepositRequest,
-  "copySource" | "body" | "declaredBytes" | "declaredSha256" | "expectsContinue" | "requestBody"
+  "copySource" | "body" | "declaredBytes" | "declaredSha256" | "expectsContinue" | "sendContinue"
 > {
   const { blob } = source.record;
   return {
@@ -38,7 +38,7 @@ export function copyDepositFields(
     declaredBytes: blob.sizeBytes,
     declaredSha256: blob.sha256,
     expectsContinue: false,
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   };
 }
 

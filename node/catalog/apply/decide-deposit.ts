@@ -21,8 +21,8 @@ import {
   type Deposit,
   type DepositWithBytes,
   defaultContentType,
+  deleteUnusedCopies,
   depositOutcomeOf,
-  discardCopies,
   hasSameBytes,
   isWithBytes,
   placeCopies,
@@ -107,7 +107,7 @@ function redeposited(draft: Draft, { index, rules }: WriteTarget, deposit: Depos
 }
 
 function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current: FileRecord): Outcome {
-  if (isWithBytes(deposit)) discardCopies(draft, deposit, []);
+  if (isWithBytes(deposit)) deleteUnusedCopies(draft, deposit, []);
   const updated = redeposited(draft, target, deposit, current);
   if (updated === current) return { type: "deposited", how: "unchanged", record: current };
   const record = { ...updated, holders: recountHolders(current, updated.replicas, deposit.ranking, draft.cluster) };
@@ -123,7 +123,7 @@ function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBy
   const record = { ...updated, blob: blobInfoOf(deposit), holders };
   const wasLost = !isReadable(current.holders, draft.cluster.members);
   draft.changeFile(current, record);
-  discardCopies(draft, deposit, holders);
+  deleteUnusedCopies(draft, deposit, holders);
   return { type: "deposited", how: wasLost ? "replaced" : depositOutcomeOf(current, record), record };
 }
 
@@ -159,6 +159,6 @@ function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithByt
     },
     { requested: deposit.attributes },
   );
-  discardCopies(draft, deposit, holders);
+  deleteUnusedCopies(draft, deposit, holders);
   return { type: "deposited", how: current === undefined ? "created" : "replaced", record };
 }

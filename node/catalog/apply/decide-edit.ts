@@ -21,7 +21,7 @@ import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readFileByBlob } from "../tables/read-rows.ts";
 import { staysInHistory } from "../versions/write-history.ts";
 import { refuseByClient } from "./decide-client.ts";
-import { blobInfoOf, type DepositWithBytes, discardCopies, hasSameBytes, placeCopies } from "./deposit-copies.ts";
+import { blobInfoOf, type DepositWithBytes, deleteUnusedCopies, hasSameBytes, placeCopies } from "./deposit-copies.ts";
 import { refuseDestruction, refuseWeakening } from "./destruction-guards.ts";
 import {
   initialReplicaCount,
@@ -141,7 +141,7 @@ function move(draft: Draft, target: WriteTarget, source: FileRecord, edit: Edit)
   if ("type" in holders) return holders;
   const content = { ...metadata, blob: blobInfoOf(deposit), holders, createdAt: source.createdAt };
   const record = makeCurrent(draft, target, content, { source, requested: edit.attributes });
-  discardCopies(draft, deposit, holders);
+  deleteUnusedCopies(draft, deposit, holders);
   return { type: "edited", record };
 }
 

@@ -62,7 +62,7 @@ export function placeCopies(
 /**
  * Schedules the deposit's copies on nodes outside `holders` for deletion now, without waiting for garbage collection.
  */
-export function discardCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
+export function deleteUnusedCopies(draft: Draft, deposit: DepositWithBytes, holders: readonly Holder[]): void {
   const { clientId, name } = deposit;
   const surplus = deposit.copies.filter(({ node }) => !holders.some((holder) => holder.node === node));
   for (const { node } of usableCopies(surplus, draft.cluster.members))

@@ -97,7 +97,7 @@ export function refuseOverQuota(
   const { client, current, actor } = target;
   if (client?.quotaBytes === undefined) return undefined;
   const { bytes, noncurrent, versionBytes = 0 } = addToClient(client, pendingTotals, 1);
-  // The undo history is evicted to free space, but never for a limited key.
+  // The undo history is evicted to free space, but never for a restricted key.
   const countsTowardsQuota = (file: FileRecord | undefined) =>
     file !== undefined && (actor.isLimited || file.ended === undefined || isS3Version(file));
   const historyBytes = actor.isLimited ? (noncurrent?.bytes ?? 0) : versionBytes;

@@ -10,6 +10,7 @@ import { isNativeAccelerationEnabled, Unpackr } from "msgpackr";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import {
   type BlobId,
+  type BlobSequence,
   type ClientId,
   type ClusterId,
   type CommandId,
@@ -21,7 +22,6 @@ import {
   parseReplicaCount,
   type ReplicaCount,
   type Sha256,
-  type Staged,
   staged,
 } from "../../base/ids.ts";
 import type { Address } from "../model/types.ts";
@@ -179,7 +179,7 @@ export function logIndexOf(value: unknown): LogIndex {
   return logIndex(integerOf(value));
 }
 
-export function stagedOf(value: unknown): Staged {
+export function stagedOf(value: unknown): BlobSequence {
   return staged(integerOf(value));
 }
 

@@ -3,7 +3,16 @@
  * `command-layouts.ts` encodes it, and `apply/decide.ts` decides it on every node.
  */
 
-import type { BlobId, ClientId, CommandId, LogIndex, NodeId, ReplicaCount, Sha256, Staged } from "../../base/ids.ts";
+import type {
+  BlobId,
+  BlobSequence,
+  ClientId,
+  CommandId,
+  LogIndex,
+  NodeId,
+  ReplicaCount,
+  Sha256,
+} from "../../base/ids.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { FileName, PublicName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
@@ -19,7 +28,7 @@ export interface Copy {
   /** The node's membership epoch. The copy does not count if the node has been removed and added again since. */
   readonly life: LogIndex;
   /** The copy's sequence number on the node. The numbers begin again in a new data directory (a new incarnation). */
-  readonly staged: Staged;
+  readonly staged: BlobSequence;
 }
 
 /** `If-Match` / `If-None-Match`, parsed: any existing file, or one whose tag is in the list. */
@@ -344,7 +353,7 @@ export type Command =
       readonly position: number;
       readonly reports: readonly ReplicaReport[];
     }
-  | { readonly type: "collection-fence"; readonly node: NodeId; readonly life: LogIndex; readonly upTo: Staged }
+  | { readonly type: "collection-fence"; readonly node: NodeId; readonly life: LogIndex; readonly upTo: BlobSequence }
   | { readonly type: "add-member"; readonly member: MemberInfo; readonly storesResponse?: true | undefined }
   | {
       readonly type: "remove-member";
@@ -408,7 +417,7 @@ export interface ReplicaMove {
 }
 
 export type ReplicaReport =
-  | { readonly type: "made"; readonly blobId: BlobId; readonly staged: Staged }
+  | { readonly type: "made"; readonly blobId: BlobId; readonly staged: BlobSequence }
   | { readonly type: "lost"; readonly blobId: BlobId } // damaged or gone: the row changes from present to missing
   | { readonly type: "dropped"; readonly blobId: BlobId }; // the pending deletion is done: the row may be removed
 

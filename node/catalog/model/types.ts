@@ -6,6 +6,7 @@
 import type { ErrorCode } from "../../base/errors.ts";
 import type {
   BlobId,
+  BlobSequence,
   ClientId,
   ClusterId,
   CommandId,
@@ -14,7 +15,6 @@ import type {
   NodeId,
   ReplicaCount,
   Sha256,
-  Staged,
   Version,
 } from "../../base/ids.ts";
 import type { Configuration } from "../../raft/types.ts";
@@ -83,7 +83,7 @@ export type Holder =
   | {
       readonly node: NodeId;
       readonly state: "present";
-      readonly staged: Staged;
+      readonly staged: BlobSequence;
       /** The replica is being moved to another node, and is dropped once enough others are present. */
       readonly yielding: boolean;
     }
@@ -247,7 +247,7 @@ export interface MemberRecord extends MemberInfo {
    */
   readonly life: LogIndex;
   /** Commands cannot refer to copies that this node staged at or before this sequence number. */
-  readonly collectionFence: Staged;
+  readonly collectionFence: BlobSequence;
 }
 
 /** The cluster's members and level (`level.ts`). */

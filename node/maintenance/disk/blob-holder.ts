@@ -9,7 +9,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
-import type { BlobId, NodeId, Staged } from "../../base/ids.ts";
+import type { BlobId, BlobSequence, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -40,7 +40,7 @@ export interface BlobHolderOptions {
   /**
    * This node's applied GC fence. No command can reference a blob staged at or below it, even if the blob is on disk.
    */
-  readonly collectionFence: () => Staged;
+  readonly collectionFence: () => BlobSequence;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -59,7 +59,7 @@ export class BlobHolder implements LocalDisk {
   #waitingBytes = 0;
   readonly #pullBatcher: PullBatcher;
   readonly #uncommitted: UncommittedCopies;
-  readonly #pulls = new Map<BlobId, Promise<Staged>>();
+  readonly #pulls = new Map<BlobId, Promise<BlobSequence>>();
   readonly #closing = new AbortController();
 
   constructor(options: BlobHolderOptions) {
@@ -149,7 +149,7 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
     const inFlight = this.#pulls.get(info.blobId);
     if (inFlight !== undefined) return inFlight;
     const pull = this.#pull(from, info, onBytes).finally(() => this.#pulls.delete(info.blobId));
@@ -157,7 +157,7 @@ export class BlobHolder implements LocalDisk {
     return pull;
   }
 
-  async copy(source: BlobId, info: BlobInfo): Promise<Staged> {
+  async copy(source: BlobId, info: BlobInfo): Promise<BlobSequence> {
     const read = () => this.read(source, { start: 0, end: info.sizeBytes });
     if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read);
     const bytes = Buffer.concat(await Array.fromAsync(await read()));
@@ -177,15 +177,15 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.missingIds();
   }
 
-  get lastStaged(): Staged {
+  get lastStaged(): BlobSequence {
     return this.#options.blobs.lastStaged;
   }
 
-  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): Staged | undefined {
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): BlobSequence | undefined {
     return this.#uncommitted.lowestStaged(isReferenced);
   }
 
-  collect(blobIds: readonly BlobId[], upTo: Staged): Promise<CollectResult> {
+  collect(blobIds: readonly BlobId[], upTo: BlobSequence): Promise<CollectResult> {
     return this.#options.blobs.collect(blobIds, upTo);
   }
 
@@ -210,7 +210,7 @@ export class BlobHolder implements LocalDisk {
    */
   async #stageFromSpool(blobId: BlobId, spool: FileExtent): Promise<BlobWriter | undefined> {
     const { blobs } = this.#options;
-    if (spool.sizeBytes <= blobs.smallBytes) return undefined;
+    if (spool.sizeBytes <= blobs.maxSegmentBlobBytes) return undefined;
     const writer = await blobs.stageLinked(blobId);
     if (await writer.link(spool)) return writer;
     await writer.cancel();
@@ -248,7 +248,7 @@ export class BlobHolder implements LocalDisk {
     };
   }
 
-  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
     const isLocal = from === this.#options.self;
     if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info);
     const existing = await this.#findIntactCopy(info);
@@ -268,7 +268,7 @@ export class BlobHolder implements LocalDisk {
    * Rewrites a local copy whose content is intact. The new copy gets a staged number above the GC fence, and a new
    * header and checksums in case only those were corrupt.
    */
-  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<Staged> {
+  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
     try {
       return await this.#storeStream(info, async () => this.#readUnverified(info), onBytes);
     } catch (error) {
@@ -286,7 +286,7 @@ export class BlobHolder implements LocalDisk {
     info: BlobInfo,
     read: () => Promise<AsyncIterable<Uint8Array>>,
     onBytes?: (bytes: number) => void,
-  ): Promise<Staged> {
+  ): Promise<BlobSequence> {
     const sink = await this.openSink(info.blobId, info.sizeBytes);
     try {
       for await (const chunk of await read()) {
@@ -334,7 +334,7 @@ export class BlobHolder implements LocalDisk {
    * Returns the blob's staged number if an intact copy is on disk and above the GC fence. Verifies the whole content,
    * not just the header: a pull often follows the discovery of a damaged replica, which is still on disk.
    */
-  async #findIntactCopy(info: BlobInfo): Promise<Staged | undefined> {
+  async #findIntactCopy(info: BlobInfo): Promise<BlobSequence | undefined> {
     let reader: BlobReader;
     try {
       reader = await this.#options.blobs.open(info.blobId);
@@ -367,7 +367,7 @@ export class BlobHolder implements LocalDisk {
    * An open reader survives the deletion or replacement of its blob, so this opens the blob again.
    * @throws as `BlobStore.open`
    */
-  async #isStillStored(blobId: BlobId, staged: Staged): Promise<boolean> {
+  async #isStillStored(blobId: BlobId, staged: BlobSequence): Promise<boolean> {
     const reader = await this.#options.blobs.open(blobId);
     await reader.close();
     return reader.blob.staged === staged;

@@ -16,7 +16,7 @@
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import { PeriodicTask } from "../../base/flow/periodic-task.ts";
-import { type BlobId, newBlobId, type Staged, staged } from "../../base/ids.ts";
+import { type BlobId, type BlobSequence, newBlobId, staged } from "../../base/ids.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
 import { minStaged } from "../../storage/blobs/segments/segment-store.ts";
@@ -140,7 +140,7 @@ export class GarbageCollector {
   }
 
   /** The highest staged number that can be fenced without failing a deposit that is still in flight. */
-  #safeFence(): Staged {
+  #safeFence(): BlobSequence {
     const { self, replication, holder } = this.#options;
     const uncommitted = holder.lowestUncommitted(
       (blobId) => readReplica(replication.catalog, self, blobId) !== undefined,
@@ -151,11 +151,11 @@ export class GarbageCollector {
   /**
    * Makes one pass over the disk. Returns the lowest staged number of the unreferenced blobs above the fence, if any.
    */
-  async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {
+  async #collectOrphans(signal: AbortSignal): Promise<BlobSequence | undefined> {
     const { self, replication, holder, reportGone, urgentThrottle, scanProgress } = this.#options;
     const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
-    let lowestLeft: Staged | undefined;
-    const noteRemaining = (remaining: Staged | undefined) => {
+    let lowestLeft: BlobSequence | undefined;
+    const noteRemaining = (remaining: BlobSequence | undefined) => {
       lowestLeft = minStaged(lowestLeft, remaining);
     };
     const startCursor = this.#cursor;
@@ -182,9 +182,9 @@ export class GarbageCollector {
     return lowestLeft;
   }
 
-  async #collect(blobIds: readonly BlobId[]): Promise<Staged | undefined> {
+  async #collect(blobIds: readonly BlobId[]): Promise<BlobSequence | undefined> {
     const { self, replication, holder, logger, proofs } = this.#options;
-    let lowestLeft: Staged | undefined;
+    let lowestLeft: BlobSequence | undefined;
     await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
       const { catalog, epoch } = replication;
       // Read the fence before the rows: once a fence is applied, no new row can reference a copy at or below it.
@@ -199,7 +199,7 @@ export class GarbageCollector {
     return lowestLeft;
   }
 
-  async #advanceFence(upTo: Staged): Promise<void> {
+  async #advanceFence(upTo: BlobSequence): Promise<void> {
     const { self, replication, logger } = this.#options;
     await replication.propose({ type: "collection-fence", node: self, life: replication.epoch, upTo });
     logger.info({ upTo }, "advanced the garbage collection fence");

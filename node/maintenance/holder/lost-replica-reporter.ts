@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, Staged } from "../../base/ids.ts";
+import type { BlobId, BlobSequence } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
@@ -99,12 +99,12 @@ export class LostReplicaReporter {
   }
 
   /** The replica may have been replaced during the check. The staged number tells the copies apart. */
-  #isSameCopy(blobId: BlobId, staged: Staged | undefined): boolean {
+  #isSameCopy(blobId: BlobId, staged: BlobSequence | undefined): boolean {
     return staged !== undefined && this.#localCopyOf(blobId)?.staged === staged;
   }
 
   /** This node's replica, if the catalog lists it as present. */
-  #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly staged: Staged } | undefined {
+  #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly staged: BlobSequence } | undefined {
     const { replication, self } = this.#options;
     const { blob, holders = [] } = readFileByBlob(replication.catalog, blobId) ?? {};
     const localHolder = holders.find(({ node }) => node === self);

@@ -1,7 +1,7 @@
 /** Encodes and validates the values that several peer calls share, such as blob ids and `BlobInfo`. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type BlobId, type NodeId, parseBlobId, parseSha256, type Staged, staged } from "../../base/ids.ts";
+import { type BlobId, type BlobSequence, type NodeId, parseBlobId, parseSha256, staged } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { malformedCall } from "../rpc/serve-calls.ts";
 
@@ -41,7 +41,7 @@ export function malformedResponse(peer: NodeId, what: string): DepositoError {
 }
 
 /** Parses the `staged` sequence number that a peer returns for a stored blob. @throws {DepositoError} `peer-refused` */
-export function decodeStaged(peer: NodeId, args: unknown): Staged {
+export function decodeStaged(peer: NodeId, args: unknown): BlobSequence {
   if (!isNonNegativeInteger(args)) throw malformedResponse(peer, "sequence number for a stored blob");
   return staged(args);
 }

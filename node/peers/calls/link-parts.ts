@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { parseSha256, type Staged } from "../../base/ids.ts";
+import { type BlobSequence, parseSha256 } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
@@ -44,7 +44,7 @@ export async function linkParts(
     exchange.abandon(unreachableError(`node ${peer}`, reason));
   };
   const abort = () => abandon("the blob write was aborted");
-  const commit = async (info: BlobInfo, checksum?: number): Promise<Staged> => {
+  const commit = async (info: BlobInfo, checksum?: number): Promise<BlobSequence> => {
     stopKeepAlive();
     exchange.end([encodeBlobInfo(info), checksum]);
     const cancel = clock.after(deadlines.commitMs, () => abandon("timed out syncing the blob"));

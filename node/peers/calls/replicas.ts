@@ -3,7 +3,7 @@
  * `verify` (verify), `pull` (copy from a third node) and `copy` (copy locally).
  */
 
-import { type BlobId, type NodeId, parseNodeId, type Staged, staged } from "../../base/ids.ts";
+import { type BlobId, type BlobSequence, type NodeId, parseNodeId, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { SmallBlob } from "../../storage/types.ts";
@@ -28,7 +28,7 @@ import {
 export async function store(
   pool: ConnectionPool,
   blobs: readonly SmallBlob[],
-): Promise<readonly (Staged | undefined)[]> {
+): Promise<readonly (BlobSequence | undefined)[]> {
   const rows = blobs.map(({ info }) => encodeBlobInfo(info));
   const extra = blobs.map(({ checksum }) => checksum ?? null);
   const { args } = await pool.call("shared", "store", rows, { extra, bytes: blobs.map(({ bytes }) => bytes) });
@@ -87,7 +87,7 @@ export const serveVerify: CallHandler = async ({ args, exchange, services }) => 
 };
 
 /** Asks the peer to copy the blob from the node `from`. Resolves once the copy is durable. */
-export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<Staged> {
+export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<BlobSequence> {
   return decodeStaged(pool.peer, (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args);
 }
 
@@ -99,7 +99,7 @@ export const servePull: CallHandler = async ({ args, services }) => {
 };
 
 /** Asks the peer to create a blob from its own replica of `source`. Resolves once the new blob is durable. */
-export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<Staged> {
+export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<BlobSequence> {
   const kind = info.sizeBytes <= maxSharedCopyBytes ? "shared" : "own";
   return decodeStaged(
     pool.peer,

@@ -4,11 +4,11 @@
  */
 
 import type { DepositoError } from "../../base/errors.ts";
-import type { Staged } from "../../base/ids.ts";
+import type { BlobSequence } from "../../base/ids.ts";
 import type { SmallBlob } from "../../storage/types.ts";
 
 /** One result per blob, in order; undefined means that the blob arrived damaged. */
-export type StagedBlobs = readonly (Staged | undefined)[];
+export type StagedBlobs = readonly (BlobSequence | undefined)[];
 
 export interface BatcherOptions {
   /** The maximum blob bytes per request. A batch that exceeds it is sent alone. */

@@ -59,7 +59,7 @@ const consensus = z.object({
  * Latency histograms of the client requests that the node has served since it started; the buckets are those of
  * `node/service/cluster/request-latencies.ts`. `atMs` is the time of the sample on the sender's monotonic clock.
  */
-const door = z.object({ atMs: duration, deposits: latencyCounts, retrievals: latencyCounts });
+const trafficReport = z.object({ atMs: duration, deposits: latencyCounts, retrievals: latencyCounts });
 
 /**
  * The position of a node's last accepted replica report, as of the log index `applied`. `life` is that node's
@@ -115,7 +115,7 @@ const status = z.object({
     }),
   ),
   /** Client traffic (`TrafficReport`); undefined until the node serves requests. */
-  door: lenient(door),
+  door: lenient(trafficReport),
   /**
    * The receiver's last accepted replica report, as the sender knows it. It lets the receiver detect, before voting,
    * that its data directory is a stale copy.
@@ -137,7 +137,7 @@ const status = z.object({
 export type NodeStatus = Readonly<z.output<typeof status>>;
 export type AcceptedReport = Readonly<z.output<typeof heardReport>>;
 export type AckCounter = Readonly<z.output<typeof promises>>;
-export type TrafficReport = Readonly<z.output<typeof door>>;
+export type TrafficReport = Readonly<z.output<typeof trafficReport>>;
 export type ConsensusReport = Readonly<z.output<typeof consensus>>;
 
 const packr = new Packr({ useRecords: false });

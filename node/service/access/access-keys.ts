@@ -31,7 +31,7 @@ export type NewKey = Pick<AccessKey, (typeof keyFields)[number]>;
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
 export interface KeyOperations extends ClientOperations {
-  /** Lists the client's keys, oldest first. A limited key sees only itself. */
+  /** Lists the client's keys, oldest first. A restricted key sees only itself. */
   keys(grant: Grant): Promise<readonly AccessKey[]>;
   /**
    * Creates a key. Its secret is returned only to the caller. Pass `credentials` derived from the request to make

@@ -54,7 +54,7 @@ export async function depositOne(
     declaredSha256,
     body: bodyOf(bytes),
     expectsContinue: false,
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   });
 }
 
@@ -95,7 +95,7 @@ async function depositWithoutBytes(
   const body = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BytesNeededError()) }) };
   const fields = { name, metadata, preconditions, declaredBytes: sizeBytes, declaredSha256: sha256 };
   try {
-    const request = { ...context, ...fields, body, expectsContinue: true, requestBody: () => undefined };
+    const request = { ...context, ...fields, body, expectsContinue: true, sendContinue: () => undefined };
     return { type: "deposited", ...(await service.deposit(request)) };
   } catch (error) {
     if (error instanceof BytesNeededError) return { type: "bytes-needed" };

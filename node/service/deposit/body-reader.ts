@@ -16,7 +16,7 @@ import type { DelegatedDigests, DepositRequest } from "../request/file-requests.
  * The coordinator holds a body up to this size in memory, and sends it to each node in one piece. Whether a node then
  * packs the blob into a segment depends on a separate, higher limit (`storage/blobs/segments/segment-tuning.ts`).
  */
-export const smallBytes = 64 * 1024;
+export const maxBufferedBodyBytes = 64 * 1024;
 /**
  * The sizes of the pieces sent to holders, chosen by how much memory the body may use. Each piece costs every holder
  * one message and one write.
@@ -25,7 +25,7 @@ export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 
 /**
  * A body that may reach this size is hashed in a worker thread. For smaller ones the handoff costs more than it saves.
  */
-const largeBytes = 1024 * 1024;
+const minWorkerHashBytes = 1024 * 1024;
 /** This many buffered chunks are merged into one, because a slow client may send one byte per chunk. */
 const maxChunks = 64;
 
@@ -79,10 +79,10 @@ export class BodyReader {
     if (this.#info !== undefined) validate(this.#info);
   }
 
-  /** Whether the declared size is at most `smallBytes`. */
+  /** Whether the declared size is at most `maxBufferedBodyBytes`. */
   get isSmall(): boolean {
     const { declaredBytes } = this.#declared;
-    return declaredBytes !== undefined && declaredBytes <= smallBytes;
+    return declaredBytes !== undefined && declaredBytes <= maxBufferedBodyBytes;
   }
 
   /** A synchronous `readAll`, for a small body that has already arrived. Otherwise returns undefined. */
@@ -158,7 +158,7 @@ export class BodyReader {
     const { body, declaredBytes = this.#maxFileBytes } = this.#declared;
     const isUnread = this.#sizeBytes === 0 && !this.#ended;
     if (isUnread) this.#delegated = body.delegateDigests?.();
-    return (declaredBytes < largeBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms);
+    return (declaredBytes < minWorkerHashBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms);
   }
 
   async #readChunk(): Promise<void> {

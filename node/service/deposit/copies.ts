@@ -5,7 +5,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, ClientId, LogIndex, NodeId, Staged } from "../../base/ids.ts";
+import type { BlobId, BlobSequence, ClientId, LogIndex, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Copy } from "../../catalog/commands/command-types.ts";
 import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
@@ -115,8 +115,8 @@ export async function copyReplicas(
   const blob: BlobInfo = { ...source.blob, blobId: plan.blobId };
   const holding = source.holders.filter(({ state }) => state === "present").map(({ node }) => node);
   const sourceHolders = plan.candidates.filter((node) => holding.includes(node)).slice(0, plan.count);
-  const isLarge = blob.sizeBytes > maxPulledBytes;
-  if (isLarge && sourceHolders.length < plan.count) return undefined;
+  const isTooLargeToPull = blob.sizeBytes > maxPulledBytes;
+  if (isTooLargeToPull && sourceHolders.length < plan.count) return undefined;
   const localCopies = await tryEach(sourceHolders, (node) =>
     node === self ? holder.copy(source.blob.blobId, blob) : peers.requestCopy(node, source.blob.blobId, blob),
   );
@@ -128,7 +128,7 @@ export async function copyReplicas(
   const others = plan.candidates.filter((node) => !copiedNodes.includes(node));
   const next = rankAdditional(replication.members(), others, copiedNodes).slice(
     0,
-    isLarge ? 0 : plan.count - copiedNodes.length,
+    isTooLargeToPull ? 0 : plan.count - copiedNodes.length,
   );
   const pulled = await tryEach(next, (node) => pullTo(options, node, copies, blob));
   const failed = pulled.failed.map(({ target, error }) => ({ node: target, error }));
@@ -180,7 +180,7 @@ export async function topUpCopies(
   options: ServiceOptions,
   plan: CopyPlan,
   durable: DurableCopies,
-  make: (node: NodeId, copies: readonly Copy[]) => Promise<Staged>,
+  make: (node: NodeId, copies: readonly Copy[]) => Promise<BlobSequence>,
 ): Promise<DurableCopies> {
   if (hasEnoughCopies(options, plan, durable)) return durable;
   const copies = [...durable.copies];
@@ -214,7 +214,7 @@ function countUsable({ replication }: ServiceOptions, copies: readonly Copy[]): 
   return copies.filter(({ node, life }) => memberInEpoch(members, node, life)?.state === "member").length;
 }
 
-export function copyOf(plan: CopyPlan, { node, staged }: StagedCopy): Copy {
+export function copyOf(plan: CopyPlan, { node, staged }: SyncedCopy): Copy {
   const life = plan.epochs.get(node);
   invariant(life !== undefined, () => `node ${node} made a copy, but was not chosen`);
   return { node, life, staged };
@@ -224,7 +224,7 @@ async function storeOn(
   { self, holder, peers }: ServiceOptions,
   node: NodeId,
   blobs: readonly SmallBlob[],
-): Promise<readonly (Staged | undefined)[]> {
+): Promise<readonly (BlobSequence | undefined)[]> {
   if (node !== self) return await peers.storeSmall(node, blobs);
   return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.staged));
 }
@@ -239,7 +239,7 @@ export async function pullTo(
   node: NodeId,
   copies: readonly Copy[],
   blob: BlobInfo,
-): Promise<Staged> {
+): Promise<BlobSequence> {
   const [source] = copies;
   invariant(source !== undefined, () => `blob ${blob.blobId} has no copy to pull from`);
   return node === options.self
@@ -263,7 +263,7 @@ export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly
 }
 
 /** A node that has made its copy durable, and the sequence number that it gave the copy. */
-export type StagedCopy = Pick<Copy, "node" | "staged">;
+export type SyncedCopy = Pick<Copy, "node" | "staged">;
 
 /** A node that could not make its copy, and why. */
 export interface FailedCopy {

@@ -25,7 +25,7 @@ import { reserveRefusal } from "../placement/undo-reserve.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import { ReadConsistency, runChange } from "../request/run-change.ts";
 import type { DepositResult } from "../types.ts";
-import { BodyReader, smallBytes } from "./body-reader.ts";
+import { BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { commitDeposit, commitIdentical } from "./commit-deposit.ts";
 import { copyReplicas } from "./copies.ts";
 import type { DepositBatcher } from "./deposit-batcher.ts";
@@ -114,8 +114,8 @@ async function attemptDeposit(
     // streamed body uses this plan. For a small body, the batcher chooses the nodes again.
     const plan = pending.plan(blobId, declaredBytes ?? 0);
     if (plan.maxBytes !== undefined) body.limitTo(plan.maxBytes, reserveRefusal);
-    request.requestBody();
-    bytes = body.isSmall || declaredBytes === undefined ? await body.readAll(smallBytes) : undefined;
+    request.sendContinue();
+    bytes = body.isSmall || declaredBytes === undefined ? await body.readAll(maxBufferedBodyBytes) : undefined;
     if (bytes === undefined) {
       const durable = await streamCopies(options, plan, body, declaredBytes);
       pending.detectType(body.isText);

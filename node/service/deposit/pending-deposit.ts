@@ -29,7 +29,7 @@ import type { CopyPlan } from "./copies.ts";
 import { planForUpload } from "./linked-copies.ts";
 
 /** A deposit request without its body. */
-export type DepositHead = Omit<DepositRequest, "body" | "expectsContinue" | "requestBody" | "declaredSha256">;
+export type DepositHead = Omit<DepositRequest, "body" | "expectsContinue" | "sendContinue" | "declaredSha256">;
 
 /** The command fields that describe the blob and its copies. */
 type BytesFields = Pick<CommandOf<"deposit">, "blobId" | "sizeBytes" | "sha256" | "copies" | "ranking" | "renews">;

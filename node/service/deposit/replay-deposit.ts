@@ -16,7 +16,7 @@ import { idempotencyKeyReused } from "../request/idempotency.ts";
 import { metadataForLevel, type StoredSuccess } from "../request/run-change.ts";
 import type { Service } from "../service.ts";
 import type { DepositResult } from "../types.ts";
-import { type BodyReader, smallBytes } from "./body-reader.ts";
+import { type BodyReader, maxBufferedBodyBytes } from "./body-reader.ts";
 import { hasReadableReplica, type ProbeOptions } from "./replica-probe.ts";
 
 /** What is known about a body so far. */
@@ -45,7 +45,7 @@ export async function replayDeposit(
   requireSameBytes(record, { sha256, sizeBytes });
   if (await needsBytesAgain(options, record)) return undefined;
   if (sha256 === undefined && request.idempotency?.impliesSameBytes !== true) {
-    request.requestBody();
+    request.sendContinue();
     requireSameBytes(record, await body.drain());
   }
   return { outcome, record: withCurrentHolders(options, record) };
@@ -96,8 +96,8 @@ export async function identifyByBytes(request: DepositRequest, body: BodyReader)
   const { idempotency, declaredSha256 } = request;
   if (declaredSha256 !== undefined) return idempotency?.setDigest(declaredSha256);
   if (idempotency === undefined || idempotency.isFirstAttempt || !body.isSmall) return;
-  request.requestBody();
-  if ((await body.readAll(smallBytes)) !== undefined) idempotency.setDigest(body.info.sha256);
+  request.sendContinue();
+  if ((await body.readAll(maxBufferedBodyBytes)) !== undefined) idempotency.setDigest(body.info.sha256);
 }
 
 /**
@@ -110,7 +110,7 @@ export async function findEarlierDeposit(
 ): Promise<FileRecord | undefined> {
   const { idempotency } = request;
   if (idempotency?.needsDigest !== true || idempotency.isFirstAttempt) return undefined;
-  request.requestBody();
+  request.sendContinue();
   idempotency.setDigest((await body.drain()).sha256);
   return (await storedDeposit(options, request))?.record;
 }

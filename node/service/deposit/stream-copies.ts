@@ -20,7 +20,7 @@ import {
   type FailedCopy,
   logFailures,
   pullTo,
-  type StagedCopy,
+  type SyncedCopy,
   tooFewCopies,
   topUpCopies,
   tryEach,
@@ -156,7 +156,7 @@ export class CopyFanOut {
   }
 
   /** Makes the copies durable. Waits for all sinks, and returns the copies that succeeded. */
-  async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly StagedCopy[]> {
+  async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly SyncedCopy[]> {
     const committed = await this.#onEach((sink) => sink.commit(...args));
     this.#sinks = [];
     return committed.map(({ target, result }) => ({ node: target.node, staged: result }));

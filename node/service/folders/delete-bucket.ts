@@ -52,7 +52,7 @@ export async function deleteBucket(
   throw new DepositoError("no-quorum", "concurrent requests keep changing this bucket; retry the request");
 }
 
-/** Stops a limited key from bypassing its limits by deleting a bucket and creating it again. */
+/** Stops a restricted key from bypassing its limits by deleting a bucket and creating it again. */
 function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))

@@ -256,7 +256,7 @@ async function depositMarker(
       preconditions: { ifMatch: undefined, ifNoneMatch: { type: "any" } },
       expectsContinue: false,
       ...contextOf(context),
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     });
     return true;
   } catch (error) {

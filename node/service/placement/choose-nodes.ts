@@ -24,7 +24,7 @@ export interface ChosenNodes {
   /** Each node's membership epoch. A copy does not count if its node has been removed and added again since. */
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
   readonly liveCount: number;
-  /** Set for a limited key, which must leave a reserve of free space (`undo-reserve.ts`). */
+  /** Set for a restricted key, which must leave a reserve of free space (`undo-reserve.ts`). */
   readonly limited?: {
     /** How many nodes would be candidates without the reserve. */
     readonly candidateCount: number;

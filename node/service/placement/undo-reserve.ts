@@ -1,6 +1,6 @@
 /**
  * The reserve of free space that a limited access key may not use. When a disk is nearly full, the leader evicts the
- * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A limited key
+ * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A restricted key
  * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
  */
 import { DepositoError } from "../../base/errors.ts";
@@ -25,7 +25,7 @@ export function reserveFor(options: ReserveOptions, grant: Grant): ((node: NodeI
 export function reserveRefusal(): DepositoError {
   return new DepositoError(
     "not-enough-space",
-    "a disk is nearly full, and a limited key may not evict the undo history: free some space, or use the client's own secret",
+    "a disk is nearly full, and a restricted key may not evict the undo history: free some space, or use the client's own secret",
   );
 }
 

@@ -69,7 +69,7 @@ export interface DepositRequest extends RequestContext {
    * Tells the client to send the body, with `100 Continue` if it waits for that. May be called twice. A body that is
    * not needed is never read.
    */
-  requestBody(): void;
+  sendContinue(): void;
 }
 
 /** A `PATCH /v1/records/{name}`, as the API passes it to the service. */

@@ -138,7 +138,7 @@ export class Grant {
     return this.anonymous?.folder ?? this.key?.folder ?? "";
   }
 
-  /** Whether the grant gives access to a name or prefix. Among hidden files, a limited key can access only its own. */
+  /** Whether the grant gives access to a name or prefix. Among hidden files, a restricted key can access only its own. */
   covers(name: string): boolean {
     if (!isHidden(name) || this.anonymous !== undefined) return name.startsWith(this.folder);
     return this.tag === "" || name.includes(`/${this.tag}`);
@@ -149,7 +149,7 @@ export class Grant {
     return this.covers(file.name) && (this.anonymous === undefined || mayRead(this.anonymous, file));
   }
 
-  /** Marks a limited key's own hidden files: their names contain `/` and this tag. Empty with full access. */
+  /** Marks a restricted key's own hidden files: their names contain `/` and this tag. Empty with full access. */
   get tag(): string {
     return this.hasFullAccess ? "" : this.keyId.replaceAll("-", "").slice(0, tagLength);
   }

@@ -107,7 +107,7 @@ export function requireEdit({ grant, name, newName, metadata, isNewVersion }: Ed
   if (newName !== undefined && !grant.covers(newName)) throw forbidden(`move files only in ${grant.folder}`);
 }
 
-/** Refuses a limited key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */
+/** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */
 export function requireFullAccess(grant: Grant, action: string): void {
   if (!grant.hasFullAccess) throw forbidden(`not ${action}: use the client's own secret`);
 }

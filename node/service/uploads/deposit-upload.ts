@@ -111,7 +111,7 @@ export async function depositUpload(
               key,
               fingerprint: JSON.stringify(facts.preconditions),
             }),
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     });
     return { type: "deposited", outcome, version: record.version, sha256: record.blob.sha256 };
   } catch (error) {

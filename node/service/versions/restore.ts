@@ -87,7 +87,7 @@ export async function restoreByCopy(
     declaredBytes: blob.sizeBytes,
     declaredSha256: blob.sha256,
     expectsContinue: false,
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   });
   return record;
 }

@@ -5,7 +5,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
-import { type BlobId, type Sha256, type Staged, staged } from "../../base/ids.ts";
+import { type BlobId, type BlobSequence, type Sha256, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, uuidText, writeUuid } from "../../catalog/codec/uuid-bytes.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -355,7 +355,7 @@ export function readUInt64(from: Buffer, at: number): number {
 
 /** A blob on this node's disk. */
 export interface StoredBlob extends BlobInfo {
-  readonly staged: Staged;
+  readonly staged: BlobSequence;
 }
 
 /** The unverified source that a `VerifyingReader` reads from: an open file, or a record in memory. */

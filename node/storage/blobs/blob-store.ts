@@ -10,7 +10,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
-import type { BlobId, Staged } from "../../base/ids.ts";
+import type { BlobId, BlobSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
@@ -103,7 +103,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
   if (options.createsMissingFolders !== true) await requireBlobFolders(disk, layout);
   const sequence = await StagingSequence.open({ layout, disk, failStop, boots });
   const shards = await failStop.guard("opening the blob store", () =>
-    ShardStore.open(dataDir, { ...shared, smallBytes: tuning.limitBytes }),
+    ShardStore.open(dataDir, { ...shared, maxSegmentBlobBytes: tuning.limitBytes }),
   );
   const segments = await SegmentStore.open({
     ...shared,
@@ -115,7 +115,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     nextStaged: () => sequence.next(),
     throttle,
   });
-  const smallBytes = tuning.limitBytes;
+  const maxSegmentBlobBytes = tuning.limitBytes;
   const parts = {
     ...shared,
     segments,
@@ -123,7 +123,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     logger,
     sequence,
     stage: layout.stage,
-    smallBytes,
+    maxSegmentBlobBytes,
     writeBuffers,
     buffers,
   };
@@ -141,7 +141,7 @@ interface BlobStoreParts {
   readonly segments: SegmentStore;
   readonly shards: ShardStore;
   /** A blob larger than this gets a file of its own. */
-  readonly smallBytes: number;
+  readonly maxSegmentBlobBytes: number;
   readonly stage: string;
   readonly disk: StorageDisk;
   readonly failStop: FailStop;
@@ -170,13 +170,13 @@ export class BlobStoreOnDisk implements BlobStore {
 
   stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum = false): Promise<BlobWriter> {
     return this.#track(async () => {
-      const { smallBytes, failStop, sequence, writeBuffers } = this.#parts;
+      const { maxSegmentBlobBytes, failStop, sequence, writeBuffers } = this.#parts;
       await sequence.reserve();
-      if ((expectedBytes ?? 0) > smallBytes) return await this.#stage(blobId, hasChecksum);
+      if ((expectedBytes ?? 0) > maxSegmentBlobBytes) return await this.#stage(blobId, hasChecksum);
       const writer = new SpillingWriter({
         blobId,
         expectedBytes,
-        limitBytes: smallBytes,
+        limitBytes: maxSegmentBlobBytes,
         writeBuffers,
         failStop,
         stage: () => this.#track(() => this.#stage(blobId, hasChecksum)),
@@ -202,16 +202,16 @@ export class BlobStoreOnDisk implements BlobStore {
     });
   }
 
-  get smallBytes(): number {
-    return this.#parts.smallBytes;
+  get maxSegmentBlobBytes(): number {
+    return this.#parts.maxSegmentBlobBytes;
   }
 
   store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
     return this.#track(async () => {
-      const { segments, smallBytes, sequence } = this.#parts;
+      const { segments, maxSegmentBlobBytes, sequence } = this.#parts;
       await sequence.reserve();
-      if (blobs.every(({ info }) => info.sizeBytes <= smallBytes)) return await segments.store(blobs);
-      return await storeMixedSizes({ segments, smallBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
+      if (blobs.every(({ info }) => info.sizeBytes <= maxSegmentBlobBytes)) return await segments.store(blobs);
+      return await storeMixedSizes({ segments, maxSegmentBlobBytes, stage: (blobId) => this.#stage(blobId) }, blobs);
     });
   }
 
@@ -261,11 +261,11 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#parts.segments.missingIds();
   }
 
-  get lastStaged(): Staged {
+  get lastStaged(): BlobSequence {
     return this.#parts.sequence.last;
   }
 
-  collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<CollectResult> {
+  collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<CollectResult> {
     return this.#track(async () => {
       const { segments, shards } = this.#parts;
       const small = await segments.collect(blobIds, maxStaged);
@@ -425,7 +425,7 @@ function single<T>(items: readonly T[]): T {
 interface MixedSizeOptions {
   readonly segments: Pick<SegmentStore, "store">;
   /** A blob larger than this gets a file of its own. */
-  readonly smallBytes: number;
+  readonly maxSegmentBlobBytes: number;
   readonly stage: (blobId: BlobId) => Promise<FileBlobWriter>;
 }
 
@@ -442,10 +442,10 @@ const parallelStages = 32;
  * published last, so that running out of space leaves none of the blobs stored.
  */
 async function storeMixedSizes(store: MixedSizeOptions, blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
-  const { segments, smallBytes } = store;
+  const { segments, maxSegmentBlobBytes } = store;
   const sealed = new Map<SmallBlob, Sealed>();
   try {
-    const large = blobs.filter(({ info }) => info.sizeBytes > smallBytes);
+    const large = blobs.filter(({ info }) => info.sizeBytes > maxSegmentBlobBytes);
     await inParallel(large, parallelStages, async (blob) => sealed.set(blob, await seal(store, blob)));
     const small = [...(await segments.store(blobs.filter((blob) => !sealed.has(blob))))];
     const verified = sealed.values().flatMap(({ writer, result }) => ("failed" in result ? [] : [{ writer, result }]));

@@ -40,7 +40,7 @@ export class SpillingWriter implements BlobWriter {
   readonly #options: SpillingWriterOptions;
   #bytes: Buffer = Buffer.alloc(0);
   #sizeBytes = 0;
-  #staged: BlobWriter | undefined;
+  #fileWriter: BlobWriter | undefined;
   #state: "gathering" | "staged" | "committing" | "committed" | "removed" = "gathering";
   #failure: { readonly error: unknown } | undefined;
   /** The call in flight. Never rejects. */
@@ -55,7 +55,7 @@ export class SpillingWriter implements BlobWriter {
 
   async write(chunk: Uint8Array): Promise<void> {
     this.#check();
-    if (this.#staged !== undefined) return await this.#staged.write(chunk);
+    if (this.#fileWriter !== undefined) return await this.#fileWriter.write(chunk);
     if (this.#canBuffer(this.#sizeBytes + chunk.length)) return this.#appendToBuffer(chunk);
     const spilling = this.#spill(chunk);
     this.#inFlight = spilling.catch(() => undefined);
@@ -67,7 +67,7 @@ export class SpillingWriter implements BlobWriter {
     checksum?: number,
   ): Promise<StoredBlob> {
     this.#check();
-    if (this.#staged !== undefined) return await this.#staged.commit(expected, checksum);
+    if (this.#fileWriter !== undefined) return await this.#fileWriter.commit(expected, checksum);
     this.#state = "committing";
     const storing = this.#store(expected, checksum);
     this.#inFlight = storing.catch(() => undefined);
@@ -78,7 +78,7 @@ export class SpillingWriter implements BlobWriter {
     // Reject new calls while waiting for the one in flight.
     this.#failure ??= { error: new DepositoError("upload-aborted", `blob ${this.blobId} was aborted`) };
     await this.#inFlight;
-    if (this.#staged !== undefined) return await this.#staged.cancel();
+    if (this.#fileWriter !== undefined) return await this.#fileWriter.cancel();
     if (this.#state === "gathering") this.#end("removed");
   }
 
@@ -100,11 +100,11 @@ export class SpillingWriter implements BlobWriter {
 
   async #spill(chunk: Uint8Array): Promise<void> {
     try {
-      this.#staged = await this.#options.stage();
+      this.#fileWriter = await this.#options.stage();
       const buffered = this.#bytes.subarray(0, this.#sizeBytes);
       this.#end("staged");
-      await this.#staged.write(buffered);
-      await this.#staged.write(chunk);
+      await this.#fileWriter.write(buffered);
+      await this.#fileWriter.write(chunk);
     } catch (error) {
       this.#failure ??= { error };
       if (this.#state === "gathering") this.#end("removed");

@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from "node:zlib";
-import { type Staged, staged } from "../../base/ids.ts";
+import { type BlobSequence, staged } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncDirectory } from "../disk/directories.ts";
 import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
@@ -52,7 +52,7 @@ export class StagingSequence {
     return new StagingSequence(options, found ?? firstNumberForBoot(boots));
   }
 
-  get last(): Staged {
+  get last(): BlobSequence {
     return staged(this.#last);
   }
 
@@ -68,7 +68,7 @@ export class StagingSequence {
     await this.#reserving;
   }
 
-  next(): Staged {
+  next(): BlobSequence {
     this.#last += 1;
     invariant(this.#last <= this.#reserved, () => `staged number ${this.#last} was not reserved`);
     return staged(this.#last);

@@ -67,7 +67,7 @@ test("Make current: S3 versions count towards the quota, so moving, locking and 
   checkCatalog(catalog);
 });
 
-test("Make current: the undo history may be evicted for the client's own secret, but not for a limited key", () => {
+test("Make current: the undo history may be evicted for the client's own secret, but not for a restricted key", () => {
   const catalog = withQuota(10);
   put(catalog, "theirs/a", "123456", 1);
   put(catalog, "theirs/a", "1", 2);

@@ -2,6 +2,7 @@
 import fc from "fast-check";
 import {
   type BlobId,
+  type BlobSequence,
   type ClientId,
   type CommandId,
   type Incarnation,
@@ -11,7 +12,6 @@ import {
   parseReplicaCount,
   type ReplicaCount,
   type Sha256,
-  type Staged,
   staged,
   version,
 } from "../../../node/base/ids.ts";
@@ -74,7 +74,7 @@ export const anyNode: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9
 
 const anyInteger = fc.maxSafeNat();
 const anyEpoch = anyInteger.map(logIndex);
-const anyStaged: fc.Arbitrary<Staged> = anyInteger.map(staged);
+const anyStaged: fc.Arbitrary<BlobSequence> = anyInteger.map(staged);
 const anyCount: fc.Arbitrary<ReplicaCount> = fc.integer({ min: 1, max: 2 ** 40 }).map((value) => {
   const count = parseReplicaCount(value);
   if (count === undefined) throw new Error(`invalid replica count: ${value}`);

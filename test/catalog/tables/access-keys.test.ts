@@ -54,7 +54,7 @@ test("Access keys: a retry after the key's removal does not recreate the key", (
   checkCatalog(catalog);
 });
 
-test("Access keys: no key can rotate the client's secret, and a limited key cannot add or remove keys", () => {
+test("Access keys: no key can rotate the client's secret, and a restricted key cannot add or remove keys", () => {
   const catalog = new TestCatalog();
   catalog.apply(add({ can: "read" }));
   const provenBy = fingerprintOf("phone");

@@ -411,7 +411,7 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
   return {
     stage: (blobId, expectedBytes) => store.stage(blobId, expectedBytes),
     stageLinked: (blobId) => store.stageLinked(blobId),
-    smallBytes: store.smallBytes,
+    maxSegmentBlobBytes: store.maxSegmentBlobBytes,
     store: (blobs) => store.store(blobs),
     open: (blobId) => store.open(blobId),
     readUnverified: (...which) => store.readUnverified(...which),

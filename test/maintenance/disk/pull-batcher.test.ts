@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type BlobId, type NodeId, type Staged, staged } from "../../../node/base/ids.ts";
+import { type BlobId, type BlobSequence, type NodeId, staged } from "../../../node/base/ids.ts";
 import { PullBatcher, type PullBatcherOptions } from "../../../node/maintenance/disk/pull-batcher.ts";
 import type { BlobRead } from "../../../node/peers/types.ts";
 import { blobOf, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
@@ -55,7 +55,7 @@ test("Small pulls: while two calls to a source are in flight, further pulls are 
       for (const _ of wanted) yield { bytes: Buffer.alloc(200_000) };
     },
   });
-  const all: Promise<Staged>[] = [];
+  const all: Promise<BlobSequence>[] = [];
   for (const { info } of blobs) {
     all.push(pulls.pull(source, info));
     await new Promise((resolve) => setImmediate(resolve));
@@ -81,9 +81,9 @@ test("Small pulls: a blob that is missing, damaged or has a wrong digest does no
   });
   const [gone, damaged, wrong, intact] = blobs.map(({ info }) => pulls.pull(source, info));
   await Promise.all([
-    rejectsWith("blob-not-found", gone as Promise<Staged>),
-    rejectsWith("blob-damaged", damaged as Promise<Staged>),
-    rejectsWith("digest-mismatch", wrong as Promise<Staged>),
+    rejectsWith("blob-not-found", gone as Promise<BlobSequence>),
+    rejectsWith("blob-damaged", damaged as Promise<BlobSequence>),
+    rejectsWith("digest-mismatch", wrong as Promise<BlobSequence>),
   ]);
   assert.equal(await intact, 7);
   assert.deepEqual(stored, [2]);
@@ -103,7 +103,7 @@ test("Small pulls: a blob that is already stored is not requested, and a failed 
     },
   });
   const all = [here, unknown, missing].map(({ info }) => pulls.pull(source, info));
-  await rejectsWith("internal-error", all[1] as Promise<Staged>);
+  await rejectsWith("internal-error", all[1] as Promise<BlobSequence>);
   assert.deepEqual([await all[0], await all[2]], [9, 1]);
   assert.deepEqual(requested, [missing.info.blobId]);
 });
@@ -118,7 +118,7 @@ test("Small pulls: if a batch does not fit on the disk, each blob that fits is s
     },
   });
   const [first, large, last] = blobs.map(({ info }) => pulls.pull(source, info));
-  await rejectsWith("not-enough-space", large as Promise<Staged>);
+  await rejectsWith("not-enough-space", large as Promise<BlobSequence>);
   assert.deepEqual([await first, await last], [1, 1]);
 });
 

@@ -66,7 +66,7 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
   };
 }
 
-test("Eviction: a limited key is refused over the quota, whereas the client's own secret evicts the undo history", async () => {
+test("Eviction: a restricted key is refused over the quota, whereas the client's own secret evicts the undo history", async () => {
   const node = await start();
   await node.service.editClient(node.cluster.client, { quotaBytes: 1000 });
   for (let at = 0; at < 3; at++) await node.put("documents/a", 200);

@@ -73,7 +73,7 @@ class LifecycleHarness {
         body: chunksOf(bytes),
         metadata: { attributes },
         preconditions,
-        requestBody: () => undefined,
+        sendContinue: () => undefined,
       });
   }
 

@@ -53,9 +53,9 @@ class PlacementHarness {
     this.riskCounter = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
   }
 
-  static async open(...zones: string[]): Promise<{ readonly group: PlacementHarness; readonly files: FakeFiles }> {
-    const group = new PlacementHarness(zones);
-    return { group, files: await FakeFiles.open({ id: n1, replicated: group.replication }) };
+  static async open(...zones: string[]): Promise<{ readonly cluster: PlacementHarness; readonly files: FakeFiles }> {
+    const cluster = new PlacementHarness(zones);
+    return { cluster, files: await FakeFiles.open({ id: n1, replicated: cluster.replication }) };
   }
 
   /** From now on, each node carries out its pulls and deletions. */
@@ -114,28 +114,28 @@ function movesOf(commands: readonly Command[]): readonly string[] {
 }
 
 test("Placement scan: the replicas of an away node are reassigned once, in batches", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (let file = 0; file < 300; file++) await files.deposit(`f${file}`, [n2, n3], 2);
-  await group.note(n3);
+  await cluster.note(n3);
   assert.deepEqual(
-    await group.passAll(),
+    await cluster.passAll(),
     Array.from({ length: 5 }, () => "reassign-replicas"),
   );
-  assert.equal(group.replication.totals().missing, 300);
+  assert.equal(cluster.replication.totals().missing, 300);
   for (let minute = 0; minute < 10; minute++) {
-    group.clock.advance(60_000);
-    assert.deepEqual(await group.passAll(), [], "the replicas are already reassigned");
+    cluster.clock.advance(60_000);
+    assert.deepEqual(await cluster.passAll(), [], "the replicas are already reassigned");
   }
 });
 
 test("Placement scan: files with one replica left come first", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   const nearlyLost = Array.from({ length: 20 }, (_, file) => `two ${file}`);
   for (let file = 0; file < 200; file++) await files.deposit(`three ${file}`, [n1, n2, n3], 3);
   for (const name of nearlyLost) await files.deposit(name, [n2, n3], 2);
-  await group.note(n3);
-  await group.passAll();
-  const named = group.replication.proposed.flatMap((command) =>
+  await cluster.note(n3);
+  await cluster.passAll();
+  const named = cluster.replication.proposed.flatMap((command) =>
     command.type === "reassign-replicas" ? command.files.map(({ name }) => name as string) : [],
   );
   assert.equal(named.length, 220);
@@ -143,39 +143,39 @@ test("Placement scan: files with one replica left come first", async () => {
 });
 
 test("Placement scan: a healthy cluster needs no scan", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("f", [n2, n3], 2);
-  assert.equal(await group.scanner.step(), false);
+  assert.equal(await cluster.scanner.step(), false);
 });
 
 test("Placement scan: handles lost nodes before away nodes before draining nodes, one page at a time", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("drained", [n2], 1);
   for (let file = 0; file < 200; file++) await files.deposit(`away ${file}`, [n3], 1);
-  await group.drain(n2);
-  await group.note(n3);
-  assert.equal(await group.scanner.step(), true);
+  await cluster.drain(n2);
+  await cluster.note(n3);
+  assert.equal(await cluster.scanner.step(), true);
   assert.equal(files.holders("drained"), "n2", "the away node comes first");
-  const before = group.replication.proposed.length;
-  await group.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
-  await group.scanner.step();
-  const reassigned = group.replication.proposed
+  const before = cluster.replication.proposed.length;
+  await cluster.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
+  await cluster.scanner.step();
+  const reassigned = cluster.replication.proposed
     .slice(before)
     .flatMap((command) => (command.type === "reassign-replicas" ? command.files : []));
   assert.equal(reassigned.length, 64, "the scan starts over, because the node is lost instead of away");
 });
 
 test("Placement scan: an unreachable assignee is replaced by a reachable one, and nodes without space come last", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
-  group.full.add(n3);
-  await group.note(n2);
-  await group.passAll();
+  cluster.full.add(n3);
+  await cluster.note(n2);
+  await cluster.passAll();
   assert.equal(files.holders("f"), "n1 n2 n4?");
-  group.silent.add(n4);
-  group.full.delete(n3);
-  group.clock.advance(60_000);
-  await group.passAll();
+  cluster.silent.add(n4);
+  cluster.full.delete(n3);
+  cluster.clock.advance(60_000);
+  await cluster.passAll();
   assert.equal(files.holders("f"), "n1 n2 n3?");
 });
 
@@ -185,23 +185,23 @@ async function loseReplica(replication: InProcessReplication, node: NodeId, blob
 }
 
 test("Placement scan: a node that is assigned lost files still gets other replicas, ahead of nodes without space", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   const names = Array.from({ length: 20 }, (_, file) => `f${file}`);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
-  await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
-  group.usedBytes.set(n3, 900);
-  group.full.add(n4);
-  await group.note(n2);
-  await group.passAll();
+  await loseReplica(cluster.replication, n3, await files.deposit("lost", [n3], 1, 2000));
+  cluster.usedBytes.set(n3, 900);
+  cluster.full.add(n4);
+  await cluster.note(n2);
+  await cluster.passAll();
   assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n3?"]));
 });
 
 test("Reassignment: a node with free space, but more pending pulls than fit, gets a replica only if the caller allows that", async () => {
-  const { group, files } = await PlacementHarness.open();
-  await loseReplica(group.replication, n2, await files.deposit("f", [n1, n2], 2));
-  await loseReplica(group.replication, n3, await files.deposit("lost", [n3], 1, 2000));
-  group.full.add(n4);
-  const { replication, heard } = group;
+  const { cluster, files } = await PlacementHarness.open();
+  await loseReplica(cluster.replication, n2, await files.deposit("f", [n1, n2], 2));
+  await loseReplica(cluster.replication, n3, await files.deposit("lost", [n3], 1, 2000));
+  cluster.full.add(n4);
+  const { replication, heard } = cluster;
   const gossip = { of: heard } as MaintenanceOptions["gossip"];
   const options = { self: n2, replication, gossip, limits: { minFreeBytes: 0 } as Limits };
   assert.equal(await reassignReplica(options, files.record("f"), () => false), undefined);
@@ -210,193 +210,193 @@ test("Reassignment: a node with free space, but more pending pulls than fit, get
 });
 
 test("Placement scan: a node that returns is scanned once, and the replacements of its replicas are cancelled", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (const name of ["f", "g"]) await files.deposit(name, [n1, n2], 2);
-  await group.note(n2);
-  await group.passAll();
-  await group.note(n2, false);
-  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+  await cluster.note(n2);
+  await cluster.passAll();
+  await cluster.note(n2, false);
+  assert.deepEqual(await cluster.passAll(), ["reassign-replicas"]);
   assert.equal(files.holders("f"), "n1 n2");
-  group.clock.advance(600_000);
-  assert.deepEqual(await group.passAll(), []);
+  cluster.clock.advance(600_000);
+  assert.deepEqual(await cluster.passAll(), []);
 });
 
 test("Placement scan: unplaced replicas are assigned without delay once another node accepts replicas", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
-  for (const node of [n3, n4]) await group.drain(node);
+  for (const node of [n3, n4]) await cluster.drain(node);
   for (const name of names) await files.deposit(name, [n1, n2], 2);
-  await group.note(n2);
-  assert.deepEqual(await group.passAll(), [], "no node accepts replicas");
-  group.clock.advance(60_000);
-  await group.scanner.step(); // one page of many
-  await group.drain(n4, true);
-  await group.passAll();
+  await cluster.note(n2);
+  assert.deepEqual(await cluster.passAll(), [], "no node accepts replicas");
+  cluster.clock.advance(60_000);
+  await cluster.scanner.step(); // one page of many
+  await cluster.drain(n4, true);
+  await cluster.passAll();
   assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n2 n4?"]));
 });
 
 test("Placement scan: a leader that missed a node's return still finds surplus and unplaced replicas", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("few", [n1, n2, n3, n4], 4);
   await files.deposit("many", [n1, n2], 2);
   await files.deposit("placed", [n1], 1);
-  await group.note(n2);
-  await group.drain(n3);
-  await group.passAll();
-  await group.note(n2, false);
-  await group.drain(n3, true);
-  group.scanner.reset();
-  await group.passAll();
+  await cluster.note(n2);
+  await cluster.drain(n3);
+  await cluster.passAll();
+  await cluster.note(n2, false);
+  await cluster.drain(n3, true);
+  cluster.scanner.reset();
+  await cluster.passAll();
   assert.equal(files.holders("few"), "n1 n2 n3 n4");
-  assert.equal(group.replication.totals().surplus + group.replication.totals().unplaced, 0);
+  assert.equal(cluster.replication.totals().surplus + cluster.replication.totals().unplaced, 0);
 });
 
 test("Placement scan: a replica that is unplaced because a node was away is assigned on its return, even if no scan ran in between", async () => {
-  const { group, files } = await PlacementHarness.open();
-  await group.passAll();
-  await group.note(n4);
+  const { cluster, files } = await PlacementHarness.open();
+  await cluster.passAll();
+  await cluster.note(n4);
   await files.deposit("f", [n1, n2, n3], 4);
-  await group.note(n4, false);
-  assert.equal(group.replication.totals().unplaced, 1);
-  group.clock.advance(1000);
-  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+  await cluster.note(n4, false);
+  assert.equal(cluster.replication.totals().unplaced, 1);
+  cluster.clock.advance(1000);
+  assert.deepEqual(await cluster.passAll(), ["reassign-replicas"]);
   assert.equal(files.holders("f"), "n1 n2 n3 n4?");
-  group.clock.advance(600_000);
-  assert.deepEqual(await group.passAll(), []);
+  cluster.clock.advance(600_000);
+  assert.deepEqual(await cluster.passAll(), []);
 });
 
 test("Placement scan: a draining node keeps its replica while the only other one is on an unreachable node", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
-  await group.drain(n1);
-  group.silent.add(n2);
+  await cluster.drain(n1);
+  cluster.silent.add(n2);
   const { clientId, name } = files.record("f");
   const fields = { replicas: 1 as ReplicaCount, contentType: undefined, preconditions: noPreconditions, at: 1 };
-  await group.replication.propose({ type: "edit", clientId, name, ...fields, ranking: [n3, n4, n1] });
-  assert.deepEqual(await group.passAll(), []);
+  await cluster.replication.propose({ type: "edit", clientId, name, ...fields, ranking: [n3, n4, n1] });
+  assert.deepEqual(await cluster.passAll(), []);
   assert.equal(files.holders("f"), "n1 n2");
-  group.silent.delete(n2);
-  group.clock.advance(60_000);
-  await group.passAll();
+  cluster.silent.delete(n2);
+  cluster.clock.advance(60_000);
+  await cluster.passAll();
   assert.equal(files.holders("f"), "n2");
 });
 
 test("Placement scan: a page is retried if its proposal fails for lack of a quorum", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("f", [n1, n2], 2);
-  await group.note(n2);
-  group.replication.intercept = () => {
+  await cluster.note(n2);
+  cluster.replication.intercept = () => {
     throw new DepositoError("no-quorum", "no node answered");
   };
-  await assert.rejects(group.scanner.step());
-  group.replication.intercept = (_, propose) => propose();
-  assert.deepEqual(await group.passAll(), ["reassign-replicas"]);
+  await assert.rejects(cluster.scanner.step());
+  cluster.replication.intercept = (_, propose) => propose();
+  assert.deepEqual(await cluster.passAll(), ["reassign-replicas"]);
 });
 
 test("Rebalancing: replicas move from full nodes to emptier ones until usage is nearly even, and no file loses a replica", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
-  group.serveAllTasks(files);
-  await group.scanFor(100);
-  const shares = all.map((node) => (group.usedBytes.get(node) ?? 0) / 1000);
+  cluster.serveAllTasks(files);
+  await cluster.scanFor(100);
+  const shares = all.map((node) => (cluster.usedBytes.get(node) ?? 0) / 1000);
   assert.ok(Math.max(...shares) - Math.min(...shares) <= 0.05, shares.join());
-  const { wanted, present, missing, short } = group.replication.totals();
+  const { wanted, present, missing, short } = cluster.replication.totals();
   assert.deepEqual([present, missing, short], [wanted, 0, 0]);
-  const moved = movesOf(group.replication.proposed);
+  const moved = movesOf(cluster.replication.proposed);
   assert.ok(moved.length <= 90, `no replica is moved back and forth: ${moved.length}`);
 });
 
 test("Rebalancing: if the fullest and the emptiest node hold the same files, replicas move to a third node", async () => {
-  const { group, files } = await PlacementHarness.open();
-  await group.drain(n4);
+  const { cluster, files } = await PlacementHarness.open();
+  await cluster.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n1, n3], 2, 10);
   for (const [node, bytes] of [
     [n1, 950],
     [n2, 300],
     [n3, 200],
   ] as const)
-    group.usedBytes.set(node, bytes);
-  await group.passAll();
-  const moves = movesOf(group.replication.proposed);
+    cluster.usedBytes.set(node, bytes);
+  await cluster.passAll();
+  const moves = movesOf(cluster.replication.proposed);
   assert.equal(moves.length, 16);
   assert.ok(moves.every((move) => move.endsWith("n1 n2")));
 });
 
 test("Rebalancing: frees space on a full node for a replica that is waiting for it", async () => {
-  const { group, files } = await PlacementHarness.open();
-  await group.drain(n4);
+  const { cluster, files } = await PlacementHarness.open();
+  await cluster.drain(n4);
   for (let file = 0; file < 20; file++) await files.deposit(`f${file}`, [n3], 1, 10);
   await files.deposit("wide", [n1, n2], 3, 10);
-  group.usedBytes.set(n3, 1000);
-  group.full.add(n3);
+  cluster.usedBytes.set(n3, 1000);
+  cluster.full.add(n3);
   assert.equal(files.holders("wide"), "n1 n2 n3?");
-  await group.passAll();
-  assert.ok(movesOf(group.replication.proposed).length > 0);
+  await cluster.passAll();
+  assert.ok(movesOf(cluster.replication.proposed).length > 0);
 });
 
 test("Rebalancing: nodes whose usage differs by ten percentage points are left alone", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1, n2], 2, 10);
-  for (const node of [n1, n2]) group.usedBytes.set(node, 100);
-  group.clock.advance(1000);
-  await group.scanner.step();
-  assert.deepEqual(movesOf(group.replication.proposed), []);
+  for (const node of [n1, n2]) cluster.usedBytes.set(node, 100);
+  cluster.clock.advance(1000);
+  await cluster.scanner.step();
+  assert.deepEqual(movesOf(cluster.replication.proposed), []);
 });
 
 test("Rebalancing: moves few replicas at a time, none while a node is unreachable, and none to a full node", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (let file = 0; file < 80; file++) await files.deposit(`f${file}`, [n1], 1, 1);
-  group.usedBytes.set(n1, 800);
-  for (const unavailable of [group.silent, group.full]) {
+  cluster.usedBytes.set(n1, 800);
+  for (const unavailable of [cluster.silent, cluster.full]) {
     for (const node of [n2, n3, n4]) unavailable.add(node);
-    group.clock.advance(1000);
-    await group.scanner.step();
-    assert.deepEqual(movesOf(group.replication.proposed), []);
+    cluster.clock.advance(1000);
+    await cluster.scanner.step();
+    assert.deepEqual(movesOf(cluster.replication.proposed), []);
     unavailable.clear();
   }
   for (let pass = 0; pass < 20; pass++) {
-    group.clock.advance(1000);
-    await group.scanner.step();
+    cluster.clock.advance(1000);
+    await cluster.scanner.step();
   }
-  assert.equal(movesOf(group.replication.proposed).length, 32, "no more moves start until some have finished");
+  assert.equal(movesOf(cluster.replication.proposed).length, 32, "no more moves start until some have finished");
 });
 
 test("Rebalancing: moves to a node that becomes unreachable or full are cancelled", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   for (let file = 0; file < 10; file++) await files.deposit(`f${file}`, [n1], 1, 1);
-  group.usedBytes.set(n1, 800);
-  for (const unavailable of [group.silent, group.full]) {
-    group.clock.advance(10_000);
-    await group.scanner.step();
-    assert.equal(group.replication.totals().missing, 10);
+  cluster.usedBytes.set(n1, 800);
+  for (const unavailable of [cluster.silent, cluster.full]) {
+    cluster.clock.advance(10_000);
+    await cluster.scanner.step();
+    assert.equal(cluster.replication.totals().missing, 10);
     for (const node of [n2, n3, n4]) unavailable.add(node);
-    group.clock.advance(10_000);
-    await group.scanner.step();
-    assert.equal(group.replication.totals().missing, 0);
+    cluster.clock.advance(10_000);
+    await cluster.scanner.step();
+    assert.equal(cluster.replication.totals().missing, 0);
     assert.equal(files.holders("f1"), "n1");
     unavailable.clear();
-    group.clock.advance(10_000);
-    await group.scanner.step();
+    cluster.clock.advance(10_000);
+    await cluster.scanner.step();
   }
 });
 
 test("Rebalancing: moves that a previous leader started continue, even while a file is lost", async () => {
-  const { group, files } = await PlacementHarness.open();
-  await loseReplica(group.replication, n2, await files.deposit("lost", [n2], 1));
+  const { cluster, files } = await PlacementHarness.open();
+  await loseReplica(cluster.replication, n2, await files.deposit("lost", [n2], 1));
   await files.deposit("f", [n1], 1, 1);
-  group.usedBytes.set(n1, 800);
-  await group.passAll();
+  cluster.usedBytes.set(n1, 800);
+  await cluster.passAll();
   const moving = files.holders("f");
   assert.match(moving, /^n1 n\d\?$/);
-  group.scanner.reset();
+  cluster.scanner.reset();
   for (let minute = 0; minute < 3; minute++) {
-    group.clock.advance(60_000);
-    assert.deepEqual(await group.passAll(), []);
+    cluster.clock.advance(60_000);
+    assert.deepEqual(await cluster.passAll(), []);
   }
   assert.equal(files.holders("f"), moving);
-  for (const node of [n2, n3, n4]) group.full.add(node);
-  group.clock.advance(60_000);
-  await group.passAll();
+  for (const node of [n2, n3, n4]) cluster.full.add(node);
+  cluster.clock.advance(60_000);
+  await cluster.passAll();
   assert.equal(files.holders("f"), "n1", "the move is cancelled once its target is full");
 });
 
@@ -405,108 +405,108 @@ const zonesOf = (files: FakeFiles, name: string, zones: readonly string[]) =>
 
 test("Zones: files confined to one of two zones are spread while the cluster is idle, with one move each", async () => {
   const zones = ["a", "a", "b", "b"];
-  const { group, files } = await PlacementHarness.open(...zones);
+  const { cluster, files } = await PlacementHarness.open(...zones);
   const names = Array.from({ length: 300 }, (_, file) => `f${file}`);
   for (const [at, name] of names.entries()) await files.deposit(name, at % 3 === 0 ? [n1, n2] : [n1, n3], 2, 0);
-  group.serveAllTasks(files);
-  await group.scanFor(60);
+  cluster.serveAllTasks(files);
+  await cluster.scanFor(60);
   assert.deepEqual(
     names.filter((name) => zonesOf(files, name, zones) < 2),
     [],
   );
-  assert.equal(movesOf(group.replication.proposed).length, 100);
+  assert.equal(movesOf(cluster.replication.proposed).length, 100);
 });
 
 test("Zones: after a zone outage that outlasts the repair, files are spread over both zones again", async () => {
   const zones = ["a", "a", "b", "b"];
-  const { group, files } = await PlacementHarness.open(...zones);
+  const { cluster, files } = await PlacementHarness.open(...zones);
   const names = Array.from({ length: 40 }, (_, file) => `f${file}`);
   for (const [at, name] of names.entries()) await files.deposit(name, [at % 2 === 0 ? n1 : n2, n3], 2);
-  group.serveAllTasks(files);
+  cluster.serveAllTasks(files);
   for (const node of [n3, n4]) {
-    group.silent.add(node);
-    await group.note(node);
+    cluster.silent.add(node);
+    await cluster.note(node);
   }
-  await group.scanFor(5);
+  await cluster.scanFor(5);
   assert.ok(names.every((name) => files.holders(name) === "n1 n2"));
   for (const node of [n3, n4]) {
-    group.silent.delete(node);
-    await group.note(node, false);
+    cluster.silent.delete(node);
+    await cluster.note(node, false);
   }
-  await group.scanFor(60);
+  await cluster.scanFor(60);
   assert.ok(names.every((name) => zonesOf(files, name, zones) === 2));
-  assert.equal(group.replication.totals().missing, 0);
+  assert.equal(cluster.replication.totals().missing, 0);
 });
 
 test("Zones: a move over the concurrency limit waits for another to finish, and is not skipped", async () => {
-  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
+  const { cluster, files } = await PlacementHarness.open("a", "a", "b", "b");
   for (let file = 0; file < 200; file++) await files.deposit(`f${file}`, [n1, n2], 2, 0);
-  for (let pass = 0; pass < 10; pass++) await group.scanner.step();
-  const moves = () => movesOf(group.replication.proposed);
+  for (let pass = 0; pass < 10; pass++) await cluster.scanner.step();
+  const moves = () => movesOf(cluster.replication.proposed);
   assert.equal(moves().length, 64);
   const [name, , to] = (moves()[0] as string).split(" ") as [string, NodeId, NodeId];
   const reports = [{ type: "made", blobId: files.record(name).blob.blobId, staged: staged(1000) }] as const;
-  await group.replication.propose({ type: "report-replicas", node: to, life, position: nextPosition(), reports });
-  await group.scanner.step();
+  await cluster.replication.propose({ type: "report-replicas", node: to, life, position: nextPosition(), reports });
+  await cluster.scanner.step();
   assert.equal(moves().length, 65);
-  group.serveAllTasks(files);
+  cluster.serveAllTasks(files);
   for (let tick = 0; tick < 4; tick++) await new Promise((resolve) => setImmediate(resolve));
-  await group.scanner.step();
+  await cluster.scanner.step();
   assert.equal(moves().length, 81);
 });
 
 test("Zones: if the other zone has no space, replicas move neither for zone spread nor for rebalancing", async () => {
-  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
+  const { cluster, files } = await PlacementHarness.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2);
   await files.deposit("g", [n1, n3], 2, 100);
-  for (const node of [n3, n4]) group.full.add(node);
-  group.usedBytes.set(n3, 1000);
-  await group.passAll();
-  assert.deepEqual(movesOf(group.replication.proposed), []);
+  for (const node of [n3, n4]) cluster.full.add(node);
+  cluster.usedBytes.set(n3, 1000);
+  await cluster.passAll();
+  assert.deepEqual(movesOf(cluster.replication.proposed), []);
 });
 
 test("Zones: files are not scanned again until the catalog changes or a disk has space again", async (t) => {
-  const { group, files } = await PlacementHarness.open("a", "a", "b", "b");
+  const { cluster, files } = await PlacementHarness.open("a", "a", "b", "b");
   await files.deposit("f", [n1, n2], 2, 0);
-  for (const node of [n3, n4]) group.full.add(node);
-  const reads = t.mock.method(group.replication.catalog, "range").mock;
+  for (const node of [n3, n4]) cluster.full.add(node);
+  const reads = t.mock.method(cluster.replication.catalog, "range").mock;
   reads.mockImplementationOnce(() => Promise.reject(new DepositoError("storage-unreadable", "not now")));
-  await assert.rejects(group.scanFor(1));
-  await group.scanFor(60);
+  await assert.rejects(cluster.scanFor(1));
+  await cluster.scanFor(60);
   assert.equal(reads.callCount(), 2, "the failed page and its retry");
   await files.deposit("g", [n1, n3], 2, 0);
-  await group.scanFor(60);
+  await cluster.scanFor(60);
   assert.equal(reads.callCount(), 3);
-  group.full.clear();
-  await group.scanFor(15);
-  assert.equal(movesOf(group.replication.proposed).length, 1);
+  cluster.full.clear();
+  await cluster.scanFor(15);
+  assert.equal(movesOf(cluster.replication.proposed).length, 1);
 });
 
 test("Risk: the totals suffice while all nodes are up, and the files of away nodes are counted once", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("two", [n1, n2], 2);
   await files.deposit("both away", [n2, n3], 2);
   await files.deposit("only", [n2], 1);
   await files.deposit("one of two", [n3], 2);
   await files.deposit("three", [n1, n2, n4], 3);
-  assert.deepEqual(group.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
-  for (const node of [n2, n3]) await group.note(node);
-  assert.equal(group.riskCounter.read().isExact, false);
+  assert.deepEqual(cluster.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  for (const node of [n2, n3]) await cluster.note(node);
+  assert.equal(cluster.riskCounter.read().isExact, false);
   for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   // "two" is only on n1. "both away", "only" and "one of two" are unreachable, and the last was already at risk.
-  assert.deepEqual(group.riskCounter.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
-  await group.note(n2, false);
-  await group.note(n3, false);
-  assert.deepEqual(group.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
-  await group.riskCounter.close();
-  assert.deepEqual(group.fatal, []);
+  assert.deepEqual(cluster.riskCounter.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
+  await cluster.note(n2, false);
+  await cluster.note(n3, false);
+  assert.deepEqual(cluster.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  await cluster.riskCounter.close();
+  assert.deepEqual(cluster.fatal, []);
 });
 
 test("Risk: if the catalog is unavailable, the next read retries the count; any other error is fatal", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("only", [n2], 1);
-  await group.note(n2);
-  const { replication, clock } = group;
+  await cluster.note(n2);
+  const { replication, clock } = cluster;
   const failures = [new DepositoError("no-catalog", "a catalog is being installed"), new TypeError("a bug")];
   const fatal: unknown[] = [];
   const riskCounter = new RiskCounter({
@@ -535,15 +535,15 @@ test("Risk: if the catalog is unavailable, the next read retries the count; any 
 });
 
 test("Placement scan: a file keeps its last holder until another node can be assigned, so that surviving copies are not deleted", async () => {
-  const { group, files } = await PlacementHarness.open();
+  const { cluster, files } = await PlacementHarness.open();
   await files.deposit("f", [n4], 1);
-  for (const node of [n2, n3]) await group.note(node);
-  await group.drain(n1);
-  await group.replication.propose({ type: "remove-member", node: n4, acceptLoss: true });
-  assert.deepEqual(await group.passAll(), []);
+  for (const node of [n2, n3]) await cluster.note(node);
+  await cluster.drain(n1);
+  await cluster.replication.propose({ type: "remove-member", node: n4, acceptLoss: true });
+  assert.deepEqual(await cluster.passAll(), []);
   assert.equal(files.holders("f"), n4);
-  await group.note(n2, false);
-  group.clock.advance(60_000);
-  await group.passAll();
+  await cluster.note(n2, false);
+  cluster.clock.advance(60_000);
+  await cluster.passAll();
   assert.equal(files.holders("f"), `${n2}?`);
 });

@@ -3,14 +3,17 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type BlobId, type NodeId, type Sha256, type Staged, staged } from "../../../node/base/ids.ts";
+import { type BlobId, type BlobSequence, type NodeId, type Sha256, staged } from "../../../node/base/ids.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/local-holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 
 /** Stores blobs in memory, verifies every digest, and can inject disk faults. */
 export class MemoryHolder implements LocalHolder {
-  readonly blobs = new Map<BlobId, { readonly info: BlobInfo; readonly bytes: Buffer; readonly staged: Staged }>();
+  readonly blobs = new Map<
+    BlobId,
+    { readonly info: BlobInfo; readonly bytes: Buffer; readonly staged: BlobSequence }
+  >();
   /** The number of blobs in each `storeSmall` call. */
   readonly batches: number[] = [];
   /** The checksum that came with each small or linked blob. */
@@ -101,14 +104,14 @@ export class MemoryHolder implements LocalHolder {
     return this.#chunks(blob.bytes.subarray(range.start, range.end));
   }
 
-  async pull(from: NodeId, info: BlobInfo): Promise<Staged> {
+  async pull(from: NodeId, info: BlobInfo): Promise<BlobSequence> {
     this.pulls.push({ from, info });
     await this.beforePull();
     if (this.refuseWith !== undefined) throw this.refuseWith;
     return staged(77);
   }
 
-  async copy(source: BlobId, info: BlobInfo): Promise<Staged> {
+  async copy(source: BlobId, info: BlobInfo): Promise<BlobSequence> {
     const blob = this.blobs.get(source);
     if (blob === undefined) throw new DepositoError("blob-not-found", `no blob ${source}`);
     return this.put(info, blob.bytes);
@@ -118,7 +121,7 @@ export class MemoryHolder implements LocalHolder {
     for (const blobId of blobIds) this.blobs.delete(blobId);
   }
 
-  put(info: BlobInfo, bytes: Buffer): Staged {
+  put(info: BlobInfo, bytes: Buffer): BlobSequence {
     this.#last += 1;
     this.blobs.set(info.blobId, { info, bytes, staged: staged(this.#last) });
     return staged(this.#last);

@@ -1,7 +1,7 @@
 /** A shorthand for `storeSmall` in the peer tests. */
 
 import { DepositoError } from "../../../node/base/errors.ts";
-import type { NodeId, Staged } from "../../../node/base/ids.ts";
+import type { BlobSequence, NodeId } from "../../../node/base/ids.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
 
@@ -12,7 +12,7 @@ export async function storeOne(
   info: BlobInfo,
   bytes: Uint8Array,
   checksum?: number,
-): Promise<Staged> {
+): Promise<BlobSequence> {
   const [staged] = await client.storeSmall(to, [{ info, bytes, checksum }]);
   if (staged === undefined) throw new DepositoError("digest-mismatch", "the blob arrived damaged");
   return staged;

@@ -96,7 +96,7 @@ test("Clients: a quota limits deposits and a disabled client cannot authenticate
   await deposit("a");
   await assert.rejects(deposit("b"), { code: "not-enough-space" });
   let isBodyRequested = false;
-  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, requestBody: () => void (isBodyRequested = true) };
+  const large = { grant: grantTo(edited), declaredBytes: 1_000_000, sendContinue: () => void (isBodyRequested = true) };
   await assert.rejects(cluster.deposit(1, "c", new Uint8Array(), large), { code: "not-enough-space" });
   assert.equal(isBodyRequested, false, "an oversized body is refused before it is sent");
   await cluster.node(1).service.editClient(clientId, { quotaBytes: 0, isDisabled: true });

@@ -199,8 +199,8 @@ test("Deposit: 3 replicas succeed with two of three nodes up, and the unreachabl
     [three.ids[2]],
   );
   three.takeDown(1);
-  const requestBody = () => assert.fail("the body was requested");
-  await assert.rejects(three.deposit(0, "one-of-three", someBytes(100), { replicas: 3, requestBody }), {
+  const sendContinue = () => assert.fail("the body was requested");
+  await assert.rejects(three.deposit(0, "one-of-three", someBytes(100), { replicas: 3, sendContinue }), {
     code: "not-enough-nodes",
   });
   await three.deposit(0, "one-replica", someBytes(100), { replicas: 1 });
@@ -212,8 +212,8 @@ test("Deposit: full nodes get no new replicas, and too few other nodes mean not-
   const { record } = await cluster.deposit(0, "roomy", someBytes(1000), { replicas: 3 });
   assert.deepEqual(record.holders.map(({ node }) => node).sort(), [n3, n4, n5]);
   for (const node of [n3, n4]) cluster.freeBytes.set(node, 0);
-  const requestBody = () => assert.fail("the body was requested");
-  await assert.rejects(cluster.deposit(0, "no-room", someBytes(1000), { replicas: 3, requestBody }), {
+  const sendContinue = () => assert.fail("the body was requested");
+  await assert.rejects(cluster.deposit(0, "no-room", someBytes(1000), { replicas: 3, sendContinue }), {
     code: "not-enough-space",
   });
 });

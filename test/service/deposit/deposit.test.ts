@@ -88,7 +88,7 @@ test("Deposit: identical bytes are acknowledged before a client that expects 100
       declaredSha256: sha256Of(bytes),
       expectsContinue: true,
       body: unreadable(),
-      requestBody: () => assert.fail("the body was requested"),
+      sendContinue: () => assert.fail("the body was requested"),
     });
     assert.equal(outcome, "unchanged");
   }
@@ -100,7 +100,7 @@ test("Deposit: a client that expects 100-continue is asked exactly once for new 
   const { outcome } = await cluster.deposit(2, "asked", bytes, {
     declaredSha256: sha256Of(bytes),
     expectsContinue: true,
-    requestBody: () => {
+    sendContinue: () => {
       requested += 1;
     },
   });
@@ -130,8 +130,8 @@ test("Deposit: a wrong digest or size stores nothing, for small and large bodies
 });
 
 test("Deposit: a declared size above the limit is refused before the body is requested", async () => {
-  const requestBody = () => assert.fail("the body was requested");
-  await assert.rejects(cluster.deposit(0, "huge", someBytes(1), { declaredBytes: 10_000_001, requestBody }), {
+  const sendContinue = () => assert.fail("the body was requested");
+  await assert.rejects(cluster.deposit(0, "huge", someBytes(1), { declaredBytes: 10_000_001, sendContinue }), {
     code: "file-too-large",
   });
 });
@@ -153,9 +153,9 @@ test("Deposit: a chunked body is refused as soon as it exceeds the limit, and no
 });
 
 test("Deposit: an invalid replica count is refused with the valid range, before the body is requested", async () => {
-  const requestBody = () => assert.fail("the body was requested");
+  const sendContinue = () => assert.fail("the body was requested");
   for (const replicas of [0, -1, 1.5, 4, 1e9, Number.NaN]) {
-    await assert.rejects(cluster.deposit(0, "counted", someBytes(1), { replicas, requestBody }), {
+    await assert.rejects(cluster.deposit(0, "counted", someBytes(1), { replicas, sendContinue }), {
       code: "replicas-out-of-range",
       message: /1 to 3/,
     });
@@ -164,12 +164,12 @@ test("Deposit: an invalid replica count is refused with the valid range, before 
 
 test("Deposit: a failed precondition is reported before the body is requested", async () => {
   const { record } = await cluster.deposit(0, "guarded", someBytes(10));
-  const requestBody = () => assert.fail("the body was requested");
+  const sendContinue = () => assert.fail("the body was requested");
   const ifNoneMatch = { type: "any" } as const;
   const ifMatch = { type: "tags", tags: ['"other"'] } as const;
   const guarded = (preconditions: object) => {
     const both = { ifMatch: undefined, ifNoneMatch: undefined, ...preconditions };
-    return cluster.deposit(0, "guarded", someBytes(10), { preconditions: both, requestBody });
+    return cluster.deposit(0, "guarded", someBytes(10), { preconditions: both, sendContinue });
   };
   await assert.rejects(guarded({ ifNoneMatch }), { code: "precondition-failed" });
   await assert.rejects(guarded({ ifMatch }), { code: "precondition-failed" });

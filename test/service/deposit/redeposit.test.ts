@@ -75,8 +75,8 @@ test("Deposit: identical bytes that a holder has are neither requested nor store
     const { record } = await cluster.deposit(0, `f${sizeBytes}`, bytes, { replicas: 1 });
     const declaredSha256 = sha256Of(bytes);
     for (const at of [0, 1, 2]) {
-      const requestBody = () => assert.fail("the body was requested");
-      const awaited = { expectsContinue: true, declaredSha256, requestBody };
+      const sendContinue = () => assert.fail("the body was requested");
+      const awaited = { expectsContinue: true, declaredSha256, sendContinue };
       const result = await cluster.deposit(at, `f${sizeBytes}`, bytes, awaited);
       assert.equal(result.outcome, "unchanged");
       assert.deepEqual(result.record, record);

@@ -4,9 +4,9 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
-const refusal = { code: "not-enough-space", message: /limited key may not evict the undo history/ };
+const refusal = { code: "not-enough-space", message: /restricted key may not evict the undo history/ };
 
-/** Starts a cluster in which the nodes at the indexes `short` have 100,000 bytes left for a limited key. */
+/** Starts a cluster in which the nodes at the indexes `short` have 100,000 bytes left for a restricted key. */
 async function start(short: readonly number[]) {
   const cluster = await InProcessCluster.start({ nodes: 3 });
   const { service, replication } = cluster.node(0);
@@ -28,7 +28,7 @@ async function start(short: readonly number[]) {
   return { cluster, service, addUndo, grant: grantOf(replication.catalog, key.keyId) };
 }
 
-test("Undo reserve: a limited key cannot fill a disk so far that the undo history is evicted", async () => {
+test("Undo reserve: a restricted key cannot fill a disk so far that the undo history is evicted", async () => {
   const { cluster, addUndo, grant } = await start([0, 1, 2]);
   await cluster.deposit(0, "in/nothing-to-lose", someBytes(200_000), { grant });
   await addUndo();
@@ -41,7 +41,7 @@ test("Undo reserve: a limited key cannot fill a disk so far that the undo histor
   await cluster.deposit(0, "in/by-the-owner", someBytes(200_000));
 });
 
-test("Undo reserve: a limited key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
+test("Undo reserve: a restricted key's files avoid a nearly full node, and the key cannot request a replica there", async () => {
   const { cluster, service, addUndo, grant } = await start([0]);
   await addUndo();
   const bytes = someBytes(200_000);

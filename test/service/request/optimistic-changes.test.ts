@@ -308,7 +308,7 @@ test("Optimistic changes: a large body is not requested before the read barrier"
   const context = {
     ...(await optimisticContext(0)),
     confirm,
-    requestBody: () => assert.fail("the body was requested"),
+    sendContinue: () => assert.fail("the body was requested"),
   };
   await assert.rejects(cluster.deposit(0, "large", someBytes(100_000), context), { code: "no-quorum" });
 });

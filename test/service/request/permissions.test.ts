@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
-test("Keys: the refusal of a limited key names the action and the credentials that allow it", async () => {
+test("Keys: the refusal of a restricted key names the action and the credentials that allow it", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1 });
   const { service, replication } = cluster.node(0);
   const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;

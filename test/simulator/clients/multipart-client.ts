@@ -63,7 +63,7 @@ async function join(
     metadata: { contentType: "text/plain", replicas: parts[0]?.replicas },
     preconditions: noPreconditions,
     expectsContinue: false,
-    requestBody: () => void (body.isWanted = true),
+    sendContinue: () => void (body.isWanted = true),
   };
   const response = await client.call(
     (service, grant) => service.deposit({ ...request, grant, body: singleChunk(content) }),

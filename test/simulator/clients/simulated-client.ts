@@ -65,7 +65,7 @@ export class SimulatedClient {
       metadata,
       preconditions: noPreconditions,
       expectsContinue: false,
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     };
     return this.call((service, grant) => service.deposit({ ...request, grant, body: singleChunk(bytes) }), coordinator);
   }

@@ -375,7 +375,7 @@ export class Workload {
       metadata: { replicas: random.happens(0.7) ? this.#drawReplicas(random) : undefined },
       preconditions,
       expectsContinue: random.happens(0.2),
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     };
     const { outcome, record } = await service.deposit(request);
     context.shown = record.version;

@@ -353,8 +353,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collectOrphans(signal: AbortSignal): Promise<Staged | undefined> {",
-        to: "async #collectOrphans(signal: AbortSignal, upTo?: Staged): Promise<Staged | undefined> {",
+        from: "async #collectOrphans(signal: AbortSignal): Promise<BlobSequence | undefined> {",
+        to: "async #collectOrphans(signal: AbortSignal, upTo?: BlobSequence): Promise<BlobSequence | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
@@ -363,8 +363,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collect(blobIds: readonly BlobId[]): Promise<Staged | undefined> {",
-        to: "async #collect(blobIds: readonly BlobId[], upTo?: Staged): Promise<Staged | undefined> {",
+        from: "async #collect(blobIds: readonly BlobId[]): Promise<BlobSequence | undefined> {",
+        to: "async #collect(blobIds: readonly BlobId[], upTo?: BlobSequence): Promise<BlobSequence | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",

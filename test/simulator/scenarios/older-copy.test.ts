@@ -276,7 +276,7 @@ test("Older copy: no deposit is acknowledged whose only replica is on a node wit
           metadata: { replicas: 1 },
           preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
           expectsContinue: false,
-          requestBody: () => undefined,
+          sendContinue: () => undefined,
         };
         const response = await callNode(world, leader.id, (service) => service.deposit(request));
         if (response.type === "done") placed.push(...response.value.record.holders.map(({ node }) => node));

@@ -163,7 +163,7 @@ export class ArchiveReceiver {
       body,
       declaredBytes: sizeBytes,
       expectsContinue: false,
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     });
     const results = deposited.then(
       (value) => [{ name, result: { value } }],

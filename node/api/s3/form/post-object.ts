@@ -84,7 +84,7 @@ export async function postObject(
     isNewVersion: true,
     expectsContinue: false,
     ...requestContextOf({ grant, response }),
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   });
   options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
   const version = versionIdHeaders(options, { grant }, record);

@@ -220,7 +220,7 @@ async function assembleObject(
     // A disconnect does not abort the completion: the client will retry and expects to find the object.
     isAborted: undefined,
     onAbort: undefined,
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   });
   options.latencies.recordDeposit(options.clock.monotonicMs() - startMs);
   return record;

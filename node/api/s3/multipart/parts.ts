@@ -41,7 +41,7 @@ export async function putPart(options: S3Options, exchange: S3Exchange): Promise
       declaredBytes: body.sizeBytes,
       declaredSha256: body.sha256,
       computedAttributes: () => body.computedAttributes,
-      requestBody: () => requestBody.sendContinue(),
+      sendContinue: () => requestBody.sendContinue(),
     });
     const { checksum } = body.computedAttributes;
     const checksumHeaders = checksum === undefined ? {} : { [checksumHeader(checksum.algorithm)]: checksum.value };
@@ -83,7 +83,7 @@ async function copyBytes(options: S3Options, exchange: S3Exchange): Promise<XmlF
       s3Tag: md5.digest().toString("hex"),
       checksum: algorithm && checksum && fullObjectChecksum(algorithm, checksum),
     }),
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
   });
   return { LastModified: lastModified(record), ETag: `"${etagOf(record)}"`, ...partChecksumElement(record) };
 }

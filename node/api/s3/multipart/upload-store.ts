@@ -70,7 +70,7 @@ export function clientUploads({ service }: S3Options, exchange: S3Exchange): Cli
 }
 
 /**
- * Returns an unguessable upload id. For a limited key, the id starts with the key's tag, which confines the key to its
+ * Returns an unguessable upload id. For a restricted key, the id starts with the key's tag, which confines the key to its
  * own uploads.
  */
 export function newUploadId({ tag }: Grant, random: Pick<RandomSource, "secret">): string {
@@ -191,7 +191,7 @@ export function completedUpload(id: string, parts: readonly FileRecord[]): Compl
 export async function writePart(
   uploads: ClientUploads,
   target: { readonly id: string; readonly part: number; readonly upload: Upload },
-  request: Pick<DepositRequest, "body" | "declaredBytes" | "computedAttributes" | "requestBody"> &
+  request: Pick<DepositRequest, "body" | "declaredBytes" | "computedAttributes" | "sendContinue"> &
     Partial<Pick<DepositRequest, "declaredSha256" | "copySource">>,
 ): Promise<FileRecord> {
   try {
@@ -256,14 +256,14 @@ async function depositHidden(
     Partial<
       Pick<
         DepositRequest,
-        "metadata" | "computedAttributes" | "declaredSha256" | "copySource" | "requestBody" | "completes"
+        "metadata" | "computedAttributes" | "declaredSha256" | "copySource" | "sendContinue" | "completes"
       >
     > & {
       readonly body: AsyncIterable<Uint8Array> | readonly Uint8Array[];
     },
 ): Promise<FileRecord> {
   const { record } = await service.deposit({
-    requestBody: () => undefined,
+    sendContinue: () => undefined,
     declaredSha256: undefined,
     metadata: {},
     ...request,

@@ -37,8 +37,8 @@ import {
   type Deposit,
   type DepositWithBytes,
   defaultContentType,
+  deleteUnusedCopies,
   depositOutcomeOf,
-  discardCopies,
   hasSameBytes,
   isWithBytes,
   placeCopies,
@@ -137,7 +137,7 @@ function keepBytes(
   existing: FileRecord,
   cluster: ClusterState,
 ): Outcome {
-  if (isWithBytes(deposit)) discardCopies(draft, deposit, []);
+  if (isWithBytes(deposit)) deleteUnusedCopies(draft, deposit, []);
   const updated = redeposited(draft, index, deposit, existing);
   if (updated === existing) return { type: "deposited", how: "unchanged", record: existing };
   const record = { ...updated, holders: recountHolders(existing, updated.replicas, deposit.ranking, cluster) };
@@ -185,7 +185,7 @@ function storeBytes(
   else replaceFile(draft, existing, record, deposit);
   // An add-only key must not displace any version.
   if (deposit.sparesFormer !== true) displaceNull(draft, record);
-  discardCopies(draft, deposit, holders);
+  deleteUnusedCopies(draft, deposit, holders);
   return { type: "deposited", how, record };
 }
 

@@ -3,7 +3,7 @@
  * changes to make to the segment index afterwards.
  */
 
-import type { BlobId, Staged } from "../../../base/ids.ts";
+import type { BlobId, BlobSequence } from "../../../base/ids.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import {
   type BlobHeader,
@@ -96,7 +96,7 @@ export class AppendBatch {
   }
 
   /** Appends a blob. It replaces any blob with the same id. */
-  store(info: BlobInfo, bytes: Uint8Array, staged: Staged, checksums: Checksums): StoredBlob {
+  store(info: BlobInfo, bytes: Uint8Array, staged: BlobSequence, checksums: Checksums): StoredBlob {
     const { blobId, sizeBytes, sha256 } = info;
     const blob: StoredBlob = { blobId, sizeBytes, sha256, staged };
     this.#appendBlob(blob, (into, location) => writeRecord(into, blob, bytes, location, checksums));

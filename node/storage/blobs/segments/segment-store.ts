@@ -7,7 +7,7 @@ import { hash } from "node:crypto";
 import { DepositoError } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Coalescer } from "../../../base/flow/coalescer.ts";
-import { type BlobId, type Staged, staged } from "../../../base/ids.ts";
+import { type BlobId, type BlobSequence, staged } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -43,7 +43,7 @@ export interface SegmentStoreOptions {
   readonly tuning: SegmentTuning;
   readonly coalescer: Coalescer | undefined;
   readonly newSalt: () => Uint8Array;
-  readonly nextStaged: () => Staged;
+  readonly nextStaged: () => BlobSequence;
   /** Throttles background work. */
   readonly throttle: Throttle;
 }
@@ -210,7 +210,7 @@ export class SegmentStore {
   }
 
   /** Durably removes the given blobs whose staging sequence number is at most `maxStaged`. */
-  async collect(blobIds: readonly BlobId[], maxStaged: Staged): Promise<SegmentCollectResult> {
+  async collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<SegmentCollectResult> {
     let collected: SegmentCollectResult = { files: 0, bytes: 0, lowestRemaining: undefined, notInSegments: [] };
     await this.#appender.submit({
       blobs: 0,
@@ -328,11 +328,11 @@ function contentOf({ blob, segment, offset }: SegmentRow, { bytes, salt }: Segme
   return content;
 }
 
-function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStaged: Staged): SegmentCollectResult {
+function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStaged: BlobSequence): SegmentCollectResult {
   const notInSegments: BlobId[] = [];
   let files = 0;
   let bytes = 0;
-  let lowestRemaining: Staged | undefined;
+  let lowestRemaining: BlobSequence | undefined;
   for (const blobId of blobIds) {
     const row = batch.rowOf(blobId);
     if (row === undefined) notInSegments.push(blobId);
@@ -350,7 +350,7 @@ function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStage
 }
 
 /** Returns the lower of two optional sequence numbers. */
-export function minStaged(one: Staged | undefined, other: Staged | undefined): Staged | undefined {
+export function minStaged(one: BlobSequence | undefined, other: BlobSequence | undefined): BlobSequence | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   return one < other ? one : other;
 }

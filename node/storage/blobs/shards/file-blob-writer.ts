@@ -6,7 +6,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { totalLength } from "../../../base/chunks.ts";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, Sha256, Staged } from "../../../base/ids.ts";
+import type { BlobId, BlobSequence, Sha256 } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
@@ -30,7 +30,7 @@ export interface FileBlobWriterOptions {
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
   readonly writeBuffers: WriteBufferPool;
-  readonly nextStaged: () => Staged;
+  readonly nextStaged: () => BlobSequence;
   /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
   /** Called once, when the staging file has been published or removed. */

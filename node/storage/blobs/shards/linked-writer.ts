@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, Sha256, Staged } from "../../../base/ids.ts";
+import type { BlobId, BlobSequence, Sha256 } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -39,7 +39,7 @@ export interface LinkedWriterOptions {
   readonly fileOf: (part: BlobId) => BlobFile;
   /** Opens a part, whether it is in a segment or in a file of its own. */
   readonly openPart: (part: BlobId) => Promise<BlobReader>;
-  readonly nextStaged: () => Staged;
+  readonly nextStaged: () => BlobSequence;
   /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
   /** Called once, when the blob has been committed or removed. */

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import type { BlobId, Staged } from "../../../base/ids.ts";
+import type { BlobId, BlobSequence } from "../../../base/ids.ts";
 import { syncDirectory } from "../../disk/directories.ts";
 import { type Layout, layoutOf } from "../../disk/layout.ts";
 import type { CollectResult } from "../../types.ts";
@@ -74,7 +74,11 @@ export class ShardStore {
    * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
    * number issued so far.
    */
-  async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
+  async collect(
+    blobIds: readonly BlobId[],
+    maxStaged: BlobSequence,
+    lastStaged: () => BlobSequence,
+  ): Promise<CollectResult> {
     const byShard = Map.groupBy(blobIds, (blobId) => this.shardFor(blobId));
     const collected = await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) =>
       shard.collect(shardBlobIds, maxStaged, lastStaged),

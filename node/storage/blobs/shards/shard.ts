@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { hasCode } from "../../../base/errors.ts";
-import { type BlobId, parseBlobId, type Staged } from "../../../base/ids.ts";
+import { type BlobId, type BlobSequence, parseBlobId } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -33,7 +33,7 @@ export interface ShardOptions {
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
   /** Blobs of at most this size are normally stored in segments. */
-  readonly smallBytes: number;
+  readonly maxSegmentBlobBytes: number;
 }
 
 interface QueuedChange {
@@ -73,7 +73,7 @@ export class Shard {
   #running = false;
   #batches: Promise<void> = Promise.resolve();
   /** For each blob with a damaged header, an upper bound on its lost staging sequence number. */
-  readonly #damagedHeaders = new Map<BlobId, Staged>();
+  readonly #damagedHeaders = new Map<BlobId, BlobSequence>();
   /** Initially true, because a shard without a directory has nothing to count. */
   #counted = true;
   /** Blobs that existed when the count started and have not been counted yet. */
@@ -155,8 +155,12 @@ export class Shard {
    * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
    * number issued so far.
    */
-  async collect(blobIds: readonly BlobId[], maxStaged: Staged, lastStaged: () => Staged): Promise<CollectResult> {
-    const collected = { files: 0, bytes: 0, lowestRemaining: undefined as Staged | undefined };
+  async collect(
+    blobIds: readonly BlobId[],
+    maxStaged: BlobSequence,
+    lastStaged: () => BlobSequence,
+  ): Promise<CollectResult> {
+    const collected = { files: 0, bytes: 0, lowestRemaining: undefined as BlobSequence | undefined };
     await this.#changeNames(async () => {
       for (const blobId of blobIds) {
         const found = await this.#stagedAt(blobId, lastStaged);
@@ -327,7 +331,7 @@ export class Shard {
    * issued when the damage was first seen. Returns undefined if the blob is missing or the number cannot be determined
    * yet. Never throws, because that would fail the other changes in the batch.
    */
-  async #stagedAt(blobId: BlobId, lastStaged: () => Staged): Promise<Staged | undefined> {
+  async #stagedAt(blobId: BlobId, lastStaged: () => BlobSequence): Promise<BlobSequence | undefined> {
     try {
       return (await readHeader({ blobId, path: this.pathOf(blobId), disk: this.#options.disk, onFailure })).staged;
     } catch (error) {
@@ -355,7 +359,7 @@ export class Shard {
   #add(files: 1 | -1, sizeBytes: number): void {
     this.#files += files;
     this.#bytes += files * sizeBytes;
-    if (sizeBytes <= this.#options.smallBytes) this.#smallFiles += files;
+    if (sizeBytes <= this.#options.maxSegmentBlobBytes) this.#smallFiles += files;
   }
 
   /**

@@ -480,7 +480,7 @@ test("Keys: an error mentions that the key is add-only only if an existing file 
   assert.match(await count("2"), /Idempotency-Key/);
 });
 
-test("Keys: only an unrestricted key manages keys, a limited key lists only itself, and no key replaces the client's secret", async () => {
+test("Keys: only an unrestricted key manages keys, a restricted key lists only itself, and no key replaces the client's secret", async () => {
   const statusOf = async (method: string, path: string, as: Key, body = "") =>
     (await api.request(method, path, { as, body, headers: body === "" ? {} : json })).status;
   const endsAt = new Date(cluster.clock.wallMs() + 60_000).toISOString();

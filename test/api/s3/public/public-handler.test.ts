@@ -186,7 +186,7 @@ test("Public access: a public access block refuses new public ACLs and policies 
   );
 });
 
-test("Public access: a limited key cannot remove a public access block, even by deleting a file with the bucket's name", async () => {
+test("Public access: a restricted key cannot remove a public access block, even by deleting a file with the bucket's name", async () => {
   const { service } = cluster.node(0);
   const block =
     "<PublicAccessBlockConfiguration><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>";
@@ -252,7 +252,7 @@ test("Public access: a public name belongs to one client, and deleting the bucke
   assert.equal(await publish(), 204);
 });
 
-test("Public access: a limited key cannot publish, but may send public-read for an object that is public anyway", async () => {
+test("Public access: a restricted key cannot publish, but may send public-read for an object that is public anyway", async () => {
   const { service } = cluster.node(0);
   const settings = { label: undefined, can: "write", folder: "shared/", endsAt: undefined } as const;
   await put("/shared");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Throttle } from "../../../../node/base/flow/background-throttle.ts";
-import type { BlobId, Staged } from "../../../../node/base/ids.ts";
+import type { BlobId, BlobSequence } from "../../../../node/base/ids.ts";
 import { fileBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
@@ -26,8 +26,8 @@ async function segmentBytes({ dataDir }: BlobHarness): Promise<number> {
 }
 
 /** Stores the blobs in small batches, so that they fill several segments. Returns their sequence numbers. */
-async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly Staged[]> {
-  const staged: Staged[] = [];
+async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly BlobSequence[]> {
+  const staged: BlobSequence[] = [];
   for (let at = 0; at < blobs.length; at += 5)
     for (const result of await store.store(blobs.slice(at, at + 5))) if ("staged" in result) staged.push(result.staged);
   return staged;

@@ -34,7 +34,7 @@ export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
     path: "/v1/files/{name}",
     auth: "client",
     doc,
-    handleAhead: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
+    handleOptimistically: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
   };
 }
 
@@ -70,7 +70,7 @@ async function deposit(
       expectsContinue: body.awaitsContinue && otherDigests.length === 0,
       // The read barrier. The service calls it only if it cannot leave the checks to the log.
       confirm,
-      requestBody: () => body.sendContinue(),
+      sendContinue: () => body.sendContinue(),
     });
     options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
     const { record, headers: applied } = await applyWaitPreference(options.service, exchange, result.record);

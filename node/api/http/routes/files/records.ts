@@ -142,7 +142,7 @@ export function editRoute({ service, config }: ApiOptions): Route {
         "not-enough-space",
       ],
     },
-    async handleAhead(exchange, { grant, confirm }) {
+    async handleOptimistically(exchange, { grant, confirm }) {
       const name = fileNameOf(exchange, "/v1/records/");
       const { dryRun } = readQuery(exchange, editQuery);
       const preconditions = parsePreconditions(exchange.request.headers);

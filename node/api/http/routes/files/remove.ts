@@ -29,7 +29,7 @@ export function removeRoute({ service }: ApiOptions): Route {
       responses: { 204: { description: "The file was deleted" } },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed"],
     },
-    async handleAhead(exchange, { grant, confirm }) {
+    async handleOptimistically(exchange, { grant, confirm }) {
       const name = fileNameOf(exchange, "/v1/files/");
       const context = requestContextOf(exchange, grant, { name, operation: "remove" });
       await service.remove(name, { ...parsePreconditions(exchange.request.headers), ...context, confirm });

@@ -123,7 +123,7 @@ function revertRoute({ service, config }: ApiOptions): Route {
       responses: { 200: jsonResponse("The updated record", fileRecord, recordHeaders.pick({ ETag: true })) },
       problems: ["invalid-name", "invalid-header", "file-not-found", "precondition-failed", "not-enough-space"],
     },
-    async handleAhead(exchange, { grant, confirm }) {
+    async handleOptimistically(exchange, { grant, confirm }) {
       const name = fileNameOf(exchange, "/v1/versions/");
       const { version: to } = await readJson(exchange, revertRequest, config.limits);
       const context = requestContextOf(exchange, grant, { name, operation: "edit", fingerprint: `revert ${to}` });

@@ -41,7 +41,7 @@ export async function putObject(options: S3Options, exchange: S3Exchange): Promi
       isNewVersion: true,
       expectsContinue: false,
       ...context,
-      requestBody: () => requestBody.sendContinue(),
+      sendContinue: () => requestBody.sendContinue(),
     });
     options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - requestBody.clientWaitMs);
     const checksum = record.attributes?.checksum; // from the record, since a retry does not read the body

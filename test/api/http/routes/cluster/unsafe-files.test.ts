@@ -27,7 +27,7 @@ describe("unsafe files", async () => {
       metadata: {},
       preconditions: noPreconditions,
       expectsContinue: false,
-      requestBody: () => undefined,
+      sendContinue: () => undefined,
     });
     await cluster.loseReplicas(record);
   }

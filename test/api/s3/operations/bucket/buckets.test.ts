@@ -86,7 +86,7 @@ for (const step of [1, 2])
     assert.deepEqual(await settings("raced"), ["tagging"]);
   });
 
-test("Buckets: a limited key cannot delete a bucket with rules or publications, even if they are added during its request", async () => {
+test("Buckets: a restricted key cannot delete a bucket with rules or publications, even if they are added during its request", async () => {
   const { requestOk, status, key, replication, service, cluster } = await openBuckets();
   const as = await key("write");
   for (const name of ["lifecycle", "website"] as const) {
