@@ -30,8 +30,9 @@ export type LogIndex = Brand<number, "LogIndex">;
 /** The version of a file: the index of the log entry that last changed it. Increases cluster-wide. */
 export type Version = Brand<number, "Version">;
 /**
- * The sequence number that a node assigns to a blob once the blob is durable. Despite the name, such a blob is no
- * longer a staging file. The numbers increase across restarts, and begin again only in a new data directory.
+ * The sequence number that a node assigns to a blob that it stores. Stored fields call it `staged`. The number is
+ * assigned after the bytes are verified and before they are synced, so blobs can become durable out of order. The
+ * numbers increase across restarts, and begin again only in a new data directory.
  */
 export type BlobSequence = Brand<number, "Staged">;
 /** How many replicas a file should have: an integer ≥ 1. */

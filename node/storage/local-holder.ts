@@ -1,6 +1,9 @@
 /**
  * Interfaces for writing and reading replicas. `LocalHolder` gives access to the blobs on this node, and `BlobSink`
  * streams one blob to this node or to a peer. Coordinators and the handlers of peer requests use both.
+ *
+ * `BlobHolder` in `maintenance/disk/blob-holder.ts` implements `LocalHolder`, through the wider interface `LocalDisk`.
+ * The sink for a peer is in `peers/calls/remote-sink.ts`.
  */
 
 import type { BlobId, BlobSequence, NodeId, Sha256 } from "../base/ids.ts";
@@ -14,8 +17,8 @@ export interface BlobSink {
   /** Writes the next chunks. Resolves when the caller may reuse their memory and write more. */
   write(chunks: readonly Uint8Array[]): Promise<void>;
   /**
-   * Resolves once the replica is durable on `node`. `checksum` is the `BlockTable` checksum of the bytes; pass it if
-   * the sink was opened with `hasChecksum`.
+   * Syncs the copy, and resolves once it is durable on `node`. This is not a Raft commit. `checksum` is the
+   * `BlockTable` checksum of the bytes; pass it if the sink was opened with `hasChecksum`.
    * @throws {DepositoError} `peer-unreachable`, `digest-mismatch`, `not-enough-space`.
    */
   commit(info: BlobInfo, checksum?: number): Promise<BlobSequence>;

@@ -44,9 +44,9 @@ export type Route = RouteBase &
         readonly handle: (exchange: Exchange, grant: Grant) => Promise<void>;
       }
     /**
-     * The handler starts with a grant from this node's catalog, which may be stale. It must not respond on that basis
-     * alone: either the log checks the credentials when it applies the handler's command, or the handler first awaits
-     * `confirm`, the read barrier. A successful small PUT normally relies on the log and never calls `confirm`.
+     * For a handler that starts before the read barrier. Its grant comes from this node's catalog, which may be stale,
+     * so the credentials must be checked again before it responds. Either the handler awaits `confirm`, which passes
+     * the barrier, or the Raft log checks them when it applies the handler's command.
      */
     | {
         readonly auth: "client";

@@ -1,6 +1,9 @@
 /**
  * Lets the removal of an unreachable node finish. Such a node cannot carry out its pending deletions, so the leader
  * drops them from the catalog once other holders have verified their own copies.
+ *
+ * Every node starts this task, but it acts only on the leader. It does the work of `pending-deletions.ts` on behalf of
+ * the unreachable node, and uses the same proofs (`replica-proofs.ts`).
  */
 
 import type { Throttle } from "../../base/flow/background-throttle.ts";

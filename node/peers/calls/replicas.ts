@@ -1,6 +1,7 @@
 /**
- * Both sides of the peer calls that create, check and delete replicas: `store` (a batch of small blobs), `discard`,
- * `verify` (verify), `pull` (copy from a third node) and `copy` (copy locally).
+ * Both sides of the peer calls that create, check and delete replicas: `store` (a batch of small blobs), `discard`
+ * (delete unused copies), `verify` (read replicas in full and report which are intact), `pull` (copy from a third node)
+ * and `copy` (copy locally).
  */
 
 import { type BlobId, type BlobSequence, type NodeId, parseNodeId, staged } from "../../base/ids.ts";

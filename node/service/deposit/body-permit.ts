@@ -32,8 +32,8 @@ export interface BodyPermitOptions extends Pick<RequestContext, "onAbort" | "has
 
 /**
  * The permit of one body. Only a few bodies share the node's bandwidth at a time, so each finishes quickly. Slow
- * clients do not keep a permit from others. A client with fewer bytes in flight than others gets a permit between two
- * pieces of their bodies.
+ * clients do not keep a permit from others. Before each piece, a body gives up its permit if a client with fewer bytes
+ * in flight is waiting for one.
  */
 export class BodyPermit {
   readonly #options: BodyPermitOptions;

@@ -79,7 +79,7 @@ export class BodyReader {
     if (this.#info !== undefined) validate(this.#info);
   }
 
-  /** Whether the declared size is at most `maxBufferedBodyBytes`. */
+  /** Whether the declared size is at most `maxBufferedBodyBytes`. False for a chunked body, however short. */
   get isSmall(): boolean {
     const { declaredBytes } = this.#declared;
     return declaredBytes !== undefined && declaredBytes <= maxBufferedBodyBytes;

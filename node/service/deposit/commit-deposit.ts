@@ -190,7 +190,8 @@ async function handleRefusal(
   }
   // `behind-fence`: garbage collection may already have deleted a copy. `expired`: the proposal is too old for the log
   // to tell whether it is a duplicate. In both cases an earlier command may refer to the copies, so they are left to
-  // garbage collection. The client gets `not-enough-nodes`, which asks it to retry.
+  // garbage collection. The client gets the code `not-enough-nodes` although no node is missing. The error's message
+  // says that the cluster was too slow, and asks the client to retry.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
   throw refusalError(refusal);
 }

@@ -155,7 +155,12 @@ export function addCopies(
   );
 }
 
-/** Deletes at once the copies that no record refers to. Copies on unreachable nodes remain as orphaned blobs. */
+/**
+ * Deletes a blob's copies now, by calling their nodes. Copies on unreachable nodes remain as orphaned blobs.
+ *
+ * The caller must know that no command in flight can still refer to the copies. This function only checks the local
+ * catalog, which may be stale, and keeps the copies if a record there refers to the blob.
+ */
 export async function discardCopies(options: ServiceOptions, durable: DurableCopies): Promise<void> {
   const { self, holder, peers, logger, replication } = options;
   // If a response was lost, the deposit may have succeeded, and its file may have been renamed since.

@@ -76,7 +76,7 @@ export class DepositBatcher {
     const writes = this.#queue;
     this.#queue = [];
     this.#coalescer.recordBatchSize(writes.length);
-    // `request.batch` identifies the archive upload that a file belongs to. It is not a batch of this class.
+    // Group the files of one archive upload (`request.batch`) together, and all other deposits by access key.
     const groups = Map.groupBy(writes, ({ deposit: { request } }) => request.batch ?? request.grant.keyId);
     const batches = [...groups.values()].flatMap((group) => [...splitByLimits(group)]);
     const storing = Promise.all(batches.map((batch) => this.#run(batch))).then(() => {

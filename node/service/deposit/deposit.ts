@@ -1,11 +1,11 @@
 /**
  * The entry point of a deposit (a PUT). The coordinator, the node that received the request, runs these stages:
  *
- *   1. Check the request against the local catalog                        pending-deposit.ts
- *   2. Read and hash the body                                             body-reader.ts
- *   3. Write copies to the chosen nodes, and wait for all of them.        up to 64 KiB: deposit-batcher.ts
- *      The stage succeeds if a majority of the copies is synced.          larger: stream-copies.ts
- *   4. Propose one command to the Raft log; respond once it is applied    commit-deposit.ts
+ *   1. Check the request against the local catalog (`pending-deposit.ts`).
+ *   2. Read and hash the body (`body-reader.ts`).
+ *   3. Write copies to the chosen nodes, and wait until each write has succeeded or failed. More than half of the
+ *      copies must be synced. A body of up to 64 KiB uses `deposit-batcher.ts`, and a larger one `stream-copies.ts`.
+ *   4. Propose one command to the Raft log, and respond once it is applied (`commit-deposit.ts`).
  *
  * A small body is read completely, and its batch then chooses the nodes. For a larger body the nodes are chosen first,
  * and stages 2 and 3 overlap. The 64 KiB limit concerns only the coordinator: each node stores a blob of up to 256 KiB
@@ -47,9 +47,12 @@ export async function deposit(options: DepositOptions, request: DepositRequest):
   try {
     if (request.idempotency?.needsDigest === true) await identifyByBytes(request, body);
     return await runChange(options.replication, request, {
-      // An attempt without the read barrier may rest on a stale read. Its command then gets an added precondition, so
-      // that the log refuses it and the attempt is repeated (`pending-deposit.ts`). Two kinds of request cannot work
-      // that way: a large body cannot be read twice, and `If-None-Match` with ETags leaves no place for the addition.
+      // Without the read barrier, an attempt may use a stale record. `pending-deposit.ts` therefore adds a precondition
+      // to the command. If that precondition fails, the attempt is repeated. Two kinds of request pass the barrier
+      // first instead:
+      // - A large or chunked body may be streamed, and then cannot be read again for a second attempt.
+      // - `If-None-Match` with ETags does not detect a stale record, and only unconditional requests get the added
+      //   precondition.
       needsBarrier: !body.isSmall || request.preconditions.ifNoneMatch?.type === "tags",
       replay: (stored) => replayDeposit(options, request, stored, body),
       // `stored` is set for a retry whose first attempt succeeded, but whose replicas are no longer readable. The retry
@@ -124,6 +127,7 @@ async function attemptDeposit(
   }
   const { sha256, sizeBytes } = body.info;
   pending.detectType(body.isText);
+  // A second reason for the barrier, known only now: the content type was detected from the body.
   if (pending.needsBarrier) await consistency.confirm();
   const isIdentical = existing !== undefined && pending.isIdentical(sha256, sizeBytes);
   const result = isIdentical ? await commitIdentical(options, pending, existing) : undefined;

@@ -143,6 +143,7 @@ export class PendingDeposit {
     );
   }
 
+  /** Builds the `deposit` command. `catalog/commands/command-types.ts` explains each field. */
   command(bytes: BytesFields): CommandOf<"deposit"> {
     const { grant, name, metadata, computedAttributes, isNewVersion, completes, sparesFormer, isRevert } = this.request;
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);

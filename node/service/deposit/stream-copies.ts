@@ -76,7 +76,7 @@ export async function streamCopies(
       // The next chunks are read while these are sent. A write error must surface even if they never arrive.
       [chunks] = await Promise.all([read(), written]);
     }
-    // Committing needs a permit too, because hundreds of concurrent syncs would delay all other writes.
+    // The final sync needs a permit too, because hundreds of concurrent syncs would delay all other writes.
     await permit.acquireForCommit();
     const blob: BlobInfo = { blobId, ...body.info };
     const copies = (await fanOut.commit(blob, checksums.finish().tableCrc)).map((copy) => copyOf(plan, copy));
@@ -162,7 +162,7 @@ export class CopyFanOut {
     return committed.map(({ target, result }) => ({ node: target.node, staged: result }));
   }
 
-  /** Discards every copy that has not been committed. */
+  /** Discards every copy that has not been made durable by `commit`. */
   async abort(): Promise<void> {
     for (const sink of this.#sinks) this.#abortSink(sink);
     this.#sinks = [];

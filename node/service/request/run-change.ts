@@ -93,8 +93,9 @@ export async function runChange<T>(
 ): Promise<T> {
   const { idempotency } = context;
   const consistency = new ReadConsistency(context);
-  // Older releases would store a refusal caused by a stale read, and a request's command ids depend on the cluster's
-  // level.
+  // Below level 3, a request with an idempotency key passes the barrier first, for two reasons:
+  // - An older release would store a refusal caused by a stale read, and return it to every retry.
+  // - The request's command ids depend on the level, and this node may not have seen that the level was raised.
   if (needsBarrier || (idempotency !== undefined && !hasFeature(readLevel(catalog), "retryStaleRefusals")))
     await consistency.confirm();
   for (;;) {

@@ -158,6 +158,7 @@ export class BlobStoreOnDisk implements BlobStore {
   readonly #counter: BlobCounter;
   readonly #writers = new Set<BlobWriter>();
   readonly #readers = new Set<VerifyingReader>();
+  /** Makes the names of staging files unique. Unrelated to the blobs' sequence numbers. */
   #stageSequence = 0;
   /** Calls in flight. `close` waits for them before it closes any file. */
   readonly #inFlight = new Set<Promise<unknown>>();

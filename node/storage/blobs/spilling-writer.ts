@@ -31,7 +31,7 @@ const initialBufferBytes = 4096;
 /**
  * The states of the writer:
  *
- *   gathering ──write() beyond a limit──► staged: not durable yet; all calls go to the staging file's writer
+ *   gathering ──write() beyond a limit──► staged: spilled to a staging file, whose writer takes all further calls
  *       ├──commit()──► committed
  *       └──cancel(), or a failure──► removed
  */

@@ -1,6 +1,10 @@
 /**
- * Issues staging sequence numbers: every stored blob gets a higher number than the one before, also across restarts.
- * Garbage collection uses the numbers to spare blobs that were stored after its fence.
+ * A persistent counter that numbers the blobs which this node stores (`BlobSequence`, also called the staging number).
+ * Each number is higher than the one before, also across restarts.
+ *
+ * Garbage collection uses the numbers to tell old blobs from new ones. It first writes a number, the *fence*, to the
+ * Raft log. From then on, no new command may refer to this node's blobs up to that number, so the unreferenced ones can
+ * be deleted. Blobs with a higher number are kept (`maintenance/holder/garbage-collector.ts`).
  */
 
 import { crc32 } from "node:zlib";

@@ -68,7 +68,8 @@ async function deposit(
       declaredBytes,
       ...declaration,
       expectsContinue: body.awaitsContinue && otherDigests.length === 0,
-      // The read barrier. The service calls it only if it cannot leave the checks to the log.
+      // Passes the read barrier and authenticates again. Every large or chunked upload calls this. A small upload
+      // normally does not, because its credentials are checked again when its command is applied.
       confirm,
       sendContinue: () => body.sendContinue(),
     });
@@ -87,7 +88,7 @@ async function deposit(
 function declaredDigest(exchange: Exchange): Sha256 | undefined {
   const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
   const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
-  // The digests agree if they are equal, or if at least one is missing.
+  // Each side falls back to the other digest, so the sides differ only if both digests are present and unequal.
   if ((reprDigest ?? contentDigest) === (contentDigest ?? reprDigest)) return reprDigest ?? contentDigest;
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
 }
