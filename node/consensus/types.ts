@@ -15,8 +15,8 @@ import type { StartCounter } from "./membership/start-counter.ts";
 /** The client request on whose behalf a command is proposed. */
 export interface Requester {
   /**
-   * Whether the client has disconnected. If so, an unsent command is dropped, because the client may have retried on
-   * another node.
+   * Whether the client has disconnected. If so, the command is not sent or resent, because the client may have retried
+   * on another node. A command that was already sent may still take effect.
    */
   readonly isAborted?: (() => boolean) | undefined;
   /** The same for every retry of a request, which makes the request idempotent. Omitted if it is never retried. */
@@ -34,9 +34,9 @@ export interface Replication {
   /**
    * Proposes a command, and returns its outcome once this node has applied it. The command takes effect only once,
    * however often it is sent to leaders.
-   * @throws {DepositoError} `no-quorum` if no majority responded in time; the command may or may not take effect. It
-   * never takes effect after `too-many-requests` (too many proposals are pending), `upload-aborted` (the requester
-   * disconnected first) or `invalid-request` (the command exceeds the codec's limits).
+   * @throws {DepositoError} `no-quorum` (no majority responded in time) or `upload-aborted` (the requester
+   * disconnected): the command may or may not take effect, so keep whatever it refers to. It never takes effect after
+   * `too-many-requests` (too many proposals are pending) or `invalid-request` (the command exceeds the codec's limits).
    */
   propose(proposal: ProposalRequest): Promise<Outcome>;
   /** Proposes several independent commands, each as its own entry. The results are in the same order. */

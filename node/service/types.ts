@@ -43,7 +43,7 @@ export interface RequestContext {
   readonly grant: Grant;
   /**
    * Set for one file of a request that changes many, such as an archive upload. The files share a log entry, and their
-   * bytes go to the same nodes.
+   * bytes go to the same nodes. This is unrelated to `DepositBatcher`, which groups the disk writes of small deposits.
    */
   readonly batch?: SharedProposer | undefined;
   /** Passes the read barrier; called only if needed. From `authenticateOptimistically`; omitted if already passed. */

@@ -118,9 +118,9 @@ function refuseTooFew(
 }
 
 /**
- * The copies on nodes that will keep them. A leaving node gets no new replicas, and a copy made by an earlier
- * incarnation of a node is gone. A copy on a node that has started draining counts until replacements are made, but is
- * listed last.
+ * The copies on nodes that will keep them. A leaving node gets no new replicas. A copy from an earlier membership epoch
+ * (`life`) is gone, because its node has been removed since. A copy on a node that has started draining counts until
+ * replacements are made, but is listed last.
  */
 function usableCopies(copies: readonly Copy[], members: readonly MemberRecord[]): readonly Copy[] {
   const copiesInState = (state: MemberRecord["state"]) =>

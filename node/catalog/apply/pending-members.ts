@@ -1,6 +1,7 @@
 /**
- * Predicts which members will be added by log entries that are not applied yet, by deciding them on a scratch draft.
- * `consensus/membership/log-membership.ts` uses this to learn of new nodes before the catalog has them.
+ * Predicts which members the unapplied log entries will add. It runs the entries' commands against a temporary copy of
+ * the member list, so the catalog does not change. `consensus/membership/log-membership.ts` uses the result to learn of
+ * new nodes before the catalog has them.
  */
 
 import type { CommandId } from "../../base/ids.ts";

@@ -25,9 +25,15 @@ import type { EntryRef } from "../versions/history-entries.ts";
 /** A copy of a blob that a node has made durable. */
 export interface Copy {
   readonly node: NodeId;
-  /** The node's membership epoch. The copy does not count if the node has been removed and added again since. */
+  /**
+   * The node's membership epoch: the index of the log entry that added the node. The copy does not count if the node
+   * has been removed and added again since.
+   */
   readonly life: LogIndex;
-  /** The copy's sequence number on the node. The numbers begin again in a new data directory (a new incarnation). */
+  /**
+   * The copy's sequence number on the node. Despite the name, the copy is durable and is not in `blobs/stage/`. Garbage
+   * collection compares this number with its fence (`storage/blobs/staging-sequence.ts`).
+   */
   readonly staged: BlobSequence;
 }
 
@@ -164,15 +170,21 @@ export type Command =
       readonly ranking: readonly NodeId[];
       readonly preconditions: Preconditions;
       readonly at: WallMs;
-      /** The file's existing blob with the same bytes. The new copies replace that blob because it may be damaged. */
+      /**
+       * The file's existing blob with the same bytes. The new copies replace that blob because it may be damaged. This
+       * is unrelated to `FileRecord.renewedAt`, which resets a file's age.
+       */
       readonly renews?: BlobId | undefined;
       /** Replaces the file's attributes. If omitted, the attributes are kept only if the bytes are the same. */
       readonly attributes?: FileAttributes | undefined;
       /** Gives even identical bytes a new version and time, as S3 requires. */
       readonly isNewVersion?: true | undefined;
-      /** The deposit is refused if this upload has already ended, because its object may have been replaced since. */
+      /**
+       * The S3 multipart upload that this deposit completes or adds a part to. The deposit is refused if the upload has
+       * already ended, because its object may have been replaced since.
+       */
       readonly completes?: CompletedUpload | undefined;
-      /** The deposit is refused if noncurrent versions would have to be evicted to make space for it. */
+      /** Read as "preserves noncurrent versions": the deposit is refused if it needs an eviction to make space. */
       readonly sparesFormer?: true | undefined;
       /**
        * Set if the nodes' clocks disagree: the earlier time, used to evaluate locks and ages. `at` is then the later
@@ -183,6 +195,7 @@ export type Command =
       readonly isRevert?: true | undefined;
       /** Stores the response for retries, for as long as the command's id is remembered (`stored-responses.ts`). */
       readonly storesResponse?: true | undefined;
+      /** The fingerprint of the secret that authenticated the request. A secret that was replaced is refused. */
       readonly provenBy?: SecretFingerprint | undefined;
     }
   | {

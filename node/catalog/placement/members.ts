@@ -2,12 +2,13 @@
  * Queries over the cluster's members: which ones can take replicas, and where the Raft configuration still differs from
  * the member list.
  *
- *            add-member                      remove-member               forget-member
- *   no row ────────────► member: learner ──► voter ────────► leaving: learner ────────► no row
- *                        (`storage` stays one)               its replicas move to others
- *                             │    ▲                                │
- *                drain-member │    │ cancelled                      │ the same, but it keeps voting
- *                             └────┴───────► draining ──────────────┘
+ *   command          new state   replicas              role in Raft
+ *   add-member       member      gets new ones         learner, then voter; a `storage` node remains a learner
+ *   drain-member     draining    move to other nodes   unchanged
+ *   remove-member    leaving     move to other nodes   learner
+ *   forget-member    (no row)    none                  none
+ *
+ * Cancelling a drain returns the node to `member`. If a removal accepts data loss, the state is `lost`, not `leaving`.
  *
  * A member that is unreachable for a long time is also marked `away` until it returns. The catalog is the source of
  * truth, and the leader changes the Raft configuration to match it.

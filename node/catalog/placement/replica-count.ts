@@ -34,7 +34,10 @@ export function cappedReplicaCount(defaultReplicas: number, members: readonly Me
   return count;
 }
 
-/** How many copies must be durable before a deposit is acknowledged: more than half of those that are possible. */
+/**
+ * How many copies must be durable before a deposit is acknowledged: more than half of `replicas`. If the cluster has
+ * fewer storing members than `replicas`, more than half of those members is enough.
+ */
 export function writeQuorum(replicas: number, members: readonly MemberRecord[]): number {
   return Math.floor(Math.min(replicas, storingMembers(members).length) / 2) + 1;
 }

@@ -1,9 +1,11 @@
 /**
- * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. A
- * key's permissions never change; a key can only be created and removed.
+ * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. An
+ * access key can be created and removed, but its permissions never change. Each has a row in two tables
+ * (`key-space.ts`):
  *
- *   22 keyId                  the key, looked up by the id in a request
- *   24 clientId fingerprint   the key's id, looked up by client, or by the secret that authenticated a command
+ *   table   looked up by                      value
+ *   22      keyId                             the access key
+ *   24      clientId, secret's fingerprint    keyId, to list a client's access keys or find one by its secret
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";

@@ -1,7 +1,9 @@
 /**
  * Folder rules: the default replica count, expiry, versioning and retention for the files in a folder. This file
- * encodes the rules and resolves those that apply to a name. From level 4 on, rules are part of each folder's row
- * (`folders/folder.ts`); before that, one row holds all rules of a client:
+ * encodes the rules and resolves those that apply to a name.
+ *
+ * Where the rules are stored depends on the cluster's feature level (`model/level.ts`). From feature level 4 on, they
+ * are part of each folder's row (`folders/folder.ts`). Before that, one row in table 28 holds all rules of a client:
  *
  *   28 clientId    [[folder, its rules], …]    sorted by folder, so a subfolder follows its parents
  */

@@ -1,6 +1,7 @@
 /**
  * Tells the peer transport which nodes are members and at which address to reach each. Members come from the catalog.
- * Addresses come from the configuration file, the roster and peers' announcements, and are tried in that order.
+ * A member's addresses are tried in this order: the one in the configuration file, the one in the catalog's member list
+ * (called the *roster*), and those that peers have announced.
  */
 
 import type { Incarnation, NodeId } from "../../base/ids.ts";

@@ -81,8 +81,10 @@ export class Proposer {
   }
 
   /**
-   * Calls `settle` exactly once, with the outcome or an error. After `no-quorum` (timeout), the command may or may not
-   * take effect. After `upload-aborted` (the request was aborted before the command was sent), it never does.
+   * Calls `settle` exactly once, with the outcome or an error. After either error, the command may or may not take
+   * effect, because it may already have reached a leader:
+   * - `no-quorum`: the proposal timed out, or this node stopped.
+   * - `upload-aborted`: every waiting request was aborted. This is checked before the first send and each resend.
    * @throws {DepositoError} `no-quorum` if this node is stopping; `too-many-requests` if too many proposals are
    * pending; `invalid-request` if the command exceeds the codec's limits. In these cases the command never takes
    * effect.

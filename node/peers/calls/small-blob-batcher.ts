@@ -7,7 +7,7 @@ import type { DepositoError } from "../../base/errors.ts";
 import type { BlobSequence } from "../../base/ids.ts";
 import type { SmallBlob } from "../../storage/types.ts";
 
-/** One result per blob, in order; undefined means that the blob arrived damaged. */
+/** One result per blob, in order: the sequence number of its durable copy, or undefined if it arrived damaged. */
 export type StagedBlobs = readonly (BlobSequence | undefined)[];
 
 export interface BatcherOptions {

@@ -69,7 +69,10 @@ export class BodyPermit {
     else semaphore.noteProgress();
   }
 
-  /** Like `acquire`, for the last step, in which the holders sync their copies. That step needs no new ticket. */
+  /**
+   * Like `acquire`, for the last step, in which the holders sync their copies (`BlobSink.commit`, not a Raft commit).
+   * That step needs no new ticket.
+   */
   async acquireForCommit(): Promise<void> {
     this.#remainingPieces = Math.max(1, this.#remainingPieces);
     await this.acquire();

@@ -19,7 +19,7 @@ import type { DelegatedDigests, DepositRequest } from "../request/file-requests.
 export const maxBufferedBodyBytes = 64 * 1024;
 /**
  * The sizes of the pieces sent to holders, chosen by how much memory the body may use. Each piece costs every holder
- * one message and one write.
+ * one message and one write. These sizes are unrelated to the limit for a small body, `maxBufferedBodyBytes`.
  */
 export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 1024 } as const;
 /**

@@ -33,7 +33,10 @@ export interface StoredDeposit {
   readonly durable: DurableCopies;
 }
 
-/** A promise only if copies must first be added or deleted, or if the request fails. */
+/**
+ * The result of one deposit in a batch. It is usually available at once. It is a promise if copies must first be added
+ * or deleted, and a rejected promise if the deposit fails.
+ */
 export type DepositResponse = DepositResult | Promise<DepositResult>;
 
 /** A stored deposit with the callback that resolves its request. */
@@ -43,7 +46,7 @@ export interface BatchedDeposit extends StoredDeposit {
 
 /**
  * Proposes the deposits of one batch and responds to each. A failing deposit does not affect the others. After
- * `no-quorum` the command may still be applied, so its copies are kept.
+ * `no-quorum` or `upload-aborted`, a proposed command may still be applied, so its copies are kept.
  */
 export async function commitDeposits(options: ServiceOptions, batch: readonly BatchedDeposit[]): Promise<void> {
   const proposed: BatchedDeposit[] = [];

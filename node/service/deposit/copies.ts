@@ -220,7 +220,7 @@ function countUsable({ replication }: ServiceOptions, copies: readonly Copy[]): 
 }
 
 export function copyOf(plan: CopyPlan, { node, staged }: SyncedCopy): Copy {
-  const life = plan.epochs.get(node);
+  const life = plan.epochs.get(node); // `life` is the command's name for the membership epoch
   invariant(life !== undefined, () => `node ${node} made a copy, but was not chosen`);
   return { node, life, staged };
 }

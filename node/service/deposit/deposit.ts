@@ -5,7 +5,8 @@
  *   2. Read and hash the body (`body-reader.ts`).
  *   3. Write copies to the chosen nodes, and wait until each write has succeeded or failed. More than half of the
  *      copies must be synced. A body of up to 64 KiB uses `deposit-batcher.ts`, and a larger one `stream-copies.ts`.
- *   4. Propose one command to the Raft log, and respond once it is applied (`commit-deposit.ts`).
+ *   4. Propose one command to the Raft log, and respond once it is applied (`commit-deposit.ts`). When a node
+ *      applies the command, `catalog/apply/decide-deposit.ts` repeats the checks and writes the file's record.
  *
  * A small body is read completely, and its batch then chooses the nodes. For a larger body the nodes are chosen first,
  * and stages 2 and 3 overlap. The 64 KiB limit concerns only the coordinator: each node stores a blob of up to 256 KiB

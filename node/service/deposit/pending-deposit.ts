@@ -1,7 +1,7 @@
 /**
  * The first stage of a deposit, and the state of one attempt. From the coordinator's own catalog it checks size,
- * preconditions and quota, chooses the nodes, and later builds the `deposit` command. It does no I/O, and the log
- * repeats the checks when it applies the command.
+ * preconditions and quota, chooses the nodes, and later builds the `deposit` command. It does no I/O. The final
+ * decision is made in `catalog/apply/decide-deposit.ts`, when the command is applied.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -51,7 +51,7 @@ export class PendingDeposit {
 
   /**
    * Checks the request early, so that no bytes are sent in vain.
-   * @throws {DepositoError} the refusal that the log would give
+   * @throws {DepositoError} the refusal that the command would get when it is applied
    */
   constructor(options: ServiceOptions, request: DepositHead, consistency: ReadConsistency) {
     const { replication, limits } = options;
@@ -62,7 +62,8 @@ export class PendingDeposit {
     this.count = parseCount(metadata.replicas, replication.members());
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
-    // The log would refuse these attributes, and an older node that stores an upload's parts would drop them.
+    // The cluster's feature level does not support these attributes yet. The command would be refused, and an older
+    // node that stores an upload's parts would drop them. The code `no-quorum` only tells the client to retry.
     if (
       metadata.attributes !== undefined &&
       fileAttributes.levelOf(withoutUnsupported(metadata.attributes, level)) > level
@@ -188,8 +189,8 @@ export class PendingDeposit {
 
   /**
    * A file keeps its content type and replica count if a deposit omits them, so the command depends on the record read
-   * here. If that read came before the read barrier, added preconditions make the log refuse the command if it was
-   * stale.
+   * here. If that read came before the read barrier, the record may be stale. The added preconditions then make the
+   * command fail when it is applied.
    */
   #preconditions(contentType: string | undefined): Preconditions {
     const { existing, request } = this;

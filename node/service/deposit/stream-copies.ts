@@ -1,6 +1,9 @@
 /**
  * The write path for large bodies. The coordinator streams the body to all chosen nodes in parallel, with only a few
  * chunks in memory, and each node syncs its copy at the end. Small bodies use `deposit-batcher.ts` instead.
+ *
+ * "Large" means over 64 KiB here. The receiving node has its own limit: it still appends a blob of up to 256 KiB to a
+ * shared segment (`storage/blobs/spilling-writer.ts`).
  */
 
 import { totalLength } from "../../base/chunks.ts";

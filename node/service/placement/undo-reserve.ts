@@ -1,5 +1,5 @@
 /**
- * The reserve of free space that a limited access key may not use. When a disk is nearly full, the leader evicts the
+ * The reserve of free space that a restricted key may not use. When a disk is nearly full, the leader evicts the
  * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A restricted key
  * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
  */

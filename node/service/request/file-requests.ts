@@ -55,7 +55,10 @@ export interface DepositRequest extends RequestContext {
   /** The S3 multipart upload that the deposit belongs to. If it has ended, the deposit throws `file-not-found`. */
   readonly completes?: CompletedUpload | undefined;
   readonly preconditions: Preconditions;
-  /** The deposit may not evict or replace any noncurrent ("former") version. Set for an add-only key, for example. */
+  /**
+   * Read as "preserves noncurrent versions": the deposit may not evict or replace any. It has nothing to do with spare
+   * nodes. Set for an add-only key, for example.
+   */
   readonly sparesFormer?: true | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;

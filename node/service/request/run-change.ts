@@ -29,7 +29,11 @@ type ChangeContext = RequestContext & { readonly preconditions: Preconditions };
 /** The stored response to a request that succeeded. */
 export type StoredSuccess = Exclude<StoredResponse, { readonly type: "refused" }>;
 
-/** Tracks whether a request may rely on this node's catalog, which may be stale until the read barrier is passed. */
+/**
+ * Tracks whether a request may rely on this node's catalog, which may be stale until the read barrier is passed.
+ * `confirm` is the function that passes the barrier. Omit it if the request has already done so: with `{}`, the catalog
+ * counts as fresh from the start.
+ */
 export class ReadConsistency {
   #confirm: RequestContext["confirm"];
 
@@ -37,6 +41,7 @@ export class ReadConsistency {
     this.#confirm = confirm;
   }
 
+  /** Whether the request has passed the read barrier, or has the same guarantee from `markFresh`. */
   get isFresh(): boolean {
     return this.#confirm === undefined;
   }
@@ -65,7 +70,10 @@ export interface ChangeSteps<T> {
   readonly attempt: (consistency: ReadConsistency, stored: StoredSuccess | undefined) => Promise<T>;
 }
 
-/** The log has already decided another command of the same request, so this attempt has had no effect. */
+/**
+ * The log has already decided another command of the same request, so this attempt has had no effect. No node is
+ * missing: the code is `no-quorum` so that the client retries.
+ */
 export class DecidedElsewhereError extends DepositoError {
   constructor() {
     super("no-quorum", "another node has processed the same request concurrently; retry the request");
@@ -93,7 +101,8 @@ export async function runChange<T>(
 ): Promise<T> {
   const { idempotency } = context;
   const consistency = new ReadConsistency(context);
-  // Below level 3, a request with an idempotency key passes the barrier first, for two reasons:
+  // While the cluster's feature level (`catalog/model/level.ts`) is below 3, a request with an idempotency key passes
+  // the barrier first, for two reasons:
   // - An older release would store a refusal caused by a stale read, and return it to every retry.
   // - The request's command ids depend on the level, and this node may not have seen that the level was raised.
   if (needsBarrier || (idempotency !== undefined && !hasFeature(readLevel(catalog), "retryStaleRefusals")))

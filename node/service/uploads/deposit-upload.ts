@@ -58,7 +58,7 @@ export function isRetryable(end: UploadResult): boolean {
  * Deposits the upload's stored bytes followed by `last`, its last byte (empty for an empty file). The result ends the
  * upload unless it `isRetryable`.
  * @throws {DepositoError} `blob-damaged`: the stored bytes are damaged; `upload-aborted`: no client is waiting any
- * more, and nothing was proposed; `storage-failed`
+ * more, but a deposit that was already proposed may still take effect; `storage-failed`
  */
 export async function depositUpload(
   { clock, random, deposit, grantOf, existingFile, fileOf, hasReadableReplica }: DepositUploadOptions,

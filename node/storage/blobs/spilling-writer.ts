@@ -34,6 +34,8 @@ const initialBufferBytes = 4096;
  *   gathering ──write() beyond a limit──► staged: spilled to a staging file, whose writer takes all further calls
  *       ├──commit()──► committed
  *       └──cancel(), or a failure──► removed
+ *
+ * In the state `staged`, the bytes are not durable yet. The state is unrelated to `Copy.staged`, a sequence number.
  */
 export class SpillingWriter implements BlobWriter {
   readonly blobId: BlobId;

@@ -42,8 +42,9 @@ const skipPreallocationBytes = 512 << 10;
 
 /** One caller's contribution to a batch. */
 export interface AppendRequest {
-  /** The number of records to append, and below, their total size. A request with no records needs no disk space. */
+  /** The number of records to append. A request with no records needs no disk space. */
   readonly blobs: number;
+  /** The total size of those records. */
   readonly bytes: number;
   readonly apply: (batch: AppendBatch) => void;
 }
@@ -159,6 +160,7 @@ export class SegmentAppender {
     if (retriesRemovals) this.#waiting.unshift(...removals);
   }
 
+  /** Appends and syncs one batch, and updates the index. This is a group commit to disk, not a Raft commit. */
   async #commitBatch(requests: readonly AppendRequest[]): Promise<void> {
     const { failStop, index, usage, metrics, tuning } = this.#options;
     failStop.check();
@@ -187,8 +189,8 @@ export class SegmentAppender {
   }
 
   /**
-   * Writes and syncs the records of a batch. Usually this is a single synchronous write over preallocated zeros, where
-   * any failure is fatal.
+   * Writes and syncs the records of a batch. Usually this is one awaited write (`O_DSYNC` on Linux) over preallocated
+   * zeros. Any failure of that write is fatal.
    */
   async #append(records: Buffer): Promise<void> {
     const { disk, failStop, metrics } = this.#options;

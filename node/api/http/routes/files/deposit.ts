@@ -34,6 +34,7 @@ export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
     path: "/v1/files/{name}",
     auth: "client",
     doc,
+    // `ahead` is a grant from the local catalog, which may be stale. Its `confirm` passes the read barrier.
     handleOptimistically: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
   };
 }
@@ -84,11 +85,15 @@ async function deposit(
   }
 }
 
-/** @throws {DepositoError} `invalid-header` if a digest header is malformed or the two headers disagree */
+/**
+ * The SHA-256 from `Repr-Digest` or `Content-Digest`. In contrast, `declaredDigests` lists the digests of all
+ * algorithms.
+ * @throws {DepositoError} `invalid-header` if a digest header is malformed or the two headers disagree
+ */
 function declaredDigest(exchange: Exchange): Sha256 | undefined {
   const reprDigest = parseReprDigest(headerOf(exchange, "repr-digest"));
   const contentDigest = parseReprDigest(headerOf(exchange, "content-digest"), "Content-Digest");
-  // Each side falls back to the other digest, so the sides differ only if both digests are present and unequal.
+  // True if at most one digest is present, or if both are equal.
   if ((reprDigest ?? contentDigest) === (contentDigest ?? reprDigest)) return reprDigest ?? contentDigest;
   throw new DepositoError("invalid-header", "Repr-Digest and Content-Digest state two different sha-256 digests");
 }
