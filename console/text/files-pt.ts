@@ -29,7 +29,7 @@ export const filesPt: FilesText = {
   },
   file: {
     download: "Baixar",
-    view: "Visualizar",
+    view: "Ver",
     share: "Compartilhar",
     delete: "Excluir",
     deleteTitle: (name) => `Excluir ${name}?`,

@@ -21,7 +21,10 @@ function slugOf({ body }: { readonly body: unknown }): string {
 async function assertExitsAsRemoved(member: ClusterMember): Promise<void> {
   const { code } = await member.exited;
   assert.equal(code, 9, member.stderr);
-  assert.match(member.stderr, new RegExp(`^deposito: node ${member.id} was removed from the cluster test: [^\\n]*$`));
+  assert.match(
+    member.stderr,
+    new RegExp(`^deposito: node ${member.id} was removed from the cluster test and is exiting; [^\\n]*$`),
+  );
 }
 
 async function termOf(cluster: Cluster): Promise<number> {
