@@ -46,7 +46,7 @@ export class ClientTraffic {
    * request may wait for `transferMemory` while it holds this memory, but never the reverse.
    */
   readonly bufferMemory = new FairSharePool(bufferMemoryBytes);
-  /** Slots for bodies that are forwarded in 1 MiB chunks. A slot holds two chunks, or one while its client pauses. */
+  /** Slots for bodies that are forwarded in 1 MiB pieces. A slot holds two pieces, or one while its client pauses. */
   readonly largeChunkSlots = new FairSharePool(largeChunkSlotCount);
   /** Buffers for the file content that clients read. */
   readonly buffers = new ReadBufferPool(this.bufferMemory);

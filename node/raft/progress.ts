@@ -16,7 +16,7 @@ export type ProgressState = "probe" | "replicate" | "snapshot";
  *   probe ───────────────► replicate   snapshot ───────────► replicate
  *     ▲  one append at        │           ▲
  *     │  a time               │ rejected, │ needed entries are trimmed
- *     └───────────────────────┘ refused   └── from either state
+ *     └───────────────────────┘ link lost └── from either state
  */
 export class Progress {
   #state: ProgressState = "probe";

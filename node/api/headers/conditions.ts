@@ -1,6 +1,7 @@
 /**
  * Evaluates conditional request headers (RFC 9110 §13) for both the HTTP API and S3. Conditions on reads are decided
- * here. Conditions on writes are decided when the log entry is applied, so dates are converted to ETags first.
+ * here. Conditions on writes are decided when the log entry is applied. A log entry cannot compare dates, so
+ * `resolveUnmodifiedSince` first converts a date to an ETag.
  */
 
 import type { IncomingHttpHeaders } from "node:http";

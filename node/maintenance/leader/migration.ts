@@ -1,8 +1,10 @@
 /**
- * The leader's job that migrates the catalog from level 3 to level 4. It finds rows in the old format and proposes
+ * The leader's job that migrates the catalog from feature level 3 to 4. It finds rows in the old format and proposes
  * their migration one page at a time (`catalog/apply/migrate.ts`).
  *
  *   each client ──► its rules and publications ──► the marker files of its buckets ──► its noncurrent versions ──► finish
+ *
+ * A publication is a folder's public access. A marker file is an empty file that records a bucket, such as `photos/`.
  *
  * The job persists no state: the next leader skips what is already migrated. Current files need no change and are not
  * read.

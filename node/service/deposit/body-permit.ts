@@ -1,6 +1,7 @@
 /**
  * Backpressure for streamed deposits (`stream-copies.ts`). A body needs a permit from the node's transfer-memory
  * semaphore to write a piece. Bodies without a permit are not read, so they use little memory on this node.
+ * A ticket is a body's position in the queue for permits. It lasts for `piecesPerTicket` pieces.
  *
  *   acquire ──► write ──► pause ──► acquire ──► write ──► … ──► release
  *                           │         └─ its ticket is used up and others wait: go to the back of the queue
@@ -15,7 +16,7 @@ import type { RequestContext } from "../types.ts";
  * How many pieces a body may write before it queues again. Pieces have 32 KiB or more, so most bodies need one ticket.
  */
 const piecesPerTicket = 32;
-/** Two pieces of up to 256 KiB: one being read, and one being sent. */
+/** Two pieces of up to 256 KiB: one being read, and one being sent. Larger pieces also need `largeChunkSlots`. */
 const permitBytes = 512 * 1024;
 /**
  * A client that sends nothing for this long, and for this many event loop ticks, is slower than this node. In that many

@@ -49,8 +49,8 @@ export async function deposit(options: DepositOptions, request: DepositRequest):
     if (request.idempotency?.needsDigest === true) await identifyByBytes(request, body);
     return await runChange(options.replication, request, {
       // Without the read barrier, an attempt may use a stale record. `pending-deposit.ts` therefore adds a precondition
-      // to the command. If that precondition fails, the attempt is repeated. Two kinds of request pass the barrier
-      // first instead:
+      // to the command. If that precondition fails, the attempt is repeated. These requests pass the barrier first
+      // instead (`run-change.ts`, `pending-deposit.ts` and `api/http/unmodified-since.ts` add other cases):
       // - A large or chunked body may be streamed, and then cannot be read again for a second attempt.
       // - `If-None-Match` with ETags does not detect a stale record, and only unconditional requests get the added
       //   precondition.

@@ -2,7 +2,7 @@
  * The write path for large bodies. The coordinator streams the body to all chosen nodes in parallel, with only a few
  * chunks in memory, and each node syncs its copy at the end. Small bodies use `deposit-batcher.ts` instead.
  *
- * "Large" means over 64 KiB here. The receiving node has its own limit: it still appends a blob of up to 256 KiB to a
+ * "Large" means over 64 KiB here. Each holder has its own limit: it still appends a blob of up to 256 KiB to a
  * shared segment (`storage/blobs/spilling-writer.ts`).
  */
 
@@ -54,6 +54,7 @@ export async function streamCopies(
   };
   try {
     await permit.acquire();
+    // `true` is `hasChecksum`: holders verify a CRC, and only this node computes the SHA-256.
     const openSink = (node: NodeId) =>
       node === options.self
         ? options.holder.openSink(blobId, expectedBytes, true, plan.spool)
@@ -88,6 +89,7 @@ export async function streamCopies(
     if (durable.copies.length === 0) throw tooFewCopies(plan, 0, fanOut.failed);
     return await topUpCopies(options, plan, durable, (node, copies) => pullTo(options, node, copies, blob));
   } catch (error) {
+    // Spreads mass aborts over several event loop ticks. There is nothing to release.
     await clients.abortCleanups.acquire();
     await fanOut.abort();
     throw error;

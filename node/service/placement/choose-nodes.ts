@@ -33,7 +33,10 @@ export interface ChosenNodes {
   };
 }
 
-/** How suitable a node is for a replica, regardless of its zone. Lower is better. */
+/**
+ * How suitable a node is for a replica, regardless of its zone. Lower is better. A `back` node is reachable again but
+ * still marked as away. A `silent` node is unreachable.
+ */
 const tiers = { fit: 0, back: 1, full: 2, silent: 3 } as const;
 
 /**

@@ -1,4 +1,4 @@
-/** Checks a deposit against the client's quota before the body is sent. The log makes the binding check later. */
+/** Checks the client's quota before a deposit's body is sent. The binding check runs when the command is applied. */
 
 import { refuseOverLegacyQuota } from "../../catalog/apply/legacy/decide-deposit.ts";
 import { refuseOverQuota, writeTargetOf } from "../../catalog/apply/make-current.ts";

@@ -1,6 +1,6 @@
 /**
  * Implements the listing behind S3's ListObjectVersions: pages of versions, delete markers and common prefixes. Entries
- * that belong only to the undo history are skipped.
+ * that belong only to the undo history (noncurrent versions that are hidden from S3) are skipped.
  */
 
 import { DepositoError } from "../../base/errors.ts";

@@ -233,7 +233,10 @@ export class FileBlobWriter implements BlobWriter {
     this.#syncInFlight.catch(() => undefined); // `failStop` records the error, and the next await rethrows it
   }
 
-  /** Checks the size and digest of the received bytes, and assigns the blob its staging sequence number. */
+  /**
+   * Checks the size and digest of the received bytes, and assigns the blob its staging sequence number. If only the
+   * coordinator hashed the bytes, a CRC is compared instead, and a mismatch is reported as a SHA-256 mismatch.
+   */
   #verify(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, hasSameChecksum = false): StoredBlob {
     if (this.#sizeBytes !== expected.sizeBytes)
       throw new DepositoError("size-mismatch", `expected ${expected.sizeBytes} bytes, received ${this.#sizeBytes}`);

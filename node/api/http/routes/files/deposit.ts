@@ -1,6 +1,7 @@
 /**
  * The HTTP route that uploads (deposits) one file. It parses the request's metadata, digests and preconditions, and
- * passes the body to `service.deposit`, which stores the replicas and commits the record.
+ * passes the body to `service.deposit`, which stores the replicas and commits the record. Before this route
+ * runs, `unmodified-since.ts` rewrites an `If-Unmodified-Since` header as an ETag condition.
  */
 
 import { z } from "zod";
@@ -34,7 +35,8 @@ export function depositRoute(options: ApiOptions, metrics: HttpMetrics): Route {
     path: "/v1/files/{name}",
     auth: "client",
     doc,
-    // `ahead` is a grant from the local catalog, which may be stale. Its `confirm` passes the read barrier.
+    // `ahead` is a grant from the local catalog, which may be stale. Its `confirm` passes the read barrier: it
+    // waits until this node has applied every change that was acknowledged before the request arrived.
     handleOptimistically: (exchange, ahead) => deposit(options, metrics, exchange, ahead),
   };
 }
