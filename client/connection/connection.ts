@@ -15,13 +15,7 @@ import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
 import { account, hasNodeHeaders, hasShape, type OpenResponse, type Shape } from "./response-checks.ts";
-import {
-  type AttemptFailure,
-  type RetryOptions,
-  RetryPolicy,
-  type RetrySettings,
-  retrySettingsOf,
-} from "./retry-policy.ts";
+import { type AttemptFailure, type RetryOptions, RetryPolicy, retrySettingsOf } from "./retry-policy.ts";
 
 /** Which nodes to connect to, and how. */
 export interface ConnectionOptions {
@@ -73,7 +67,7 @@ export class Connection {
   readonly #endpoints: Endpoints;
   readonly #authorization: string | undefined;
   readonly #transport: Transport;
-  readonly #retry: RetrySettings;
+  readonly #retry: RetryOptions;
   /** Probes in flight, by endpoint. */
   readonly #probes = new Map<string, Promise<boolean>>();
 
@@ -81,7 +75,8 @@ export class Connection {
     this.#endpoints = new Endpoints(options.endpoints);
     this.#authorization = authorization;
     this.#transport = options.fetch === undefined ? platformTransport() : fetchTransport(options.fetch);
-    this.#retry = retrySettingsOf(options.retry ?? {});
+    this.#retry = options.retry ?? {};
+    retrySettingsOf(this.#retry); // refuses conflicting names at once; each call reads the options again
   }
 
   /**
@@ -238,12 +233,12 @@ export class Connection {
 
   /** Creates the retry state for one request or one stalled transfer. `limitMs` can shorten the retry timeout. */
   retryPolicy(limitMs = Number.POSITIVE_INFINITY): RetryPolicy {
-    return new RetryPolicy(this.#retry, this.#endpoints.all.length, limitMs);
+    return new RetryPolicy(retrySettingsOf(this.#retry), this.#endpoints.all.length, limitMs);
   }
 
   /** How long a connection may go without sending or receiving a byte. */
   get idleTimeoutMs(): number {
-    return this.#retry.idleTimeoutMs;
+    return retrySettingsOf(this.#retry).idleTimeoutMs;
   }
 
   #headersOf({ headers, json, waitSeconds }: RequestOptions): Headers {

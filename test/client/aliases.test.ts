@@ -41,6 +41,15 @@ describe("Library: deprecated names", async () => {
     return requests;
   }
 
+  test("a change to the retry options applies to later calls", async () => {
+    let retries = 0;
+    const retry = { limitMs: 1000, onRetry: () => void (retries += 1) };
+    const client = clientWith(() => Promise.reject(new TypeError("fetch failed")), retry);
+    retry.limitMs = 0;
+    await assert.rejects(client.account(), NodesUnreachable);
+    assert.equal(retries, 0);
+  });
+
   for (const method of ["batch", "together"] as const)
     test(`${method}() merges concurrent calls into one request, and honours its signal`, async () => {
       const requests = await requestsOf((client) => {
