@@ -5,7 +5,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { formatAddress } from "../../node/base/addresses.ts";
+import { formatAddress, isLoopback } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { createLogger } from "../../node/base/telemetry/logger.ts";
 import { type CertificateFiles, readCertificate } from "../../node/config/certificate.ts";
@@ -18,7 +18,6 @@ import {
 } from "../../node/config/config.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
 import { readEnvironmentFile } from "../../node/config/settings-file.ts";
-import { isLoopback } from "../../node/peers/transport/encryption.ts";
 import { durationText, sizeText } from "../output/format.ts";
 import { shellQuote } from "../output/shell-quote.ts";
 

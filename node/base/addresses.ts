@@ -1,4 +1,4 @@
-/** Formats network addresses for URLs and messages, and recognizes wildcard addresses. */
+/** Formats network addresses for URLs and messages, and recognizes wildcard and loopback addresses. */
 
 interface HostPort {
   readonly host: string;
@@ -22,4 +22,9 @@ export function baseUrlOf(address: HostPort, { isSecure }: { readonly isSecure: 
 export function isWildcardAddress(host: string): boolean {
   const name = URL.parse(`http://${formatAddress({ host, port: 80 })}`)?.hostname;
   return name === "0.0.0.0" || name === "[::]" || name === "[::ffff:0:0]";
+}
+
+/** Whether `host` is a loopback name or address. */
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || /^(::ffff:)?127(\.\d+){1,3}$/.test(host);
 }

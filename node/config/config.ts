@@ -6,12 +6,12 @@
 import { isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { z } from "zod";
-import { formatAddress } from "../base/addresses.ts";
+import { formatAddress, isLoopback } from "../base/addresses.ts";
 import { DepositoError } from "../base/errors.ts";
 import { type NodeId, parseNodeId } from "../base/ids.ts";
 import { defaultMinFreeBytes } from "../base/settings.ts";
 import { missingMessage, settingsErrorMap } from "../base/settings-errors.ts";
-import { encryptionModes, isLoopback } from "../peers/transport/encryption.ts";
+import { encryptionModes } from "../peers/transport/encryption.ts";
 import { advertisedAddress, listenAddress, portSettings, wildcardAddressWarnings } from "./port-settings.ts";
 import { readJsonFile } from "./settings-file.ts";
 

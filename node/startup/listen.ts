@@ -3,11 +3,10 @@
 import { once } from "node:events";
 import type { Server } from "node:http";
 import type { AddressInfo, Server as SocketServer } from "node:net";
-import { formatAddress } from "../base/addresses.ts";
+import { formatAddress, isLoopback } from "../base/addresses.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
-import { isLoopback } from "../peers/transport/encryption.ts";
 
 /**
  * The maximum number of pending connections, if the system allows that many. Further connections are retried after 1, 3

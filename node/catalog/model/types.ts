@@ -218,6 +218,8 @@ export interface MemberInfo {
   readonly incarnation: Incarnation;
   readonly role: MemberRole;
   readonly zone: string;
+  /** The machine that the node was declared to run on. Read it with `machineOf`, which knows the default. */
+  readonly machine?: string | undefined;
   readonly api: Address;
   readonly peer: Address;
 }

@@ -11,6 +11,7 @@ import {
   createSecureContext,
   type SecureContextOptions,
 } from "node:tls";
+import { isLoopback } from "../../base/addresses.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Address } from "../../catalog/model/types.ts";
 import { singleFlightLookup as lookup } from "./host-lookup.ts";
@@ -113,11 +114,6 @@ function presharedKey(secret: string) {
   const derive = (label: string, bytes: number) =>
     Buffer.from(hkdfSync("sha256", secret, "deposito-peer/1", label, bytes));
   return { identity: derive("tls identity", 16).toString("hex"), psk: derive("tls key", 32) };
-}
-
-/** Whether `host` is a loopback name or address. */
-export function isLoopback(host: string): boolean {
-  return host === "localhost" || host === "::1" || /^(::ffff:)?127(\.\d+){1,3}$/.test(host);
 }
 
 /** No certificate is trusted; only the pre-shared key authenticates. */

@@ -1,0 +1,9 @@
+/** Tells on which machine a node runs. Failure domains nest: a zone has machines, and a machine has a node per disk. */
+
+import { isLoopback } from "../../base/addresses.ts";
+import type { MemberInfo } from "../model/types.ts";
+
+/** The declared machine, or else the host of the peer address. All loopback addresses are one machine. */
+export function machineOf({ machine, peer }: Pick<MemberInfo, "machine" | "peer">): string {
+  return machine ?? (isLoopback(peer.host) ? "localhost" : peer.host);
+}
