@@ -8,6 +8,11 @@ import { DepositoError } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
 
+/** A port for clients: the HTTP API with the console, or S3. */
+export type ClientPort = "api" | "s3";
+
+export const portNames: Readonly<Record<ClientPort, string>> = { api: "the API port", s3: "the S3 port" };
+
 /**
  * The maximum number of pending connections, if the system allows that many. Further connections are retried after 1, 3
  * and 7 seconds, so a health check would make the node look hung.
@@ -61,8 +66,12 @@ const closeIdleEveryMs = 50;
 /**
  * Stops accepting connections. Resolves when the requests in flight have finished, or were cut off after `timeoutMs`.
  */
-export async function closeServer(server: Server, timeoutMs: number): Promise<void> {
-  const closed = new Promise<void>((resolve) => server.close(() => resolve()));
+export function closeServer(server: Server, timeoutMs: number): Promise<void> {
+  return drainServer(server, new Promise((resolve) => server.close(() => resolve())), timeoutMs);
+}
+
+/** Closes each connection after its request, and all of them after `timeoutMs`. `closed` resolves when none is left. */
+export async function drainServer(server: Server, closed: Promise<unknown>, timeoutMs: number): Promise<void> {
   // Otherwise a keep-alive connection would carry more requests and be cut off during one. Requests with
   // `Expect: 100-continue` arrive as `checkContinue` events if that event has a listener.
   for (const event of ["request", "checkContinue"])

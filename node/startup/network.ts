@@ -17,7 +17,7 @@ import type { PeerStreamsOptions } from "../peers/streams/outgoing-stream.ts";
 import { type AcceptingPeerStreams, SocketPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
 import { createConsoleLoader } from "./console-page.ts";
-import { closeServer, listen } from "./listen.ts";
+import { type ClientPort, closeServer, listen, portNames } from "./listen.ts";
 
 /** Stops accepting work. Resolves when the requests in flight have finished, or were cut off after `timeoutMs`. */
 export type CloseServer = (timeoutMs: number) => Promise<void>;
@@ -40,29 +40,40 @@ export interface Network {
 
 const pages = { consolePage: createConsoleLoader() };
 
-/** Uses HTTP for clients, and the protocol of `peers/` between nodes. */
-export const systemNetwork: Network = {
-  openStartupServer: (address, options) =>
-    open(createStartupServer({ ...options, ...pages }), address, "the API port", options.logger),
-  openPeerPort: async (address, options) => {
-    const { server, close } = createPeerPort(options);
-    await listen(server, address, "the peer port", options.logger);
-    return close;
-  },
-  openHttpApi: async (address, options) => {
-    const { server, closeStreams } = createApi({ ...options, ...pages });
-    const close = await open(server, address, "the API port", options.logger);
-    return (timeoutMs) => {
-      closeStreams();
-      return close(timeoutMs);
-    };
-  },
-  openS3Api: (address, options) => open(createS3Server(options), address, "the S3 port", options.logger),
-  peerClient: (options) => createPeerClient(options),
-  peerStreams: (options) => new SocketPeerStreams(options),
-};
+/** Connects an HTTP server to the clients of a port. */
+export type OpenClientPort = (
+  server: Server,
+  port: ClientPort,
+  address: Address,
+  logger: Logger,
+) => Promise<CloseServer>;
 
-async function open(server: Server, address: Address, portName: string, logger: Logger): Promise<CloseServer> {
-  await listen(server, address, portName, logger);
-  return (timeoutMs) => closeServer(server, timeoutMs);
+/** Uses HTTP for clients, and the protocol of `peers/` between nodes. */
+export function createNetwork(open: OpenClientPort): Network {
+  return {
+    openStartupServer: (address, options) =>
+      open(createStartupServer({ ...options, ...pages }), "api", address, options.logger),
+    openPeerPort: async (address, options) => {
+      const { server, close } = createPeerPort(options);
+      await listen(server, address, "the peer port", options.logger);
+      return close;
+    },
+    openHttpApi: async (address, options) => {
+      const { server, closeStreams } = createApi({ ...options, ...pages });
+      const close = await open(server, "api", address, options.logger);
+      return (timeoutMs) => {
+        closeStreams();
+        return close(timeoutMs);
+      };
+    },
+    openS3Api: (address, options) => open(createS3Server(options), "s3", address, options.logger),
+    peerClient: (options) => createPeerClient(options),
+    peerStreams: (options) => new SocketPeerStreams(options),
+  };
 }
+
+/** The network of a node that listens on its own ports. */
+export const systemNetwork: Network = createNetwork(async (server, port, address, logger) => {
+  await listen(server, address, portNames[port], logger);
+  return (timeoutMs) => closeServer(server, timeoutMs);
+});
