@@ -33,6 +33,7 @@ import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
 import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
+import { createJoinServices } from "./startup/join-services.ts";
 import type { CloseServer } from "./startup/network.ts";
 import {
   type CarryOver,
@@ -43,6 +44,7 @@ import {
   secretsOf,
 } from "./startup/node-context.ts";
 import { openStores } from "./startup/open-stores.ts";
+import { RememberedMembers } from "./startup/remembered-members.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
@@ -169,16 +171,18 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   // The incarnation must be durable before any peer learns it. It is written only after the API address has been bound:
   // otherwise a node started on the wrong machine would claim the directory and lock out the right node.
   if (directory.identity === undefined) await directory.claim(newIncarnation(context.environment.random));
-  const members = createMemberDirectory(context, directory);
+  const remembered = await RememberedMembers.open(context);
+  const members = createMemberDirectory(context, directory, remembered);
   const peers = openPeerClient(context, members);
   await openPeerPort(context, members);
-  if (directory.identity?.clusterId === undefined) await bootstrap(context, directory, peers);
+  if (directory.identity?.clusterId === undefined) await bootstrap(context, directory, peers, remembered);
   const stores = await openStores(context, directory, members, peers);
   if (stores === undefined) return;
   try {
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
+    remembered.follow(cluster.replicated);
     // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
     void closeStartupServer(drainRequestsMs);
     await openApis(context, directory, peers, disk, cluster);
@@ -237,10 +241,15 @@ async function openDirectory({ nodeConfig, logger, environment, resources }: Nod
   return directory;
 }
 
-function createMemberDirectory({ config, late }: NodeContext, directory: DataDirectory): MemberDirectory {
+function createMemberDirectory(
+  { config, late }: NodeContext,
+  directory: DataDirectory,
+  remembered: RememberedMembers,
+): MemberDirectory {
   return new MemberDirectory({
     self: () => identityOf(directory),
     configured: config.nodes.map(({ id, peer }) => ({ id, peer: advertisedAddress(peer) })),
+    remembered: () => remembered.addresses(),
     members: () => late.members?.(),
   });
 }
@@ -374,6 +383,8 @@ async function openApis(
   late.scrub = () => service.scrub();
   const { snapshots } = replicated;
   const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
+  const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
+  resources.defer(() => audit?.close());
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,
@@ -381,6 +392,7 @@ async function openApis(
     uploads: service.localUploads,
     snapshots,
     streams,
+    joining: createJoinServices(context, { service, audit }),
     reportLost: (lost) => service.reportLost(lost),
   };
   // Closed concurrently: the service waits for its blob pulls, which only closing the holder aborts.
@@ -391,8 +403,6 @@ async function openApis(
   late.requestStats = latencies;
   const traffic = new TrafficHistory({ replication: replicated, gossip, clock });
   resources.defer(traffic.start());
-  const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
-  resources.defer(() => audit?.close());
   const apiOptions = {
     service,
     audit,

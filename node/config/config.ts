@@ -12,7 +12,13 @@ import { type NodeId, parseNodeId } from "../base/ids.ts";
 import { defaultMinFreeBytes } from "../base/settings.ts";
 import { missingMessage, settingsErrorMap } from "../base/settings-errors.ts";
 import { encryptionModes } from "../peers/transport/encryption.ts";
-import { advertisedAddress, listenAddress, portSettings, wildcardAddressWarnings } from "./port-settings.ts";
+import {
+  advertisedAddress,
+  listenAddress,
+  peerAddress,
+  portSettings,
+  wildcardAddressWarnings,
+} from "./port-settings.ts";
 import { readJsonFile } from "./settings-file.ts";
 
 /** The validated configuration file, with every default filled in; each `dataDir` is absolute. */
@@ -103,6 +109,8 @@ export const schema = z.strictObject({
   /** The initial rule of new clients: how many days replaced and deleted files are kept. */
   keepVersionsDays: z.number().min(0).max(36_500).default(0),
   nodes: z.array(node).min(1),
+  /** Peer addresses of members. With it, a blank node never founds a cluster, but asks these members to add it. */
+  join: z.array(peerAddress).min(1).optional(),
   raft,
   repair: z
     .strictObject({
@@ -125,6 +133,7 @@ export const schema = z.strictObject({
 const lenientSchema = z.object({
   nodes: z.array(node.nullable().catch(null)).catch([]),
   raft: raft.nullable().catch(null),
+  join: z.unknown().optional(),
 });
 
 /** Finds settings that are valid individually but conflict with each other. */
@@ -132,8 +141,8 @@ function findConflicts(parsed: unknown): readonly z.core.$ZodIssue[] {
   const found: z.core.$ZodIssue[] = [];
   const report = (path: PropertyKey[], message: string) =>
     void found.push({ code: "custom", path, message, input: undefined });
-  const { nodes, raft: raftSettings } = lenientSchema.safeParse(parsed).data ?? { nodes: [], raft: null };
-  if (nodes.length > 0 && nodes.every((each) => each?.role === "storage"))
+  const { nodes, raft: raftSettings, join } = lenientSchema.safeParse(parsed).data ?? { nodes: [], raft: null };
+  if (join === undefined && nodes.length > 0 && nodes.every((each) => each?.role === "storage"))
     report(["nodes"], "needs at least one voter");
   if (raftSettings !== null && raftSettings.electionTimeoutMs < 3 * raftSettings.heartbeatMs)
     report(["raft", "electionTimeoutMs"], "must be at least three times raft.heartbeatMs");

@@ -17,6 +17,9 @@ const host = z
   );
 const port = z.int().min(1).max(65_535);
 
+/** The address of another node's peer port. */
+export const peerAddress = z.strictObject({ host, port });
+
 /** `host` and `port` are advertised. `listen` overrides either of them for binding on the node's own machine. */
 export const portSettings = z
   .strictObject({

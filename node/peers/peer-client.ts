@@ -9,6 +9,7 @@ import type { NodeId } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Address } from "../catalog/model/types.ts";
 import type { SmallBlob } from "../storage/types.ts";
+import { askToJoinCall } from "./calls/ask-to-join.ts";
 import { type Hello, parseHello } from "./calls/hello.ts";
 import { linkParts } from "./calls/link-parts.ts";
 import { readBlob, readBlobs } from "./calls/read-blobs.ts";
@@ -60,18 +61,15 @@ export class RpcPeerClient implements PeerClient {
   }
 
   async hello(address: Address): Promise<Hello> {
-    const name = describePeer(undefined, address);
-    const { signal } = this.#closing;
-    const dialed = await this.#dial({ to: undefined, address, purpose: "hello", signal });
-    const connection = new CallConnection({ peer: name, connection: dialed, kind: "own", clock: this.#options.clock });
-    try {
-      const { args } = await awaitResponse(connection.call("hello", null), this.#deadlines.progressMs, { signal });
-      const hello = typeof args === "string" ? parseHello(args) : undefined;
-      if (hello === undefined) throw new DepositoError("peer-refused", `${name} sent a malformed hello`);
-      return hello;
-    } finally {
-      connection.close(new DepositoError("peer-unreachable", `${name}: the hello call has finished`));
-    }
+    const args = await this.#callAsStranger(address, "hello", null);
+    const hello = typeof args === "string" ? parseHello(args) : undefined;
+    if (hello === undefined)
+      throw new DepositoError("peer-refused", `${describePeer(undefined, address)} sent a malformed hello`);
+    return hello;
+  }
+
+  async askToJoin(address: Address, { host, port }: Address): Promise<void> {
+    await this.#callAsStranger(address, askToJoinCall, { host, port });
   }
 
   async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<StagedBlobs> {
@@ -120,6 +118,19 @@ export class RpcPeerClient implements PeerClient {
     this.#closing.abort(new DepositoError("peer-unreachable", "this node is stopping"));
     for (const [peer, pool] of this.#pools)
       pool.abortAll(new DepositoError("peer-unreachable", `node ${peer}: this node is stopping`));
+  }
+
+  /** Makes one call on a connection of its own, for which this node need not be a member. */
+  async #callAsStranger(address: Address, call: string, args: unknown): Promise<unknown> {
+    const name = describePeer(undefined, address);
+    const { signal } = this.#closing;
+    const dialed = await this.#dial({ to: undefined, address, purpose: "hello", signal });
+    const connection = new CallConnection({ peer: name, connection: dialed, kind: "own", clock: this.#options.clock });
+    try {
+      return (await awaitResponse(connection.call(call, args), this.#deadlines.progressMs, { signal })).args;
+    } finally {
+      connection.close(new DepositoError("peer-unreachable", `${name}: the ${call} call has finished`));
+    }
   }
 
   #poolFor(peer: NodeId): ConnectionPool {

@@ -5,6 +5,7 @@
 
 import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
+import { type AddCaller, askToJoinCall, serveAskToJoin } from "./calls/ask-to-join.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
 import { serveLink } from "./calls/link-parts.ts";
 import { serveRead } from "./calls/read-blobs.ts";
@@ -21,11 +22,21 @@ import type { Caller, PeerAuthenticator } from "./transport/peer-authenticator.t
 import { type Refusal, refusalOf } from "./transport/refusal.ts";
 import { UnauthenticatedSockets } from "./transport/unauthenticated-sockets.ts";
 
+interface PeerPortServices extends PeerServices {
+  readonly streams: Pick<AcceptingPeerStreams, "accept">;
+  /** What this node does for those who want to join the cluster. */
+  readonly joining?: JoinServices;
+}
+
+export interface JoinServices {
+  readonly addCaller: AddCaller;
+}
+
 export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   /** Returns this node's current self-description, for each `hello` call. */
   readonly hello: () => Hello;
   /** Undefined until this node's stores are open. */
-  readonly services: () => (PeerServices & { readonly streams: Pick<AcceptingPeerStreams, "accept"> }) | undefined;
+  readonly services: () => PeerPortServices | undefined;
   /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
@@ -70,6 +81,11 @@ export function serveCaller(
   const services = options.services();
   serveCalls(options, connection, caller, async (name, request) => {
     if (name === "hello") return { args: encodeHello(options.hello()) };
+    if (name === askToJoinCall) {
+      const joining = options.services()?.joining;
+      if (joining === undefined) throw options.unavailableError();
+      return await serveAskToJoin(request, joining.addCaller);
+    }
     const handler = Object.hasOwn(callHandlers, name) ? callHandlers[name] : undefined;
     if (handler === undefined || services === undefined || purpose === "hello")
       throw new DepositoError("invalid-request", `the call "${name}" is not supported on this connection`);

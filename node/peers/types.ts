@@ -56,6 +56,11 @@ export const maxBlobsPerRead = 512;
 export interface PeerClient {
   hello(address: Address): Promise<Hello>;
   /**
+   * Asks the member at `address` to add this blank node, which listens at `peer`.
+   * @throws {DepositoError} `peer-refused` with the cluster's reason; `peer-unreachable`
+   */
+  askToJoin(address: Address, peer: Address): Promise<void>;
+  /**
    * Stores small blobs on the peer; concurrent calls share one request. An undefined result means that the blob arrived
    * damaged.
    */

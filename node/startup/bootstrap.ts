@@ -4,23 +4,30 @@
  */
 
 import { restoredCatalogWrites } from "../backup/restore-catalog.ts";
+import { formatAddress } from "../base/addresses.ts";
 import { invariant } from "../base/invariant.ts";
 import { foundingWrites } from "../catalog/apply/apply.ts";
 import type { MemberInfo } from "../catalog/model/types.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
-import { agreeOnFounding } from "../consensus/membership/founding.ts";
+import { agreeOnFounding, askUntilAdded, type FoundingOptions } from "../consensus/membership/founding.ts";
 import type { PeerClient } from "../peers/types.ts";
 import type { DataDirectory, NodeIdentity } from "../storage/types.ts";
 import type { NodeContext } from "./node-context.ts";
+import type { RememberedMembers } from "./remembered-members.ts";
 
 /** Waits until the node can found or join a cluster, and records that cluster in the data directory. */
-export async function bootstrap(context: NodeContext, directory: DataDirectory, peers: PeerClient): Promise<void> {
+export async function bootstrap(
+  context: NodeContext,
+  directory: DataDirectory,
+  peers: PeerClient,
+  remembered: RememberedMembers,
+): Promise<void> {
   const { config, logger, environment, late, stop } = context;
-  const outcome = await agreeOnFounding({
+  const self = describeSelf(context, directory);
+  const options: Omit<FoundingOptions, "seeds"> = {
     clusterName: config.cluster,
-    self: describeSelf(context, directory),
+    self,
     restored: directory.restored,
-    seeds: config.nodes,
     level: environment.level,
     hello: (address) => peers.hello(address),
     setHello: (hello) => {
@@ -32,10 +39,21 @@ export async function bootstrap(context: NodeContext, directory: DataDirectory, 
     clock: environment.clock,
     logger,
     signal: stop,
-  });
+  };
+  // A restored node must found its cluster: as a newcomer elsewhere, it would delete its blobs as orphans.
+  const outcome =
+    config.join === undefined || directory.restored !== undefined
+      ? await agreeOnFounding({ ...options, seeds: config.nodes })
+      : await askUntilAdded({
+          ...options,
+          contacts: config.join.filter((address) => formatAddress(address) !== formatAddress(self.peer)),
+          askToJoin: (address) => peers.askToJoin(address, self.peer),
+        });
   late.waitReason = undefined;
   if (outcome.type === "join") {
-    const { clusterId } = outcome.roster;
+    const { clusterId, members } = outcome.roster;
+    // Saved first: once the directory is bound to the cluster, the node looks for a catalog only at known members.
+    await remembered.save(members);
     await directory.join(clusterId);
     logger.info({ cluster: clusterId }, "joining the cluster");
     return;

@@ -137,6 +137,9 @@ export class InProcessPeers implements PeerClient {
   hello(address: Address): Promise<Hello> {
     return this.#network.hello(address);
   }
+  askToJoin(): Promise<void> {
+    throw new Error("not part of these tests");
+  }
   snapshotChunk(): Promise<SnapshotChunk> {
     throw new Error("not part of these tests");
   }

@@ -6,6 +6,7 @@
  *     claimed ──hellos from every seed──► the roster: all seeds with their incarnations
  *     claimed ──a cluster lists this incarnation──► unchanged since founding: use its first roster; otherwise join
  *     claimed ──a cluster does not list it──► wait until an operator adds this node
+ *     claimed ──configured with `join`──► ask a member to add it; such a node never founds a cluster
  *   roster  ──found──► every seed writes the same first catalog, at index 1 of term 1
  *   cluster ──join───► the directory is bound to the cluster; the catalog comes from a peer
  *   restored: like claimed, but every seed has the same backup, which becomes the first catalog; a backup never
@@ -18,7 +19,7 @@
 import { createHash } from "node:crypto";
 import { formatAddress } from "../../base/addresses.ts";
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import { type BackupId, type NodeId, parseClusterId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -48,12 +49,21 @@ export interface FoundingOptions {
   readonly signal: AbortSignal;
 }
 
+export interface JoiningOptions extends Omit<FoundingOptions, "seeds"> {
+  /** Peer addresses of members of the cluster. */
+  readonly contacts: readonly Address[];
+  /** Asks the member at `address` to add this node. */
+  readonly askToJoin: (address: Address) => Promise<void>;
+}
+
 /** How a node that has no cluster yet proceeds. */
 export type FoundOrJoin =
   | { readonly type: "found"; readonly founding: Founding }
   | { readonly type: "join"; readonly roster: Roster };
 
 const retryMs = 100;
+/** Each refused request to join is a log entry, so a node that keeps being refused asks less often. */
+const maxAskAgainMs = 2000;
 /** How often a waiting node logs the reason. */
 const logIntervalMs = 5000;
 
@@ -99,6 +109,49 @@ export async function agreeOnFounding(options: FoundingOptions): Promise<FoundOr
   }
 }
 
+/**
+ * Asks the members to add this node, until one of them lists it. Refusals are retried: most mean that another
+ * membership change is in progress, and the others end when an operator has removed their cause.
+ * @throws as `agreeOnFounding`
+ */
+export async function askUntilAdded(options: JoiningOptions): Promise<FoundOrJoin> {
+  const { clusterName, self, restored, contacts, clock, signal, level = currentLevel } = options;
+  options.setHello({ ...blankHello(self, restored, level), clusterName });
+  const waitLog = createWaitLogger(options);
+  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, maxAskAgainMs)) {
+    signal.throwIfAborted();
+    const responses = await unlessAborted(signal, Promise.all(contacts.map((peer) => sendHello(options, { peer }))));
+    const roster = newestRoster(responses.flatMap((response) => ("self" in response ? (response.roster ?? []) : [])));
+    const decision = roster && decideFoundOrJoin(roster, options);
+    if (decision !== undefined) return decision;
+    const members = contacts.filter((_, at) => isMemberHello(responses[at]));
+    const errors =
+      members.length > 0
+        ? await unlessAborted(signal, askMembers(options, members))
+        : responses.map((each) => ("self" in each ? `${each.self.id} has no cluster yet` : each.message));
+    if (errors.length > 0) waitLog.asking(errors);
+    await sleep(clock, errors.length > 0 ? pauseMs : retryMs, signal);
+  }
+}
+
+function isMemberHello(response: Hello | DepositoError | undefined): boolean {
+  return response !== undefined && "self" in response && response.roster !== undefined;
+}
+
+/** Asks one member after the other. Returns their refusals, or none if one of them has added this node. */
+async function askMembers({ askToJoin }: JoiningOptions, members: readonly Address[]): Promise<readonly string[]> {
+  const refusals: string[] = [];
+  for (const address of members) {
+    try {
+      await askToJoin(address);
+      return [];
+    } catch (error) {
+      refusals.push(asExpectedError(error).message);
+    }
+  }
+  return refusals;
+}
+
 /** The hello of a node that does not have a cluster's catalog yet. */
 export function blankHello(self: MemberInfo, restored?: BackupId, level = currentLevel): Hello {
   return { self, roster: undefined, restored, level };
@@ -107,7 +160,7 @@ export function blankHello(self: MemberInfo, restored?: BackupId, level = curren
 /**
  * Logs periodically why the node is waiting. A wait for an operator is logged at once, a wait for seeds after a delay.
  */
-function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: FoundingOptions) {
+function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Omit<FoundingOptions, "seeds">) {
   let dueMs = clock.monotonicMs() + logIntervalMs;
   let isJoining = false;
   const isDue = (): boolean => {
@@ -136,6 +189,11 @@ function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Found
       onWaiting(reason);
       if (isDue()) logger.warn({ peer: id }, reason);
     },
+    asking(errors: readonly string[]): void {
+      const reason = "not in the cluster yet: waiting for a member to add this node";
+      onWaiting(`${reason} (${errors.join("; ")})`);
+      if (isDue()) logger.warn({ errors }, reason);
+    },
     joining({ clusterName: cluster }: Roster): void {
       if (!isJoining) dueMs = Number.NEGATIVE_INFINITY;
       isJoining = true;
@@ -156,12 +214,12 @@ export function addNodeHint({ id, peer }: Pick<MemberInfo, "id" | "peer">): stri
  * @throws {DepositoError} `config-invalid` if the seed has a different secret or a different node id.
  */
 async function sendHello(
-  { hello }: FoundingOptions,
-  seed: { readonly id: NodeId; readonly peer: Address },
+  { hello }: Pick<FoundingOptions, "hello">,
+  seed: { readonly id?: NodeId; readonly peer: Address },
 ): Promise<Hello | DepositoError> {
   try {
     const response = await hello(seed.peer);
-    if (response.self.id === seed.id) return response;
+    if (seed.id === undefined || response.self.id === seed.id) return response;
     throw new DepositoError(
       "config-invalid",
       `${formatAddress(seed.peer)} is configured as ${seed.id}, but the node at that address is ${response.self.id}`,
@@ -182,7 +240,7 @@ function newestRoster(rosters: readonly Roster[]): Roster | undefined {
 }
 
 /** Decides how this node enters an existing cluster; undefined until an operator has added it. */
-function decideFoundOrJoin(roster: Roster, options: FoundingOptions): FoundOrJoin | undefined {
+function decideFoundOrJoin(roster: Roster, options: Omit<FoundingOptions, "seeds">): FoundOrJoin | undefined {
   const { self, clusterName, restored } = options;
   if (roster.clusterName !== clusterName)
     throw new DepositoError(
@@ -207,7 +265,10 @@ function decideFoundOrJoin(roster: Roster, options: FoundingOptions): FoundOrJoi
 }
 
 /** A running cluster has changes that a backup lacks, so a backup never replaces it. */
-function foreignDirectoryMessage({ clusterId, clusterName }: Roster, { self, restored }: FoundingOptions): string {
+function foreignDirectoryMessage(
+  { clusterId, clusterName }: Roster,
+  { self, restored }: Omit<FoundingOptions, "seeds">,
+): string {
   const reAddHint = `remove the node with DELETE /v1/cluster/nodes/${self.id}, start it, and add it again`;
   if (restored === undefined)
     return (

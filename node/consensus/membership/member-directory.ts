@@ -14,6 +14,8 @@ export interface MemberDirectoryOptions {
   readonly self: () => NodeIdentity;
   /** The addresses in this node's configuration file. They are tried before the roster's, so that nodes can move. */
   readonly configured: readonly { readonly id: NodeId; readonly peer: Address }[];
+  /** The other members as of an earlier catalog. They are used only while this node has no catalog. */
+  readonly remembered?: () => readonly { readonly id: NodeId; readonly peer: Address }[];
   /** The members according to the catalog; undefined while this node has no catalog. */
   readonly members: () => readonly MemberInfo[] | undefined;
 }
@@ -37,13 +39,13 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     const { configured, members } = this.#options;
     const addresses = new Map(configured.map(({ id, peer }) => [id, peer]));
     const known = members()?.map(({ id, peer }) => ({ id, address: this.#addressOf(id, addresses.get(id), peer) }));
-    const all = known ?? configured.map(({ id, peer }) => ({ id, address: peer }));
+    const all = known ?? this.#knownWithoutCatalog().map(({ id, peer }) => ({ id, address: peer }));
     return all.filter(({ id }) => id !== this.self.nodeId);
   }
 
-  /** Whether `node` is at its configured address, so that it can be reached without a catalog. */
+  /** Whether `node` is at its configured or remembered address, so that it can be reached without a catalog. */
   isAtConfiguredAddress(node: NodeId): boolean {
-    const configured = this.#options.configured.find(({ id }) => id === node);
+    const configured = this.#knownWithoutCatalog().find(({ id }) => id === node);
     const found = this.peers().find(({ id }) => id === node);
     return configured !== undefined && found !== undefined && isSameAddress(configured.peer, found.address);
   }
@@ -88,6 +90,12 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     }
   }
 
+  #knownWithoutCatalog(): MemberDirectoryOptions["configured"] {
+    const { configured, remembered } = this.#options;
+    const others = (remembered?.() ?? []).filter((member) => !configured.some(({ id }) => id === member.id));
+    return [...configured, ...others];
+  }
+
   #isKnown(node: NodeId): boolean {
     const { configured, members } = this.#options;
     return (members()?.some(({ id }) => id === node) ?? false) || configured.some(({ id }) => id === node);
@@ -119,13 +127,12 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   }
 
   /**
-   * Without a catalog, incarnations are unknown, so any configured node that proves the secret is admitted. This is
+   * Without a catalog, incarnations are unknown, so any known node that proves the secret is admitted. This is
    * safe because this node then only pulls a catalog, verifies its digest, and serves none itself.
    */
   isMember(nodeId: NodeId, incarnation: Incarnation): boolean {
-    const { configured, members } = this.#options;
-    const known = members();
-    if (known === undefined) return configured.some(({ id }) => id === nodeId);
+    const known = this.#options.members();
+    if (known === undefined) return this.#knownWithoutCatalog().some(({ id }) => id === nodeId);
     return known.some((member) => member.id === nodeId && member.incarnation === incarnation);
   }
 }

@@ -15,6 +15,8 @@
  *   ├── staged              an upper bound on the staging numbers issued so far    (blobs/staging-sequence.ts)
  *   ├── staged.new          temporary file for replacing `staged`; never read
  *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
+ *   ├── members             addresses of members that the configuration lacks      (member-addresses-file.ts)
+ *   ├── members.new         temporary file for replacing `members`; never read
  *   ├── scrub               the progress of the scrub                              (scrub-progress-file.ts)
  *   └── scrub.new           temporary file for replacing `scrub`; never read
  *
@@ -41,6 +43,8 @@ export function layoutOf(root: string) {
     staged: join(root, "staged"),
     newStaged: join(root, "staged.new"),
     uploads: join(root, "uploads"),
+    members: join(root, "members"),
+    newMembers: join(root, "members.new"),
     scrub: join(root, "scrub"),
     newScrub: join(root, "scrub.new"),
     log: (generation: number) => join(root, `log-${generation}`),
@@ -64,6 +68,8 @@ const knownNames: readonly string[] = [
   "staged",
   "staged.new",
   "uploads",
+  "members",
+  "members.new",
   "scrub",
   "scrub.new",
 ];

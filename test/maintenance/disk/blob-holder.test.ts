@@ -26,6 +26,7 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
   const refuse = () => Promise.reject(new DepositoError("peer-unreachable", "not in this test"));
   return {
     hello: refuse,
+    askToJoin: refuse,
     storeSmall: refuse,
     openSink: refuse,
     requestPull: refuse,

@@ -1,0 +1,56 @@
+/**
+ * Remembers, across restarts, the members that the configuration does not list. Such members joined after this node's
+ * configuration was written, or this node joined them.
+ */
+
+import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
+import { type MemberAddress, readMemberAddresses, writeMemberAddresses } from "../storage/member-addresses-file.ts";
+import type { NodeContext } from "./node-context.ts";
+
+export class RememberedMembers {
+  readonly #context: NodeContext;
+  #saved: readonly MemberAddress[];
+
+  private constructor(context: NodeContext, saved: readonly MemberAddress[]) {
+    this.#context = context;
+    this.#saved = saved;
+  }
+
+  static async open(context: NodeContext): Promise<RememberedMembers> {
+    return new RememberedMembers(context, await readMemberAddresses(fileOf(context)));
+  }
+
+  /** The addresses that are on disk. */
+  addresses(): readonly MemberAddress[] {
+    return this.#saved;
+  }
+
+  /** Saves the members' addresses if they have changed. Calls must not overlap. @throws the disk's error */
+  async save(members: readonly MemberAddress[]): Promise<void> {
+    const unlisted = members
+      .filter((member) => !this.#context.config.nodes.some(({ id }) => id === member.id))
+      .map(({ id, peer: { host, port } }) => ({ id, peer: { host, port } }));
+    if (JSON.stringify(unlisted) === JSON.stringify(this.#saved)) return;
+    await writeMemberAddresses(fileOf(this.#context), unlisted);
+    this.#saved = unlisted;
+  }
+
+  /** Saves the catalog's members now and after each change, until the node shuts down. */
+  follow(cluster: Pick<ReplicatedCatalog, "members" | "onClusterChange">): void {
+    const { logger, resources } = this.#context;
+    let saving = Promise.resolve();
+    const saveAgain = (): void => {
+      const members = cluster.members();
+      saving = saving
+        .then(() => this.save(members))
+        .catch((error: unknown) => logger.warn({ error: String(error) }, "could not save the members' addresses"));
+    };
+    resources.defer(() => saving);
+    resources.defer(cluster.onClusterChange(saveAgain));
+    saveAgain();
+  }
+}
+
+function fileOf({ nodeConfig, environment, logger }: NodeContext) {
+  return { dataDir: nodeConfig.dataDir, disk: environment.disk, logger };
+}
