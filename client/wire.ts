@@ -342,7 +342,7 @@ export const newKey = z.strictObject(keySettings).meta({ id: "NewKey" });
 export type NewKey = z.input<typeof newKey>;
 
 const keyId = z
-  .uuidv4()
+  .string()
   .meta({ description: "Used in place of the client id to authenticate, and as the S3 access key id" });
 
 /** An access key: credentials that a client has in addition to its own id and secret. */

@@ -6,6 +6,7 @@
 import { DepositoError } from "../base/errors.ts";
 import { TickLimiter } from "../base/flow/tick-limiter.ts";
 import type { FileName } from "../catalog/model/names.ts";
+import { readAccessKey } from "../catalog/tables/access-keys.ts";
 import { readFile, readFileByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
@@ -20,7 +21,9 @@ import {
   replaceSecret,
   unauthenticated,
 } from "./access/authentication.ts";
+import { ChosenSecrets } from "./access/chosen-secrets.ts";
 import { editClient, listClients } from "./access/client-admin.ts";
+import { GuessLimit } from "./access/guess-limit.ts";
 import { resealSecrets } from "./access/reseal-secrets.ts";
 import { Signers } from "./access/signers.ts";
 import { batchOperations } from "./batch/batch-operations.ts";
@@ -83,7 +86,9 @@ export function createService(node: ServiceOptions): RunningService {
   const coordinator = { ...options, ledger, blobCache, buffers: clients.buffers, reportLost: localReplicas.reportLost };
   const barrier = new SharedBarrier({ clock, barrier: () => replication.barrier() });
   const signers = new Signers({ ...options, barrier, sealedSecrets: options.sealedSecrets });
-  const authOptions = { replication, clock, barrier, signers };
+  const chosenSecrets = new ChosenSecrets(clock);
+  const guesses = new GuessLimit({ clock, keyExists: (id) => readAccessKey(replication.catalog, id) !== undefined });
+  const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses };
   const closing = new AbortController();
   let resealing = Promise.resolve();
   const events = new ClusterEvents({ ...options, status });
@@ -106,8 +111,9 @@ export function createService(node: ServiceOptions): RunningService {
     ...fileOperations,
     ...batchOperations({ replication, clock, ticks: new TickLimiter(options.clock, 1) }, fileOperations),
     registerClient: (label, context) => registerClient({ ...options, signers }, label, context),
-    authenticate: (credentials) => authenticate(authOptions, credentials),
-    authenticateOptimistically: (credentials) => authenticateOptimistically(authOptions, credentials),
+    authenticate: (credentials, sender) => authenticate(authOptions, credentials, sender),
+    authenticateOptimistically: (credentials, sender) => authenticateOptimistically(authOptions, credentials, sender),
+    guesses,
     isValid: (grant) => isValid(options, grant),
     signer: (accessKey) => signers.signer(accessKey),
     rotateSecret: async (grant, context) => {
@@ -115,7 +121,7 @@ export function createService(node: ServiceOptions): RunningService {
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
-    ...keyOperations({ ...options, signers, throttle: urgentThrottle, closing: closing.signal }),
+    ...keyOperations({ ...options, signers, chosenSecrets, throttle: urgentThrottle, closing: closing.signal }),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders),
     clients: (page) => listClients(options, page),

@@ -14,6 +14,7 @@ import type { UploadHolder } from "../storage/uploads/upload-holder.ts";
 import type { KeyOperations } from "./access/access-keys.ts";
 import type { RegisterClientContext } from "./access/authentication.ts";
 import type { ClientEdit, ClientPage, ClientPageRequest } from "./access/client-admin.ts";
+import type { GuessLimit, Sender } from "./access/guess-limit.ts";
 import type { BatchOperations } from "./batch/types.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
@@ -63,10 +64,12 @@ export interface Service extends KeyOperations, BatchOperations {
     label: string | undefined,
     context?: RegisterClientContext,
   ): Promise<{ readonly client: ClientRecord; readonly secret: string }>;
-  /** @throws `unauthenticated`, for an unknown client and a wrong secret alike. */
-  authenticate(credentials: Credentials): Promise<Grant>;
+  /** @throws `unauthenticated`, for an unknown client and a wrong secret alike; `too-many-requests`, see `guesses`. */
+  authenticate(credentials: Credentials, sender?: Sender): Promise<Grant>;
   /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
-  authenticateOptimistically(credentials: Credentials): Promise<OptimisticGrant>;
+  authenticateOptimistically(credentials: Credentials, sender?: Sender): Promise<OptimisticGrant>;
+  /** Limits the guesses at chosen secrets. The two methods above apply it; whoever uses `signer` must do so too. */
+  readonly guesses: Pick<GuessLimit, "gate">;
   /** Whether the secret behind the grant is still valid, according to this node's catalog. */
   isValid(grant: Grant): boolean;
   /**

@@ -40,7 +40,7 @@ export class ClientAccess {
     // Anonymous readers of a public folder do not use the slots of the client that owns it.
     const { anonymous, clientId } = grant;
     if (anonymous === undefined)
-      response.locals.requester = { client: clientId, ...(grant.key && { key: grant.keyId }) };
+      response.locals.requester = { client: clientId, ...(grant.key && { key: grant.publicId }) };
     if (response.destroyed) throw new DepositoError("upload-aborted", "the client disconnected before it was admitted");
     if (!acquireSlot(this.#options.admission.clients, anonymous ? `everyone ${anonymous.name}` : clientId, response))
       throw new DepositoError("too-many-requests", "this client has too many requests in flight on this node");

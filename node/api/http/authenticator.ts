@@ -8,11 +8,13 @@ import type { Request, Response } from "express";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { deriveRotatedCredentials } from "../../service/access/derived-credentials.ts";
+import type { Sender } from "../../service/access/guess-limit.ts";
 import type { Credentials, Grant } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
 import { hasDuplicateHeader } from "../admission/request-pipeline.ts";
+import { senderOf } from "../admission/sender.ts";
 import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
 import type { ApiOptions } from "../options.ts";
 import type { AuthRule } from "./route.ts";
@@ -39,7 +41,10 @@ const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
   either: [basicChallenge, bearerChallenge],
 };
 
-/** Only failed attempts count towards an address's rate limit. Valid credentials are always accepted. */
+/**
+ * Only failed attempts count towards an address's rate limit, which never refuses valid credentials. Chosen secrets have
+ * a stricter limit in the service (`guess-limit.ts`).
+ */
 export class Authenticator {
   readonly #service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
@@ -78,6 +83,7 @@ export class Authenticator {
             type: "client",
             grant: await this.#authenticateClient(
               authorization,
+              senderOf(request),
               replacesSecret ? idempotencyKeyOf(request) : undefined,
             ),
           };
@@ -99,7 +105,7 @@ export class Authenticator {
         this.#verifyOperator(authorization.token);
         throw wrongCallerType("client", { type: "operator" });
       }
-      const { grant, confirm } = await this.#service.authenticateOptimistically(authorization);
+      const { grant, confirm } = await this.#service.authenticateOptimistically(authorization, senderOf(request));
       const handleFailure = async (error: unknown) => {
         throw await this.#handleFailure(error, request, response, "client");
       };
@@ -110,13 +116,13 @@ export class Authenticator {
   }
 
   /** `key` is the idempotency key of a request whose earlier attempt may already have replaced the secret. */
-  async #authenticateClient(credentials: Credentials, key: string | undefined): Promise<Grant> {
+  async #authenticateClient(credentials: Credentials, sender: Sender, key: string | undefined): Promise<Grant> {
     try {
-      return await this.#service.authenticate(credentials);
+      return await this.#service.authenticate(credentials, sender);
     } catch (error) {
       const next = hasCode(error, "unauthenticated") ? deriveRotatedCredentials(key, credentials) : undefined;
       if (next === undefined) throw error;
-      return await this.#service.authenticate(next);
+      return await this.#service.authenticate(next, sender);
     }
   }
 

@@ -20,6 +20,7 @@ import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
+import { verifySigner } from "./auth/verify-signer.ts";
 import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
@@ -58,8 +59,8 @@ class S3Protocol implements Protocol {
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
   /**
-   * Rate-limits wrong signatures per address. A correctly signed request is accepted even from an address over the
-   * limit.
+   * Rate-limits wrong signatures per address. This limit never refuses a correctly signed request; the one for
+   * chosen secrets (`verifySigner`) does.
    */
   readonly #authFailures: AttemptLimit;
 
@@ -163,7 +164,7 @@ class S3Protocol implements Protocol {
 
   #admit(grant: Grant, response: ApiResponse): void {
     this.#access.admit(grant, response, async () => {
-      const current = await this.#options.service.signer(grant.keyId);
+      const current = await this.#options.service.signer(grant.publicId);
       if (current?.grant.provenBy !== grant.provenBy)
         throw new DepositoError("unauthenticated", "the secret was replaced during the request");
     });
@@ -173,20 +174,19 @@ class S3Protocol implements Protocol {
    * Verifies the signature. Looking up the signer passes the read barrier, so the request sees all earlier acknowledged
    * writes, and a replaced secret is rejected.
    */
-  async #authenticate(signed: SignedRequest): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
+  async #authenticate(
+    signed: SignedRequest & Pick<Exchange, "request">,
+  ): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
     const nowMs = this.#options.clock.wallMs();
     const v2 = parseSignatureV2(signed, nowMs);
     const parsed = v2 ?? parseSignatureV4(signed, nowMs);
     if (parsed === undefined) throw new S3Error("AccessDenied", "Access Denied: the request is not signed");
     const { accessKey, payload } = parsed;
-    const signer = await this.#options.service.signer(accessKey);
-    if (signer === undefined)
-      throw new S3Error("InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.", {
-        AWSAccessKeyId: accessKey,
-      });
-    const { grant, secret } = signer;
-    if ("scope" in parsed) return { grant, signing: verifySignatureV4(parsed, signed, secret), payload };
-    verifySignatureV2(parsed, signed, secret);
-    return { grant, signing: undefined, payload };
+    const { grant, result } = await verifySigner(this.#options.service, signed.request, accessKey, (secret) => {
+      if ("scope" in parsed) return verifySignatureV4(parsed, signed, secret);
+      verifySignatureV2(parsed, signed, secret);
+      return undefined;
+    });
+    return { grant, signing: result, payload };
   }
 }

@@ -4,10 +4,11 @@
  */
 
 import type { Command } from "../commands/command-types.ts";
+import type { KeyName } from "../model/key-names.ts";
 import { refuse } from "../model/preconditions.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
 import type { Actor, CatalogView, Outcome } from "../model/types.ts";
-import { isFullAccess, readAccessKey, readKeyBySecret } from "../tables/access-keys.ts";
+import { isFullAccess, readAccessKey, readKeyByName, readKeyBySecret } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
@@ -29,8 +30,15 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
     readKeyBySecret(draft, clientId, fingerprint) !== undefined ||
     (client !== undefined && secretFingerprint(client.secretHash) === fingerprint);
   if (isTaken) return refuse("unauthenticated", "this key's id is taken: request another key");
-  draft.putAccessKey({ keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret });
+  const { name, isSecretChosen, otherFolders } = command;
+  if (name !== undefined && readKeyByName(draft, name) !== undefined) return refuseTakenName(name);
+  const key = { keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret };
+  draft.putAccessKey({ ...key, name, isSecretChosen, otherFolders });
   return { type: "done" };
+}
+
+export function refuseTakenName(name: KeyName): Outcome {
+  return refuse("precondition-failed", `another key has the id ${name}: remove that key, or choose another id`);
 }
 
 /** Removes an access key. Succeeds if the key does not exist. */
@@ -38,7 +46,10 @@ export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: 
   const refusal = refuseByClient(readClient(draft, command.clientId), command);
   if (refusal !== undefined) return refusal;
   const existing = readAccessKey(draft, command.keyId);
-  if (existing?.clientId === command.clientId) draft.removeAccessKey(existing);
+  if (existing?.clientId !== command.clientId) return { type: "done" };
+  if (existing.isRoot)
+    return refuse("forbidden", "the root key cannot be removed: start the server with another root user or password");
+  draft.removeAccessKey(existing);
   return { type: "done" };
 }
 

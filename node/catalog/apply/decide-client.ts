@@ -8,7 +8,7 @@ import type { Command } from "../commands/command-types.ts";
 import { refuse } from "../model/preconditions.ts";
 import { type SecretFingerprint, secretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, ClientRecord, Outcome } from "../model/types.ts";
-import { readAccessKey } from "../tables/access-keys.ts";
+import { readAccessKey, readRootKey } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { clientTombstoneKey } from "../tables/keys.ts";
 import { readClient } from "../tables/read-rows.ts";
@@ -49,6 +49,8 @@ export function decideSealSecret(
 export function decideEditClient(draft: Draft, edit: Extract<Command, { type: "edit-client" }>): Outcome {
   const client = readClient(draft, edit.clientId);
   if (client === undefined) return refuseUnknownClient();
+  const refusal = edit.isDisabled === true ? refuseRootClient(draft, edit.clientId) : undefined;
+  if (refusal !== undefined) return refusal;
   const { label = client.label, quotaBytes = client.quotaBytes, isDisabled = client.isDisabled } = edit;
   draft.putClient({
     ...client,
@@ -69,6 +71,8 @@ export function decideRemoveClient(
 ): Outcome {
   const client = readClient(draft, clientId);
   if (client === undefined) return { type: "done" };
+  const refusal = refuseRootClient(draft, clientId);
+  if (refusal !== undefined) return refusal;
   const { files, noncurrent } = addToClient(client, draft.totalsDelta.clients.get(clientId) ?? noClientTotals, 1);
   const totalFiles = files + (noncurrent?.files ?? 0);
   if (totalFiles > 0) return refuse("precondition-failed", `the client has ${totalFiles} files: remove them first`);
@@ -98,6 +102,16 @@ export function refuseByClient(
   if (provenBy === undefined) return undefined;
   const isProven = secretFingerprint(client.secretHash) === provenBy && client.isDisabled !== true;
   return isProven ? undefined : refuseUnknownClient();
+}
+
+/** Refuses to disable or remove the client that has the root key, which the next start of a server relies on. */
+export function refuseRootClient(
+  view: CatalogView,
+  clientId: ClientId,
+): Extract<Outcome, { type: "refused" }> | undefined {
+  if (readRootKey(view)?.clientId !== clientId) return undefined;
+  const detail = "this client has the root key, so it cannot be disabled or removed: delete its files instead";
+  return { type: "refused", code: "forbidden", detail };
 }
 
 function refuseUnknownClient(): Outcome {

@@ -38,6 +38,7 @@ import {
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
+import { decideSetRootKey } from "./decide-root-key.ts";
 import { decideLegacy } from "./legacy/decide-legacy.ts";
 import { decideFinishMigration, decideMigrate } from "./migrate.ts";
 
@@ -67,6 +68,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideAddKey(draft, command);
     case "remove-key":
       return decideRemoveKey(draft, command);
+    case "set-root-key":
+      return decideSetRootKey(draft, index, command);
     case "remove-client":
       return decideRemoveClient(draft, command);
     case "note-uses":

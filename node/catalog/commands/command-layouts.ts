@@ -48,13 +48,14 @@ import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } 
 import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
 import type { FileAttributes } from "../model/types.ts";
-import { rights } from "../tables/access-keys.ts";
+import { chosenKeyFields, rights } from "../tables/access-keys.ts";
 import { memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
 import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
+import { setRootKeyLayout } from "./key-commands.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
@@ -285,7 +286,11 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       endsAt: optional(integer),
       at,
     },
-    extras: { sealedSecret: { number: 1, level: 3, ...sealedSecret }, provenBy: { number: 2, ...provenByField } },
+    extras: {
+      sealedSecret: { number: 1, level: 3, ...sealedSecret },
+      provenBy: { number: 2, ...provenByField },
+      ...chosenKeyFields,
+    },
   },
   "remove-key": {
     level: 3,
@@ -362,6 +367,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     fields: { clientId, buckets: repeated(text(maxNameBytes)), versions: repeated(rowOf({ name, isNewest: bool })) },
   },
   "finish-migration": { level: 4, fields: {} },
+  "set-root-key": setRootKeyLayout,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -21,6 +21,7 @@ import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
+import type { SetRootKeyCommand } from "./key-commands.ts";
 
 /** A copy of a blob that a node has made durable. */
 export interface Copy {
@@ -109,8 +110,9 @@ export type Command =
   /** Adds an access key to the client (`access-keys.ts`). */
   | ({ readonly type: "add-key"; readonly at: WallMs; readonly provenBy?: SecretFingerprint | undefined } & Omit<
       AccessKey,
-      "createdAt" | "usedAt"
+      "createdAt" | "usedAt" | "isRoot"
     >)
+  | SetRootKeyCommand
   | {
       readonly type: "remove-key";
       readonly clientId: ClientId;

@@ -1,21 +1,26 @@
 /**
  * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. An
- * access key can be created and removed, but its permissions never change. Each has a row in two tables
+ * access key can be created and removed, but its permissions never change. Each has rows in these tables
  * (`key-space.ts`):
  *
  *   table   looked up by                      value
+ *   21      nothing                           keyId, for the root key
  *   22      keyId                             the access key
+ *   23      chosen id                         keyId, for a key that has one
  *   24      clientId, secret's fingerprint    keyId, to list a client's access keys or find one by its secret
  */
-import type { ClientId, Sha256 } from "../../base/ids.ts";
+import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import {
   choiceOf,
   decodeFields,
   encodeFields,
   fieldsOf,
+  flagOf,
   idOf,
   integerOf,
+  listOf,
+  malformed,
   optionalOf,
   sha256Field,
   sha256Of,
@@ -23,11 +28,12 @@ import {
   uuidField,
 } from "../codec/fields.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
+import { type KeyName, parseKeyName } from "../model/key-names.ts";
 import { maxLabelLength } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, WallMs } from "../model/types.ts";
-import { accessKeyKey, keyBySecretKey } from "./keys.ts";
+import { accessKeyKey, keyByNameKey, keyBySecretKey, rootKeyKey } from "./keys.ts";
 import { sealedSecretOf } from "./row-codec.ts";
 
 /** What a key may do with files. Each right includes those before it. `add` allows writes to new names only. */
@@ -40,11 +46,19 @@ export type KeyId = ClientId;
 export interface AccessKey {
   readonly keyId: KeyId;
   readonly clientId: ClientId;
+  /** The SHA-256 of a generated secret, or the salted scrypt hash of a chosen one. */
   readonly secretHash: Sha256;
+  readonly isSecretChosen?: true | undefined;
+  /** The id that the user chose. The key signs in with it, and not with `keyId`. */
+  readonly name?: KeyName | undefined;
+  /** Set for the one key that also signs in as operator. */
+  readonly isRoot?: true | undefined;
   readonly label: string | undefined;
   readonly can: Right;
   /** The prefix of the names that the key can access, ending in `/`; empty for all names. */
   readonly folder: string;
+  /** Further prefixes. With `folder` they are in UTF-8 order, and none contains another. Read them with `foldersOf`. */
+  readonly otherFolders?: readonly string[] | undefined;
   /** When the key expires. Each coordinator compares this with its own clock. */
   readonly endsAt: WallMs | undefined;
   readonly createdAt: WallMs;
@@ -59,8 +73,37 @@ export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "f
   return can === "write" && folder === "" && endsAt === undefined;
 }
 
-const extras = new OptionalFields<Pick<AccessKey, "usedAt">>({
+/** The prefixes of the names that the key can access; `[""]` for all names. */
+export function foldersOf({
+  folder,
+  otherFolders = [],
+}: Pick<AccessKey, "folder" | "otherFolders">): readonly string[] {
+  return [folder, ...otherFolders];
+}
+
+/** The id that users know the key by. */
+export function publicIdOf({ keyId, name }: Pick<AccessKey, "keyId" | "name">): string {
+  return name ?? keyId;
+}
+
+const flag = { level: 4, write: (value: true) => value, read: flagOf } as const;
+
+/** The optional fields that a key's row shares with the commands that create it. */
+export const chosenKeyFields = {
+  name: { number: 3, level: 4, write: (name: KeyName) => name, read: keyNameOf },
+  isSecretChosen: { number: 4, ...flag },
+  otherFolders: {
+    number: 5,
+    level: 4,
+    write: (folders: readonly string[]) => folders,
+    read: (value: unknown): readonly string[] => listOf(value).map((folder) => textOf(folder, maxNameBytes)),
+  },
+} as const;
+
+const extras = new OptionalFields<Pick<AccessKey, "usedAt" | "isRoot" | keyof typeof chosenKeyFields>>({
   usedAt: { number: 1, level: 3, write: (value) => value, read: integerOf },
+  isRoot: { number: 2, ...flag },
+  ...chosenKeyFields,
 });
 const decodeCache = new DecodeCache<AccessKey>();
 
@@ -75,8 +118,34 @@ export function readKeyBySecret(
   clientId: ClientId,
   fingerprint: SecretFingerprint,
 ): AccessKey | undefined {
-  const value = view.get(keyBySecretKey(clientId, fingerprint));
+  return readIndexedKey(view, keyBySecretKey(clientId, fingerprint));
+}
+
+export function readKeyByName(view: CatalogView, name: KeyName): AccessKey | undefined {
+  return readIndexedKey(view, keyByNameKey(name));
+}
+
+export function readRootKey(view: CatalogView): AccessKey | undefined {
+  return readIndexedKey(view, rootKeyKey);
+}
+
+/** Looks up a key by the id that users know it by. */
+export function readKeyByPublicId(view: CatalogView, text: string): AccessKey | undefined {
+  const keyId = parseClientId(text);
+  const name = keyId === undefined ? parseKeyName(text) : undefined;
+  const key = name === undefined ? keyId && readAccessKey(view, keyId) : readKeyByName(view, name);
+  return key?.name === name ? key : undefined;
+}
+
+function readIndexedKey(view: CatalogView, indexKey: Uint8Array): AccessKey | undefined {
+  const value = view.get(indexKey);
   return value === undefined ? undefined : readAccessKey(view, decodeKeyId(value));
+}
+
+function keyNameOf(value: unknown): KeyName {
+  const name = typeof value === "string" ? parseKeyName(value) : undefined;
+  if (name === undefined) throw malformed("a key's chosen id", value);
+  return name;
 }
 
 export function encodeAccessKey(key: AccessKey): Uint8Array {

@@ -29,12 +29,14 @@ import {
   clientKey,
   clientTombstoneKey,
   fileKey,
+  keyByNameKey,
   keyBySecretKey,
   lastReportKey,
   levelKey,
   membersKey,
   publicationsKey,
   publicNameKey,
+  rootKeyKey,
   rulesKey,
   taskKey,
 } from "./keys.ts";
@@ -107,13 +109,19 @@ export class Draft extends Overlay {
 
   putAccessKey(key: AccessKey): void {
     this.write(accessKeyKey(key.keyId), encodeAccessKey(key));
-    this.write(keyBySecretKey(key.clientId, secretFingerprint(key.secretHash)), encodeKeyId(key.keyId));
+    this.#indexAccessKey(key, encodeKeyId(key.keyId));
   }
 
-  removeAccessKey({ keyId, clientId, secretHash, createdAt }: AccessKey): void {
-    this.write(accessKeyKey(keyId), undefined);
-    this.write(keyBySecretKey(clientId, secretFingerprint(secretHash)), undefined);
-    this.write(clientTombstoneKey(keyId), encodeClientTombstone(createdAt));
+  removeAccessKey(key: AccessKey): void {
+    this.write(accessKeyKey(key.keyId), undefined);
+    this.#indexAccessKey(key, undefined);
+    this.write(clientTombstoneKey(key.keyId), encodeClientTombstone(key.createdAt));
+  }
+
+  #indexAccessKey({ clientId, secretHash, name, isRoot }: AccessKey, value: Uint8Array | undefined): void {
+    this.write(keyBySecretKey(clientId, secretFingerprint(secretHash)), value);
+    if (name !== undefined) this.write(keyByNameKey(name), value);
+    if (isRoot) this.write(rootKeyKey, value);
   }
 
   /** Replaces the rules of all of the client's folders. */

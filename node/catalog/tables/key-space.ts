@@ -8,7 +8,9 @@
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
  *   20 clientId:16                      secret hash, label, counters   a client
+ *   21                                  keyId                          the root key
  *   22 keyId:16                         client, secret hash, rights    an additional access key of a client
+ *   23 chosen id:ASCII                  keyId                          an access key with a chosen id
  *   24 clientId:16 fingerprint:8        keyId                          an access key, by its secret's fingerprint
  *   26 clientId:16                      time                           a removed client or key; its id is never reused
  *   28 clientId:16                      folders and their rules        a client with folder rules, up to level 3
@@ -47,7 +49,9 @@ export const table = {
   migration: 0x16,
   lastReport: 0x18,
   client: 0x20,
+  rootKey: 0x21,
   accessKey: 0x22,
+  keyByName: 0x23,
   keyBySecret: 0x24,
   clientTombstone: 0x26,
   rules: 0x28,

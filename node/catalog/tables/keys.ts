@@ -5,6 +5,7 @@
 import { isUtf8 } from "node:buffer";
 import { type BlobId, type ClientId, type CommandId, type LogIndex, type NodeId, parseNodeId } from "../../base/ids.ts";
 import { isUuidV4, uuidSizeBytes, uuidText, writeUuid } from "../codec/uuid-bytes.ts";
+import type { KeyName } from "../model/key-names.ts";
 import { commandWindowEntries } from "../model/limits.ts";
 import { type FileName, hiddenPrefix, type PublicName, parseStoredName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
@@ -25,6 +26,7 @@ export const commandRows = 8192;
 export const membersKey: Uint8Array = Buffer.of(table.members);
 export const levelKey: Uint8Array = Buffer.of(table.level);
 export const migrationKey: Uint8Array = Buffer.of(table.migration);
+export const rootKeyKey: Uint8Array = Buffer.of(table.rootKey);
 export const metaKey: Uint8Array = Buffer.of(table.meta);
 
 export function lastReportKey(node: NodeId): Uint8Array {
@@ -45,6 +47,10 @@ export function clientKey(clientId: ClientId): Uint8Array {
 
 export function accessKeyKey(keyId: ClientId): Uint8Array {
   return uuidKey(table.accessKey, keyId);
+}
+
+export function keyByNameKey(name: KeyName): Uint8Array {
+  return Buffer.from(`${String.fromCharCode(table.keyByName)}${name}`, "latin1");
 }
 
 export function keyBySecretKey(clientId: ClientId, fingerprint: SecretFingerprint): Uint8Array {

@@ -3,17 +3,18 @@
  * permission or a lifetime. Lists, creates and removes keys, and reports the account as a key sees it.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
-import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
+import { newClientId, parseClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
-import { type AccessKey, decodeKeyId, type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
+import { type AccessKey, decodeKeyId, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import { usage } from "../read/usage.ts";
-import { type Credentials, type Grant, hashSecret } from "../request/grant.ts";
+import type { Credentials, Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
@@ -21,13 +22,14 @@ import type { RequestContext } from "../types.ts";
 import { newSecret } from "./authentication.ts";
 import { type ClientOperations, clientOperations } from "./client-operations.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
-import type { Signers } from "./signers.ts";
+import { type ChosenCredentials, checkChosen, type KeySecretOptions, secretFields } from "./new-key.ts";
+import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 const maxKeys = 1000;
 
-const keyFields = ["label", "can", "folder", "endsAt"] as const;
-export type NewKey = Pick<AccessKey, (typeof keyFields)[number]>;
+const keyFields = ["label", "can", "folder", "endsAt", "name"] as const;
+export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "endsAt"> & ChosenCredentials;
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
 export interface KeyOperations extends ClientOperations {
@@ -36,7 +38,7 @@ export interface KeyOperations extends ClientOperations {
   /**
    * Creates a key. Its secret is returned only to the caller. Pass `credentials` derived from the request to make
    * retries create the same key.
-   * @throws {DepositoError} `forbidden`, `invalid-header`
+   * @throws {DepositoError} `forbidden`, `invalid-header`, `invalid-body`, `name-taken`
    */
   addKey(
     grant: Grant,
@@ -44,7 +46,9 @@ export interface KeyOperations extends ClientOperations {
     context?: Partial<Pick<RequestContext, "isAborted">> & { readonly credentials?: Credentials | undefined },
   ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
   /** Removes a key and aborts its in-flight requests. @throws {DepositoError} `forbidden`, `key-not-found` */
-  removeKey(grant: Grant, keyId: KeyId, context?: SettingContext): Promise<void>;
+  removeKey(grant: Grant, keyId: string, context?: SettingContext): Promise<void>;
+  /** See `ensureRootKey` in `root-key.ts`. */
+  ensureRootKey(wanted: RootCredentials | undefined): Promise<RootKey>;
   /** Records that a request was admitted, to update `usedAt`. */
   recordUse(grant: Grant): void;
   /**
@@ -54,11 +58,11 @@ export interface KeyOperations extends ClientOperations {
   account(grant: Grant, context?: Partial<Pick<RequestContext, "isAborted">>): Promise<ClientRecord>;
 }
 
-type Options = ServiceOptions & {
-  readonly signers: Signers;
-  readonly throttle: Throttle;
-  readonly closing: AbortSignal;
-};
+type Options = ServiceOptions &
+  KeySecretOptions & {
+    readonly throttle: Throttle;
+    readonly closing: AbortSignal;
+  };
 
 export function keyOperations(options: Options): KeyOperations {
   const uses = new KeyUseRecorder(options);
@@ -68,6 +72,7 @@ export function keyOperations(options: Options): KeyOperations {
     recordUse: (grant) => uses.add(grant),
     addKey: (grant, key, context) => addKey(options, grant, key, context),
     removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
+    ensureRootKey: (wanted) => ensureRootKey(options, wanted),
     account: (grant, context) => account(options, grant, context),
   };
 }
@@ -80,18 +85,21 @@ async function listKeys(catalog: CatalogReader, grant: Grant): Promise<readonly 
 }
 
 async function addKey(
-  { replication, clock, random, signers }: Options,
+  options: Options,
   grant: Grant,
-  key: NewKey,
+  { id, secret: chosenSecret, ...settings }: NewKey,
   { credentials, isAborted }: Parameters<KeyOperations["addKey"]>[2] = {},
 ): ReturnType<KeyOperations["addKey"]> {
   requireFullAccess(grant, "manage keys");
+  const { replication, clock, random } = options;
+  const key = { ...settings, name: checkChosen({ id, secret: chosenSecret }) };
   if ((await listKeys(replication.catalog, grant)).length >= maxKeys)
     throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const { clientId } = grant;
-  const secret = credentials?.secret ?? newSecret(random);
-  const fields = { ...key, keyId, clientId, secretHash: hashSecret(secret), ...(await signers.seal(keyId, secret)) };
+  const secret = chosenSecret ?? credentials?.secret ?? newSecret(random);
+  const stored = await secretFields(options, { keyId, clientId }, { secret, isChosen: chosenSecret !== undefined });
+  const fields = { ...key, keyId, clientId, ...stored };
   const outcome = await proposeAs(grant, replication, {
     type: "add-key",
     ...fields,
@@ -99,6 +107,8 @@ async function addKey(
     requester: { isAborted },
   });
   if (outcome.type === "refused") {
+    if (outcome.code === "precondition-failed") throw new DepositoError("name-taken", outcome.detail);
+    if (readAccessKey(replication.catalog, keyId) !== undefined) throw usedForAnotherKey();
     if (credentials === undefined || !isClientIdTaken(replication.catalog, keyId)) throw refusalError(outcome);
     throw new DepositoError(
       "invalid-header",
@@ -106,8 +116,12 @@ async function addKey(
     );
   }
   const created = readAccessKey(replication.catalog, keyId) ?? { ...fields, createdAt: clock.wallMs() };
-  if (keyFields.every((name) => created[name] === key[name])) return { key: created, secret };
-  throw new DepositoError(
+  if (keyFields.every((name) => isDeepStrictEqual(created[name], key[name]))) return { key: created, secret };
+  throw usedForAnotherKey();
+}
+
+function usedForAnotherKey(): DepositoError {
+  return new DepositoError(
     "invalid-header",
     "Idempotency-Key: this value was already used to create a different access key; send a new value",
   );
@@ -116,14 +130,19 @@ async function addKey(
 async function removeKey(
   { replication }: Options,
   grant: Grant,
-  keyId: KeyId,
+  id: string,
   context: SettingContext = {},
 ): Promise<void> {
   requireFullAccess(grant, "manage keys");
   const { clientId } = grant;
   const { catalog } = replication;
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
-  if (readAccessKey(catalog, keyId)?.clientId !== clientId) throw keyNotFound(keyId);
+  const key = readKeyByPublicId(catalog, id);
+  if (key?.clientId !== clientId) throw new DepositoError("key-not-found", `the client has no key ${id}`);
+  const { keyId } = key;
+  // The command carries only the generated id, which the audit log's other lines do not show for a key with a chosen id.
+  const { onChange } = grant;
+  grant.onChange = onChange && ((change, isCertain) => onChange({ ...change, keyId: id }, isCertain));
   const outcome = await proposeOnce(replication, { type: "remove-key", clientId, keyId }, context, grant);
   if (outcome.type === "refused") throw refusalError(outcome);
 }
@@ -145,8 +164,4 @@ async function account(
   };
   const { files, bytes, replicaBytes } = await usage(options, request, Number.POSITIVE_INFINITY);
   return { ...client, files, bytes, replicaBytes, quotaBytes: undefined };
-}
-
-export function keyNotFound(keyId: ClientId | string): DepositoError {
-  return new DepositoError("key-not-found", `the client has no key ${keyId}`);
 }

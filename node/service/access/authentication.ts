@@ -14,9 +14,11 @@ import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { type Credentials, Grant, hashSecret } from "../request/grant.ts";
+import { type Credentials, Grant, hashSecret, readSecretRow, type SecretRow } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import type { OptimisticGrant, RequestContext, SetSecretOptions } from "../types.ts";
+import type { ChosenSecrets } from "./chosen-secrets.ts";
+import type { GuessLimit, Sender } from "./guess-limit.ts";
 import type { Signers } from "./signers.ts";
 
 export interface RegisterClientContext extends Pick<RequestContext, "isAborted"> {
@@ -26,6 +28,8 @@ export interface RegisterClientContext extends Pick<RequestContext, "isAborted">
 type AuthOptions = Pick<ServiceOptions, "replication" | "clock"> & {
   readonly barrier: SharedBarrier;
   readonly signers: Signers;
+  readonly chosenSecrets: ChosenSecrets;
+  readonly guesses: GuessLimit;
 };
 
 /** A random 256-bit secret cannot be guessed, so a fast hash is enough to store it. */
@@ -70,30 +74,65 @@ export async function registerClient(
 
 /**
  * Authenticates a request against the latest committed secret. This passes the read barrier for the whole request, so
- * every node rejects a replaced secret immediately.
- * @throws {DepositoError} `unauthenticated`, with the same message for an unknown client and a wrong secret
+ * every node rejects a replaced secret immediately. Guesses are limited only if `sender` is given.
+ * @throws {DepositoError} `unauthenticated`, with the same message for an unknown client and a wrong secret;
+ * `too-many-requests`
  */
-export async function authenticate(options: AuthOptions, credentials: Credentials): Promise<Grant> {
+export async function authenticate(options: AuthOptions, credentials: Credentials, sender?: Sender): Promise<Grant> {
   await options.barrier.pass();
-  const grant = Grant.of(options.replication.catalog, credentials, options.clock.wallMs());
+  const grant = await verify(options, readRow(options, credentials), credentials, sender);
   if (grant === undefined) throw unauthenticated();
-  options.signers.sealIfMissing(grant, credentials.secret);
   return grant;
 }
 
 /**
  * Authenticates against the local catalog, for requests that can start before the read barrier or need none. The
- * returned `confirm` runs the full check.
+ * returned `confirm` passes the barrier and checks that the secret is still valid.
  */
 export async function authenticateOptimistically(
   options: AuthOptions,
   credentials: Credentials,
+  sender?: Sender,
 ): Promise<OptimisticGrant> {
-  const grant = Grant.of(options.replication.catalog, credentials, options.clock.wallMs());
-  // A client that just registered through another node may not be in the local catalog yet.
-  if (grant === undefined) return { grant: await authenticate(options, credentials), confirm: async () => undefined };
-  options.signers.sealIfMissing(grant, credentials.secret);
-  return { grant, confirm: async () => void (await authenticate(options, credentials)) };
+  const { replication, barrier, clock } = options;
+  const row = readRow(options, credentials);
+  const grant = row && (await verify(options, row, credentials, sender));
+  if (grant !== undefined) {
+    const confirm = async () => {
+      await barrier.pass();
+      if (!grant.isValid(replication.catalog, clock.wallMs())) throw unauthenticated();
+    };
+    return { grant, confirm };
+  }
+  // A client or secret that was just set through another node may not be in the local catalog yet.
+  await barrier.pass();
+  const latest = readRow(options, credentials);
+  const wasChecked = row !== undefined && row.secretHash === latest?.secretHash;
+  const confirmed = wasChecked ? undefined : await verify(options, latest, credentials, sender);
+  if (confirmed === undefined) throw unauthenticated();
+  return { grant: confirmed, confirm: async () => undefined };
+}
+
+function readRow({ replication, clock }: AuthOptions, { clientId }: Credentials): SecretRow | undefined {
+  return readSecretRow(replication.catalog, clientId, clock.wallMs());
+}
+
+/** Checks credentials against the row of their id. Undefined if they are invalid. */
+async function verify(
+  { chosenSecrets, guesses, signers }: AuthOptions,
+  row: SecretRow | undefined,
+  credentials: Credentials,
+  sender: Sender | undefined,
+): Promise<Grant | undefined> {
+  const gate = sender && guesses.gate(credentials.clientId, row?.key, sender);
+  let grant: Grant | undefined;
+  if (row?.key?.isSecretChosen)
+    grant = (await chosenSecrets.matches(row.key, credentials.secret, gate)) ? Grant.ofVerified(row) : undefined;
+  // What is left for a gate is a chosen id that no key has.
+  else if (gate === undefined) grant = Grant.of(row, credentials);
+  else gate.evaluate(() => false);
+  if (grant !== undefined) signers.sealIfMissing(grant, credentials.secret);
+  return grant;
 }
 
 /** Whether the secret behind the grant is still valid according to the local catalog. */

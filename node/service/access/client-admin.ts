@@ -2,7 +2,9 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
+import { refuseRootClient } from "../../catalog/apply/decide-client.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { clientRange, parseClientKey } from "../../catalog/tables/keys.ts";
@@ -34,7 +36,7 @@ export async function listClients({ replication }: Options, { after, limit }: Cl
   return { clients, next: rows.length > limit ? ids.at(-1) : undefined };
 }
 
-/** Changes a client's label, quota or whether it is disabled. @throws {DepositoError} `client-not-found` */
+/** Changes a client's label, quota or whether it is disabled. @throws {DepositoError} `client-not-found`, `forbidden` */
 export async function editClient(
   { replication }: Options,
   clientId: ClientId,
@@ -47,6 +49,9 @@ export async function editClient(
   if (!isDone) await replication.propose({ type: "edit-client", clientId, ...edit, requester });
   const client = readClient(replication.catalog, clientId);
   if (client === undefined) throw clientNotFound(clientId);
+  // Read from the catalog, because a retry gets no outcome.
+  const refusal = edit.isDisabled === true ? refuseRootClient(replication.catalog, clientId) : undefined;
+  if (refusal !== undefined) throw refusalError(refusal);
   return client;
 }
 

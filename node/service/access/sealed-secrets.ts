@@ -7,6 +7,7 @@ import { hash } from "node:crypto";
 import type { Sha256 } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
+import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { type ClusterSecrets, deriveKeys, seal, unseal } from "./sealing.ts";
 
 export interface SealedSecretsOptions extends ClusterSecrets {
@@ -14,7 +15,8 @@ export interface SealedSecretsOptions extends ClusterSecrets {
 }
 
 /** The secret fields of a client, or of an access key with the key's id as `clientId`. */
-export type SealedRow = Pick<ClientRecord, "clientId" | "secretHash" | "sealedSecret">;
+export type SealedRow = Pick<ClientRecord, "clientId" | "secretHash" | "sealedSecret"> &
+  Pick<AccessKey, "isSecretChosen">;
 
 const maxCachedSecrets = 1000;
 /** An input to key derivation; it must never change. */
@@ -62,11 +64,13 @@ export class SealedSecrets {
     return opened === undefined || opened.isCurrentKey ? undefined : await this.seal(client, opened.secret);
   }
 
-  async #unseal({ clientId, secretHash, sealedSecret }: SealedRow) {
+  async #unseal({ clientId, secretHash, sealedSecret, isSecretChosen }: SealedRow) {
     if (sealedSecret === undefined) return undefined;
     for (const [at, key] of (await this.#allKeys()).entries()) {
       const secret = unseal(key, sealedSecret, clientId);
-      if (secret !== undefined && hash("sha256", secret) === secretHash) return { secret, isCurrentKey: at === 0 };
+      // A key never changes its secret, and the seal is bound to its id, so a chosen secret needs no slow hash here.
+      if (secret !== undefined && (isSecretChosen || hash("sha256", secret) === secretHash))
+        return { secret, isCurrentKey: at === 0 };
     }
     return undefined;
   }

@@ -8,6 +8,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { Grant, readSecretRow } from "../request/grant.ts";
@@ -57,6 +58,12 @@ export class Signers {
       .finally(() => this.#sealing.delete(clientId));
   }
 
+  /** Like `sealIfMissing`, but also tries the stored copy, and resolves when S3 can use the key. */
+  async ensureSealed(key: AccessKey, secret: string): Promise<void> {
+    const opened = await this.#options.sealedSecrets?.open({ ...key, clientId: key.keyId });
+    if (opened === undefined) await this.#storeSealed(key.keyId, key.secretHash, secret);
+  }
+
   async #storeSealed(clientId: ClientId, secretHash: Sha256, secret: string): Promise<void> {
     const { sealedSecret } = await this.seal(clientId, secret);
     if (sealedSecret === undefined) return;
@@ -68,14 +75,11 @@ export class Signers {
   async signer(accessKey: string): Promise<Signer | undefined> {
     const { barrier, replication, sealedSecrets, clock } = this.#options;
     await barrier.pass();
-    const nowMs = clock.wallMs();
-    const row = readSecretRow(replication.catalog, accessKey, nowMs);
+    const row = readSecretRow(replication.catalog, accessKey, clock.wallMs());
     if (row === undefined) return undefined;
     const clientId = row.key?.keyId ?? row.client.clientId;
-    const secret = await sealedSecrets?.open({ ...row, clientId });
-    const credentials = secret === undefined ? undefined : { clientId, secret };
-    const grant = credentials && Grant.of(replication.catalog, credentials, nowMs);
-    if (secret !== undefined && grant !== undefined) return { grant, secret };
+    const secret = await sealedSecrets?.open({ ...row, clientId, isSecretChosen: row.key?.isSecretChosen });
+    if (secret !== undefined) return { grant: Grant.ofVerified(row), secret };
     this.#unopened.add(clientId);
     throw new DepositoError(
       "unauthenticated",

@@ -4,7 +4,7 @@ import type { Command, CommandOf, FileCommand } from "../../catalog/commands/com
 import { isHidden, originalName, versionInName } from "../../catalog/model/names.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, Outcome, RemovedEntry } from "../../catalog/model/types.ts";
-import type { KeyId } from "../../catalog/tables/access-keys.ts";
+import { publicIdOf } from "../../catalog/tables/access-keys.ts";
 
 export interface AuditChange {
   readonly change:
@@ -31,7 +31,7 @@ export interface AuditChange {
   /** The S3 version id. */
   readonly versionId?: BlobId | undefined;
   readonly folder?: string;
-  readonly keyId?: KeyId;
+  readonly keyId?: string;
 }
 
 /**
@@ -48,10 +48,11 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
   }
   if (command.type === "remove-entry")
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
+  if (command.type === "add-key" || command.type === "set-root-key")
+    return [{ change: "add-key", keyId: publicIdOf(command) }];
+  if (command.type === "remove-key") return [{ change: command.type, keyId: command.keyId }];
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
-  if (command.type === "add-key" || command.type === "remove-key")
-    return [{ change: command.type, keyId: command.keyId }];
   return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);
 }
 

@@ -14,8 +14,10 @@ import {
   type AccessKey,
   isFullAccess,
   type KeyId,
+  publicIdOf,
   type Right,
   readAccessKey,
+  readKeyByPublicId,
   rights,
 } from "../../catalog/tables/access-keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
@@ -36,11 +38,11 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
   readonly key: AccessKey | undefined;
 }
 
-/** Looks up a client id or key id. Undefined if it is unknown, the key has expired, or the client is disabled. */
+/** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client is disabled. */
 export function readSecretRow(catalog: CatalogView, text: string, nowMs: number): SecretRow | undefined {
-  const id = parseClientId(text);
-  const key = id && readAccessKey(catalog, id);
-  const client = id && readClient(catalog, key?.clientId ?? id);
+  const key = readKeyByPublicId(catalog, text);
+  const clientId = key?.clientId ?? parseClientId(text);
+  const client = clientId && readClient(catalog, clientId);
   const isExpired = key?.endsAt !== undefined && key.endsAt <= nowMs;
   if (client === undefined || client.isDisabled === true || isExpired) return undefined;
   const { secretHash, sealedSecret } = key ?? client;
@@ -74,20 +76,29 @@ export class Grant {
     return this.client.clientId;
   }
 
-  /** The id in the credentials: the access key's id, or else the client's. */
+  /** The access key's generated id, or else the client's. */
   get keyId(): KeyId {
     return this.key?.keyId ?? this.clientId;
   }
 
-  /** Checks credentials against this node's catalog. Undefined if they are invalid. */
-  static of(catalog: CatalogView, credentials: Credentials, nowMs: number): Grant | undefined {
-    const row = readSecretRow(catalog, credentials.clientId, nowMs);
+  /** The id in the credentials. */
+  get publicId(): string {
+    return this.key === undefined ? this.clientId : publicIdOf(this.key);
+  }
+
+  /** Checks credentials against the row of their id, whose secret is a generated one. Undefined if they are invalid. */
+  static of(row: SecretRow | undefined, credentials: Credentials): Grant | undefined {
     if (row === undefined || matched.get(credentials) !== row.secretHash) {
       const [given, right] = [hashSecret(credentials.secret), row?.secretHash ?? dummySecretHash];
       const matches = timingSafeEqual(Buffer.from(given, "hex"), Buffer.from(right, "hex"));
       if (row === undefined || !matches) return undefined;
       matched.set(credentials, row.secretHash);
     }
+    return Grant.ofVerified(row);
+  }
+
+  /** The grant for a row whose secret the caller checks in another way: by its slow hash, or by a signature. */
+  static ofVerified(row: SecretRow): Grant {
     return new Grant(row, secretFingerprint(row.secretHash));
   }
 
@@ -120,7 +131,7 @@ export class Grant {
     if (this.anonymous !== undefined)
       return isDeepStrictEqual(publicAccess(catalog, this.anonymous.name)?.access, this.anonymous);
     const { secretHash } = this.key ?? this.client;
-    return readSecretRow(catalog, this.keyId, nowMs)?.secretHash === secretHash;
+    return readSecretRow(catalog, this.publicId, nowMs)?.secretHash === secretHash;
   }
 
   /** Whether the grant has all the rights of the client. */

@@ -1,4 +1,5 @@
 /** fast-check generators of records and commands, for the catalog's property tests. */
+
 import fc from "fast-check";
 import {
   type BlobId,
@@ -27,6 +28,7 @@ import type {
   ReplicaReport,
 } from "../../../node/catalog/commands/command-types.ts";
 import { type BucketSettings, ownerships, publicBlocks } from "../../../node/catalog/folders/folder.ts";
+import type { KeyName } from "../../../node/catalog/model/key-names.ts";
 import { type FileName, type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import {
@@ -98,6 +100,10 @@ function withOptional<T, E>(
   return fc.record({ ...fields, ...extras }, { requiredKeys, noNullPrototype: true }) as fc.Arbitrary<T & E>;
 }
 
+const chosenKey = {
+  name: fc.stringMatching(/^[a-z@.+]{3,20}$/).map((text) => text as KeyName),
+  isSecretChosen: fc.constant(true as const),
+};
 const anySealed = fc.uint8Array({ maxLength: 100 }).map((bytes) => Buffer.from(bytes));
 export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
   Omit<ClientRecord, keyof ClientSettings>,
@@ -381,7 +387,20 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       endsAt: optional(anyInteger),
       at: anyInteger,
     },
-    { sealedSecret: anySealed, provenBy: anyFingerprint },
+    { sealedSecret: anySealed, provenBy: anyFingerprint, ...chosenKey, otherFolders: fc.array(anyText) },
+  ),
+  withOptional(
+    {
+      type: fc.constant("set-root-key" as const),
+      keyId: anyClientId,
+      secretHash: anySha256,
+      replaces: optional(anyClientId),
+      clientId: anyClientId,
+      clientSecretHash: anySha256,
+      keepFormerMs: anyInteger,
+      at: anyInteger,
+    },
+    { sealedSecret: anySealed, ...chosenKey },
   ),
   withOptional(
     { type: fc.constant("remove-key" as const), clientId: anyClientId, keyId: anyClientId },

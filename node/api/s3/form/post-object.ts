@@ -9,6 +9,7 @@ import { send } from "../../response.ts";
 import { fileBody } from "../../transfer/file-body.ts";
 import { requireAddObject } from "../auth/rights.ts";
 import { parseCredential, signaturesMatch, signPolicy, unsignedPayload } from "../auth/signature-v4.ts";
+import { verifySigner } from "../auth/verify-signer.ts";
 import { ObjectBody } from "../body/object-body.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requestContextOf, requireBucket, type S3Options } from "../exchange.ts";
@@ -43,7 +44,7 @@ export async function postObject(
   const form = await readForm(request, requestBody);
   const encoded = form.fields.get("policy");
   if (encoded === undefined) throw new S3Error("AccessDenied", "Access Denied: the form has no signed policy");
-  const grant = await authenticateForm(options, form.fields, encoded);
+  const grant = await authenticateForm(options, request, form.fields, encoded);
   admit(grant);
   response.once("close", () => options.httpMetrics.countFileBytes("in", requestBody.receivedBytes));
   const expandFilename = (value: string) => value.replaceAll("${filename}", () => form.fileName);
@@ -99,6 +100,7 @@ const formHeaderNames = {
 /** Verifies the policy's signature and returns the signer's grant. Accepts version 4, and version 2 for older pages. */
 async function authenticateForm(
   options: S3Options,
+  request: Exchange["request"],
   fields: ReadonlyMap<string, string>,
   policy: string,
 ): Promise<Grant> {
@@ -108,16 +110,15 @@ async function authenticateForm(
   const accessKey = parsed?.accessKey ?? fields.get("awsaccesskeyid");
   const signature = fields.get(parsed === undefined ? "signature" : "x-amz-signature");
   if (accessKey === undefined || signature === undefined) throw refuse("is missing");
-  const signer = await options.service.signer(accessKey);
-  if (signer === undefined)
-    throw new S3Error("InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.");
-  const expected =
-    parsed === undefined
-      ? createHmac("sha1", signer.secret).update(policy).digest("base64")
-      : signPolicy(signer.secret, parsed.scope, policy);
-  if (!signaturesMatch(signature, expected))
-    throw new S3Error("SignatureDoesNotMatch", "the signature of the policy does not match: check the secret key");
-  return signer.grant;
+  const { grant } = await verifySigner(options.service, request, accessKey, (secret) => {
+    const expected =
+      parsed === undefined
+        ? createHmac("sha1", secret).update(policy).digest("base64")
+        : signPolicy(secret, parsed.scope, policy);
+    if (!signaturesMatch(signature, expected))
+      throw new S3Error("SignatureDoesNotMatch", "the signature of the policy does not match: check the secret key");
+  });
+  return grant;
 }
 
 /**

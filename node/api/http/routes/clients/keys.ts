@@ -13,10 +13,8 @@ import {
   newKey,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import { parseClientId } from "../../../../base/ids.ts";
-import { parseFileName } from "../../../../catalog/model/names.ts";
-import type { AccessKey } from "../../../../catalog/tables/access-keys.ts";
-import { keyNotFound } from "../../../../service/access/access-keys.ts";
+import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { type AccessKey, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -92,13 +90,11 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
         problems: ["invalid-header", "key-not-found"],
       },
       async handle(exchange, grant) {
-        const text = percentDecode(exchange.target.path.slice(`${path}/`.length), "invalid-request");
-        const keyId = parseClientId(text);
-        if (keyId === undefined) throw keyNotFound(text);
+        const keyId = percentDecode(exchange.target.path.slice(`${path}/`.length), "invalid-request");
         await service.removeKey(
           grant,
           keyId,
-          requestContextOf(exchange, grant, { name: parseFileName(keyId), operation: "remove-key" }),
+          requestContextOf(exchange, grant, { name: keyId as FileName, operation: "remove-key" }),
         );
         sendEmpty(exchange, 204);
       },
@@ -106,9 +102,10 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
   ];
 }
 
-function keyJson({ keyId, label, can, folder, endsAt, createdAt, usedAt }: AccessKey): ClientKey {
+function keyJson(key: AccessKey): ClientKey {
+  const { label, can, folder, endsAt, createdAt, usedAt } = key;
   return {
-    keyId,
+    keyId: publicIdOf(key),
     label: label ?? null,
     can,
     folder,

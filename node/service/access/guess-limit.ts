@@ -1,0 +1,172 @@
+/**
+ * Limits how fast anyone can guess a chosen secret through this node, in both protocols together. A request over the
+ * limit is refused before its secret or signature is checked, so the refusal reveals nothing.
+ *
+ * Only wrong secrets use up a budget. Which budgets a request needs depends on what its sender has proved with this key:
+ *
+ *   sender                                          budgets
+ *   a connection with only right secrets so far     none; its first wrong secret ends that
+ *   a program that has sent the right secret        its own, and that of all such programs
+ *   any other program                               its own, its address's, and that of all other programs
+ *
+ * A program is an address with a User-Agent. That is easy to forge, but forging gains no guesses beyond the shared
+ * budgets. It keeps one misconfigured program from locking out the others behind the same NAT address.
+ */
+
+import { hash } from "node:crypto";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { parseKeyName } from "../../catalog/model/key-names.ts";
+import type { AccessKey, KeyId } from "../../catalog/tables/access-keys.ts";
+import type { GuessGate } from "./chosen-secrets.ts";
+
+/** Who sent a request's credentials. */
+export interface Sender {
+  readonly address: string;
+  readonly userAgent: string;
+  /** Identifies the connection. */
+  readonly connection: object;
+  /** Set for a presigned URL or form. Its sender need not know the secret, so it earns no trust. */
+  readonly isDelegated?: boolean;
+}
+
+export interface GuessLimitOptions {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly keyExists: (keyId: KeyId) => boolean;
+}
+
+/** Wrong secrets for one id. Each budget holds one minute's worth and refills evenly. */
+export const guessesPerMinute = { program: 10, address: 30, shared: 60 } as const;
+const minuteMs = 60_000;
+const maxTrustedPrograms = 256;
+const maxUnknownIds = 100;
+
+type Budget = readonly [name: string, perMinute: number];
+
+/** The state of one id. */
+class Guesses {
+  /** The programs that have sent the right secret, the most recent last. */
+  readonly trusted = new Set<string>();
+  /** When each budget is full again. Only a counted guess adds entries, so the shared budgets bound their number. */
+  readonly #fullAtMs = new Map<string, number>();
+
+  /** How long until each of the budgets has a guess left; 0 or less if they all have one. */
+  waitMs(budgets: readonly Budget[], nowMs: number): number {
+    const availableAtMs = ([name, perMinute]: Budget) =>
+      (this.#fullAtMs.get(name) ?? nowMs) - minuteMs + minuteMs / perMinute;
+    return Math.max(...budgets.map(availableAtMs)) - nowMs;
+  }
+
+  spend(budgets: readonly Budget[], nowMs: number): void {
+    for (const [name, fullAtMs] of this.#fullAtMs) if (fullAtMs <= nowMs) this.#fullAtMs.delete(name);
+    for (const [name, perMinute] of budgets)
+      this.#fullAtMs.set(name, (this.#fullAtMs.get(name) ?? nowMs) + minuteMs / perMinute);
+  }
+
+  trust(program: string): void {
+    this.trusted.delete(program);
+    this.trusted.add(program);
+    const [oldest] = this.trusted;
+    if (oldest !== undefined && this.trusted.size > maxTrustedPrograms) this.trusted.delete(oldest);
+  }
+}
+
+export class GuessLimit {
+  readonly #options: GuessLimitOptions;
+  /** An entry stays as long as its key exists, so no flood of requests can reset a key's budgets. */
+  readonly #ofKeys = new Map<KeyId, Guesses>();
+  #pruneAtSize = 1;
+  /** Ids without a key have nothing to guess, so their entries may be dropped. */
+  readonly #ofUnknownIds = new Map<string, Guesses>();
+  /** The key that each connection last proved, and for which address: a proxy's connection carries several. */
+  readonly #connections = new WeakMap<object, { readonly keyId: KeyId; readonly address: string } | "failed">();
+
+  constructor(options: GuessLimitOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns the gate for a request with this id. `key` is the key that has the id, if any. Returns undefined if the id
+   * needs no limit, because its secret is or would be a generated one. The gate throws `too-many-requests`.
+   */
+  gate(id: string, key: AccessKey | undefined, sender: Sender): GuessGate | undefined {
+    if (key === undefined ? parseKeyName(id) === undefined : key.isSecretChosen !== true) return undefined;
+    return {
+      require: () => {
+        if (!this.#isProven(key, sender)) this.#requireGuess(this.#guessesOf(id, key), sender);
+      },
+      evaluate: (isRight) => this.#evaluate(id, key, sender, isRight),
+    };
+  }
+
+  /** Synchronous from the check of the budgets to their use, so concurrent requests cannot overdraw them. */
+  #evaluate(id: string, key: AccessKey | undefined, sender: Sender, isRight: () => boolean): boolean {
+    const { connection, address, isDelegated = false } = sender;
+    if (this.#isProven(key, sender)) {
+      if (isRight()) return true;
+      this.#connections.set(connection, "failed");
+      return false;
+    }
+    const guesses = this.#guessesOf(id, key);
+    const { program, budgets } = this.#requireGuess(guesses, sender);
+    if (!isRight()) {
+      guesses.spend(budgets, this.#options.clock.monotonicMs());
+      this.#connections.set(connection, "failed");
+      return false;
+    }
+    if (key === undefined || isDelegated) return true;
+    guesses.trust(program);
+    // Otherwise a guesser who shares a proxy's connection would get one guess for each request of the others.
+    if (this.#connections.get(connection) !== "failed")
+      this.#connections.set(connection, { keyId: key.keyId, address });
+    return true;
+  }
+
+  #isProven(key: AccessKey | undefined, { connection, address }: Sender): boolean {
+    const proof = this.#connections.get(connection);
+    return typeof proof === "object" && proof.keyId === key?.keyId && proof.address === address;
+  }
+
+  #requireGuess(guesses: Guesses, sender: Sender): { readonly program: string; readonly budgets: readonly Budget[] } {
+    const program = programOf(sender);
+    const shared: readonly Budget[] = guesses.trusted.has(program)
+      ? [["trusted", guessesPerMinute.shared]]
+      : [
+          [`address ${sender.address}`, guessesPerMinute.address],
+          ["others", guessesPerMinute.shared],
+        ];
+    const budgets = [[program, guessesPerMinute.program] as const, ...shared];
+    const waitMs = guesses.waitMs(budgets, this.#options.clock.monotonicMs());
+    if (waitMs <= 0) return { program, budgets };
+    throw new DepositoError(
+      "too-many-requests",
+      `too many wrong secrets were sent for this key id, so this one was not checked: retry in ${Math.ceil(waitMs / 1000)} s`,
+    );
+  }
+
+  #guessesOf(id: string, key: AccessKey | undefined): Guesses {
+    const existing = key === undefined ? this.#ofUnknownIds.get(id) : this.#ofKeys.get(key.keyId);
+    if (existing !== undefined) return existing;
+    this.#prune();
+    const guesses = new Guesses();
+    if (key === undefined) this.#ofUnknownIds.set(id, guesses);
+    else this.#ofKeys.set(key.keyId, guesses);
+    return guesses;
+  }
+
+  #prune(): void {
+    const [oldest] = this.#ofUnknownIds.keys();
+    if (oldest !== undefined && this.#ofUnknownIds.size >= maxUnknownIds) this.#ofUnknownIds.delete(oldest);
+    if (this.#ofKeys.size < this.#pruneAtSize) return;
+    for (const keyId of this.#ofKeys.keys()) if (!this.#options.keyExists(keyId)) this.#ofKeys.delete(keyId);
+    this.#pruneAtSize = 2 * this.#ofKeys.size + 1;
+  }
+}
+
+/** The parts of an AWS SDK's User-Agent that change from one operation to the next. */
+const operationTokens = / (?:m|md|ft|cfg|api)\/\S+/g;
+
+/** A digest, so that a long header takes no more memory than a short one. */
+function programOf({ address, userAgent }: Sender): string {
+  return hash("sha256", `${address} ${userAgent.replaceAll(operationTokens, "")}`, "base64");
+}

@@ -1,0 +1,43 @@
+/** Checks the id and secret that a user chose for an access key, and computes what the catalog stores of them. */
+
+import { DepositoError } from "../../base/errors.ts";
+import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
+import type { AccessKey } from "../../catalog/tables/access-keys.ts";
+import { hashSecret } from "../request/grant.ts";
+import { type ChosenSecrets, isValidSecret, secretRule } from "./chosen-secrets.ts";
+import type { Signers } from "./signers.ts";
+
+/** What a user chose for a key. The rest is generated. */
+export interface ChosenCredentials {
+  readonly id?: string | undefined;
+  readonly secret?: string | undefined;
+}
+
+export interface KeySecretOptions {
+  readonly signers: Signers;
+  readonly chosenSecrets: ChosenSecrets;
+}
+
+/** Returns the chosen id, if there is one. @throws {DepositoError} `invalid-body`, which never quotes the secret */
+export function checkChosen({ id, secret }: ChosenCredentials): KeyName | undefined {
+  const name = id === undefined ? undefined : parseKeyName(id);
+  if (id !== undefined && name === undefined) throw new DepositoError("invalid-body", `a key's id ${keyNameRule}`);
+  if (secret === undefined) return name;
+  // Guesses at unknown ids are limited like those at real ones, which works only if the id shows that it was chosen.
+  if (name === undefined) throw new DepositoError("invalid-body", "a chosen secret needs a chosen id: give both");
+  if (!isValidSecret(secret)) throw new DepositoError("invalid-body", `a key's secret ${secretRule}`);
+  return name;
+}
+
+/** Returns the fields that stand for the secret in the key's command and row. */
+export async function secretFields(
+  { signers, chosenSecrets }: KeySecretOptions,
+  key: Pick<AccessKey, "keyId" | "clientId">,
+  { secret, isChosen }: { readonly secret: string; readonly isChosen: boolean },
+): Promise<Pick<AccessKey, "secretHash" | "isSecretChosen" | "sealedSecret">> {
+  const [secretHash, sealed] = await Promise.all([
+    isChosen ? chosenSecrets.hash(key, secret) : hashSecret(secret),
+    signers.seal(key.keyId, secret),
+  ]);
+  return { secretHash, ...(isChosen && { isSecretChosen: true }), ...sealed };
+}
