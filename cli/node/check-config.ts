@@ -89,7 +89,9 @@ function describeCluster({
   const voters = nodes.filter(({ role }) => role === "voter");
   const majority = Math.floor(voters.length / 2) + 1;
   return [
-    `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} are running`,
+    nodes.some(({ role }) => role === "auto")
+      ? `cluster ${cluster}: chooses its voters, and serves while a majority of them are running`
+      : `cluster ${cluster}: serves while ${majority} of ${idsOf(voters)} are running`,
     `new files: ${defaultReplicas} replicas, up to ${sizeText(limits.maxFileBytes, "en")}`,
     `new clients: ${keepVersionsDays === 0 ? "replaced and deleted files are not kept" : `can restore replaced and deleted files for ${keepVersionsDays} days`}`,
     `registration: ${registration === "open" ? "anyone who reaches a node" : "operators only"}`,
@@ -99,10 +101,10 @@ function describeCluster({
   ];
 }
 
-function describeNode({ id, role, zone, api, s3, peer, dataDir }: NodeConfig): readonly string[] {
+function describeNode({ id, role, zone, machine, api, s3, peer, dataDir }: NodeConfig): readonly string[] {
   const addresses = { clients: api, S3: s3, "other nodes": peer };
   return [
-    `node ${id}: ${role} in zone ${zone}`,
+    `node ${id}: ${role} in zone ${zone}${machine === undefined ? "" : ` on machine ${machine}`}`,
     ...Object.entries(addresses).map(
       ([who, address]) => `  ${who}: ${address === undefined ? "none" : describePort(address)}`,
     ),
@@ -127,7 +129,7 @@ function findWarnings(config: Config): readonly string[] {
   const { nodes, defaultReplicas, auditLog } = config;
   const warnings: string[] = [];
   const voters = nodes.filter(({ role }) => role === "voter").length;
-  if (voters % 2 === 0)
+  if (voters % 2 === 0 && !nodes.some(({ role }) => role === "auto"))
     warnings.push(
       `nodes: ${voters} voters tolerate no more failures than ${voters - 1}; add one, or make one "storage"`,
     );

@@ -55,8 +55,14 @@ const node = z.strictObject({
     });
     return z.NEVER;
   }),
-  role: z.enum(["voter", "storage"]).default("voter"),
+  role: z.enum(["voter", "storage", "auto"]).default("voter"),
   zone: z.string().min(1).max(64).default("default"),
+  /** Nodes with the same machine fail together. Without it, the host of `peer` is the machine. */
+  machine: z
+    .string()
+    .max(255)
+    .regex(/^\P{C}+$/u, "must be one or more printable characters")
+    .optional(),
   dataDir: z.string().min(1),
   api: portSettings,
   peer: portSettings,

@@ -8,6 +8,7 @@ import { formatAddress } from "../base/addresses.ts";
 import { invariant } from "../base/invariant.ts";
 import { foundingWrites } from "../catalog/apply/apply.ts";
 import type { MemberInfo } from "../catalog/model/types.ts";
+import { initialRole } from "../catalog/placement/members.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import { agreeOnFounding, askUntilAdded, type FoundingOptions } from "../consensus/membership/founding.ts";
 import type { PeerClient } from "../peers/types.ts";
@@ -75,9 +76,10 @@ export async function bootstrap(
 
 /** Returns this node's member information, as announced to peers. */
 export function describeSelf({ nodeConfig }: NodeContext, directory: DataDirectory): MemberInfo {
-  const { id, role, zone, api, peer } = nodeConfig;
+  const { id, role, zone, machine, api, peer } = nodeConfig;
   const { incarnation } = identityOf(directory);
-  return { id, role, zone, api: advertisedAddress(api), peer: advertisedAddress(peer), incarnation };
+  const addresses = { api: advertisedAddress(api), peer: advertisedAddress(peer) };
+  return { id, ...initialRole(role), zone, machine, ...addresses, incarnation };
 }
 
 /** Returns the identity of the data directory, which must already be claimed. */

@@ -23,6 +23,7 @@ import type { Command } from "../../node/catalog/commands/command-types.ts";
 import { encodeProposal } from "../../node/catalog/commands/proposal-codec.ts";
 import { parseFileName } from "../../node/catalog/model/names.ts";
 import type { MemberInfo } from "../../node/catalog/model/types.ts";
+import { initialRole } from "../../node/catalog/placement/members.ts";
 import { createFounding } from "../../node/consensus/membership/founding.ts";
 import type { Entry } from "../../node/raft/types.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
@@ -145,7 +146,7 @@ export async function fillMembers(
 ): Promise<void> {
   const directories = await fillNodes({
     clusterName: "test",
-    members: members.map(({ node }) => ({ ...node, id: node.id as NodeId })),
+    members: members.map(({ node }) => ({ ...node, ...initialRole(node.role), id: node.id as NodeId })),
     folders: new Map(members.map(({ id, dataDir }) => [id as NodeId, dataDir])),
     owner,
     files,

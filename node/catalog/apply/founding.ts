@@ -7,21 +7,37 @@ import { type LogIndex, logIndex, staged, term } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Configuration } from "../../raft/types.ts";
 import { firstLevel } from "../model/level.ts";
-import type { CatalogView, Founding, MemberRecord, Write } from "../model/types.ts";
+import type { CatalogView, Founding, MemberInfo, MemberRecord, Write } from "../model/types.ts";
 import { DigestAccumulator } from "../tables/digest.ts";
 import { levelKey, membersKey } from "../tables/keys.ts";
-import { encodeMembers } from "../tables/member-codec.ts";
+import { encodeMembers, levelOfMember } from "../tables/member-codec.ts";
 import { type CatalogMeta, currentFormat, metaWrite, readMeta } from "../tables/meta.ts";
-import { readMembers } from "../tables/read-rows.ts";
+import { readLevel, readMembers } from "../tables/read-rows.ts";
 import { encodeLevel } from "../tables/row-codec.ts";
 import { noTotals } from "../tables/totals.ts";
+
+/**
+ * The seeds as the first catalog lists them, sorted by id. If none is a voter, the first automatic one is; the leader
+ * chooses the other voters. Settings that `level` cannot store are left out, and their node warns of that when it
+ * starts. The cluster id is a digest of the result, so these rules must never change.
+ */
+export function foundingMembers(seeds: readonly MemberInfo[], level: number): readonly MemberInfo[] {
+  const hasVoter = seeds.some(({ role }) => role === "voter");
+  const firstVoter = hasVoter ? undefined : sorted(seeds).find(({ isAutomatic }) => isAutomatic);
+  return sorted(seeds).map((seed): MemberInfo => {
+    const { id, incarnation, zone, api, peer, machine, isAutomatic } = seed;
+    const required = { id, incarnation, role: seed === firstVoter ? "voter" : seed.role, zone, api, peer };
+    if (levelOfMember(seed) > level) return required;
+    return { ...required, ...(machine === undefined ? {} : { machine }), ...(isAutomatic && { isAutomatic }) };
+  });
+}
 
 /**
  * The initial catalog of a cluster, identical on every seed node. It holds the founding members and acts as a snapshot
  * at index 1 of term 1. Members with the role `storage` are Raft learners.
  */
 export function foundingWrites(founding: Founding): { readonly writes: readonly Write[]; readonly meta: CatalogMeta } {
-  const members = founders(founding, logIndex(1));
+  const members = founders(founding.members, logIndex(1));
   const { level } = founding;
   const rows = [
     { key: membersKey, value: encodeMembers(members) },
@@ -49,7 +65,7 @@ export function foundingWrites(founding: Founding): { readonly writes: readonly 
 export function restoredWrites(backup: CatalogView, founding: Founding): readonly Write[] {
   const before = readMeta(backup);
   const previous = readMembers(backup);
-  const current = founders(founding, before.applied.index);
+  const current = founders(foundingMembers(founding.members, readLevel(backup)), before.applied.index);
   const lost = previous
     .filter(({ id }) => !current.some((member) => member.id === id))
     .map((member): MemberRecord => ({ ...member, state: "lost" }));
@@ -65,8 +81,8 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
   ];
 }
 
-function founders(founding: Founding, life: LogIndex): readonly MemberRecord[] {
-  const members = founding.members.map(
+function founders(seeds: readonly MemberInfo[], life: LogIndex): readonly MemberRecord[] {
+  const members = seeds.map(
     (info): MemberRecord => ({ ...info, state: "member", away: false, life, collectionFence: staged(0) }),
   );
   invariant(
@@ -76,7 +92,7 @@ function founders(founding: Founding, life: LogIndex): readonly MemberRecord[] {
   return sorted(members);
 }
 
-function sorted(members: readonly MemberRecord[]): readonly MemberRecord[] {
+function sorted<Member extends MemberInfo>(members: readonly Member[]): readonly Member[] {
   return [...members].sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 

@@ -49,7 +49,7 @@ import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
 import type { FileAttributes } from "../model/types.ts";
 import { chosenKeyFields, rights } from "../tables/access-keys.ts";
-import { memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
+import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
 import { ruleChangeFields, rulesField } from "../tables/rules.ts";
@@ -253,7 +253,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "collection-fence": { level: 1, fields: { node, life, upTo: staged } },
   "add-member": {
     level: 1,
-    fields: { member: { write: memberInfoFields, read: memberInfoOf } },
+    fields: { member: { write: memberInfoFields, read: memberInfoOf, levelOf: levelOfMember } },
     extras: operatorExtras,
   },
   "remove-member": { level: 1, fields: { node, acceptLoss: bool }, extras: operatorExtras },

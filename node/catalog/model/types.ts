@@ -217,6 +217,8 @@ export interface MemberInfo {
   readonly id: NodeId;
   readonly incarnation: Incarnation;
   readonly role: MemberRole;
+  /** The cluster chooses `role`, and changes it as nodes come and go. Such a node describes itself as `storage`. */
+  readonly isAutomatic?: true | undefined;
   readonly zone: string;
   /** The machine that the node was declared to run on. Read it with `machineOf`, which knows the default. */
   readonly machine?: string | undefined;

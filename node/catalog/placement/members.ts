@@ -16,7 +16,19 @@
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 import { membersOf } from "../../raft/configuration.ts";
 import type { Configuration } from "../../raft/types.ts";
-import type { MemberRecord } from "../model/types.ts";
+import type { MemberInfo, MemberRecord, MemberRole } from "../model/types.ts";
+
+/** A role as an operator sets it. With `auto`, the cluster chooses between the other two. */
+export type RoleSetting = MemberRole | "auto";
+
+export function roleSettingOf({ role, isAutomatic }: Pick<MemberInfo, "role" | "isAutomatic">): RoleSetting {
+  return isAutomatic ? "auto" : role;
+}
+
+/** The role with which a node enters a cluster. */
+export function initialRole(setting: RoleSetting): Pick<MemberInfo, "role" | "isAutomatic"> {
+  return setting === "auto" ? { role: "storage", isAutomatic: true } : { role: setting };
+}
 
 /** The members that get new replicas. */
 export function placementMembers(members: readonly MemberRecord[]): readonly MemberRecord[] {

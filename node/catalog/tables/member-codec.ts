@@ -11,6 +11,7 @@ import {
   encodeFields,
   type Fields,
   fieldsOf,
+  flagOf,
   idOf,
   logIndexOf,
   nodeIdOf,
@@ -18,10 +19,15 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
+import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import type { MemberInfo, MemberRecord, MemberRole, MemberState } from "../model/types.ts";
 
 const roles: readonly MemberRole[] = ["voter", "storage"];
 const states: readonly MemberState[] = ["member", "draining", "leaving", "lost"];
+const extras = new OptionalFields<Pick<MemberInfo, "machine" | "isAutomatic">>({
+  machine: { number: 1, level: 4, write: (value) => value, read: (value) => textOf(value, 255) },
+  isAutomatic: { number: 2, level: 4, write: (value) => value, read: flagOf },
+});
 
 export function encodeMembers(members: readonly MemberRecord[]): Uint8Array {
   return encodeFields(
@@ -39,20 +45,27 @@ export function decodeMembers(value: Uint8Array): readonly MemberRecord[] {
   );
 }
 
-export function memberInfoFields({ id, incarnation, role, zone, api, peer }: MemberInfo): Fields {
-  return [id, uuidField(incarnation), roles.indexOf(role), zone, api.host, api.port, peer.host, peer.port];
+/** The lowest cluster level that can store this description. */
+export function levelOfMember(member: MemberInfo): number {
+  return extras.levelOf(member);
+}
+
+export function memberInfoFields(member: MemberInfo): Fields {
+  const { id, incarnation, role, zone, api, peer } = member;
+  const required = [id, uuidField(incarnation), roles.indexOf(role), zone, api.host, api.port, peer.host, peer.port];
+  return extras.appendTo(required, member);
 }
 
 export function memberInfoOf(value: unknown): MemberInfo {
-  const [id, incarnation, role, zone, apiHost, apiPort, peerHost, peerPort] = fieldsOf(value, 8);
-  return {
+  const [id, incarnation, role, zone, apiHost, apiPort, peerHost, peerPort, optional] = fieldsWithExtrasOf(value, 8);
+  return extras.readTrailing(optional, {
     id: nodeIdOf(id),
     incarnation: idOf(incarnation),
     role: choiceOf(role, roles),
     zone: textOf(zone, 255),
     api: addressOf(apiHost, apiPort),
     peer: addressOf(peerHost, peerPort),
-  };
+  });
 }
 
 function memberOf(value: unknown): MemberRecord {

@@ -24,6 +24,7 @@ import { sleep, unlessAborted } from "../../base/flow/abort.ts";
 import { type BackupId, type NodeId, parseClusterId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import { foundingMembers } from "../../catalog/apply/founding.ts";
 import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
 import type { Address, Founding, MemberInfo } from "../../catalog/model/types.ts";
 import { isStaying } from "../../catalog/placement/members.ts";
@@ -293,10 +294,8 @@ export function createFounding(
   restored?: BackupId,
   level = currentLevel,
 ): Founding {
-  const sorted = members
-    .map(({ id, incarnation, role, zone, api, peer }): MemberInfo => ({ id, incarnation, role, zone, api, peer }))
-    .sort((a, b) => (a.id < b.id ? -1 : 1));
-  const fields = sorted.map(({ id, incarnation, role, zone, api, peer }) => [
+  const sorted = foundingMembers(members, level);
+  const fields = sorted.map(({ id, incarnation, role, zone, api, peer, machine, isAutomatic }) => [
     id,
     incarnation,
     role,
@@ -305,6 +304,7 @@ export function createFounding(
     api.port,
     peer.host,
     peer.port,
+    ...(machine === undefined && isAutomatic === undefined ? [] : [machine, isAutomatic]),
   ]);
   const levelPart = level === firstLevel ? [] : [level];
   const digest = createHash("sha256")

@@ -3,6 +3,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import type { Incarnation, LogIndex, NodeId } from "../../base/ids.ts";
 import type { MemberInfo, MemberRecord } from "../../catalog/model/types.ts";
+import { roleSettingOf } from "../../catalog/placement/members.ts";
 
 export class MemberList {
   readonly #self: NodeId;
@@ -37,12 +38,18 @@ export class MemberList {
   }
 }
 
-/** A warning if the configured role or zone is ignored. The cluster keeps the values that the node joined with. */
+/** A warning if the configured role, zone or machine is ignored. The cluster keeps the values that the node joined with. */
 export function ignoredSettingsWarning(self: MemberInfo, members: readonly MemberInfo[]): string | undefined {
-  const known = members.find(({ id }) => id === self.id) ?? self;
-  const changed = (["role", "zone"] as const).filter((setting) => known[setting] !== self[setting]);
+  const settingsOf = (member: MemberInfo) => ({ ...member, role: roleSettingOf(member) });
+  const configured = settingsOf(self);
+  const known = settingsOf(members.find(({ id }) => id === self.id) ?? self);
+  const changed = (["role", "zone", "machine"] as const).filter(
+    (setting) => configured[setting] !== undefined && known[setting] !== configured[setting],
+  );
   if (changed.length === 0) return undefined;
-  const settings = changed.map((setting) => `${setting} ${self[setting]} (the cluster has ${known[setting]})`);
+  const settings = changed.map(
+    (setting) => `${setting} ${configured[setting]} (the cluster has ${known[setting] ?? "none"})`,
+  );
   return `ignoring the configured ${settings.join(", and ")}; to apply the change, remove the node and add it with an empty directory`;
 }
 

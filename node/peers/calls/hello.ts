@@ -13,7 +13,9 @@ const memberInfo = z.object({
   id: idSchema(parseNodeId),
   incarnation: idSchema(parseIncarnation),
   role: z.enum(["voter", "storage"]),
+  isAutomatic: z.literal(true).optional(),
   zone: z.string().max(255),
+  machine: z.string().max(255).optional(),
   api: address,
   peer: address,
 });

@@ -12,6 +12,7 @@ import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
 import type { Address, CatalogReader } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { clientRange, keyAfter } from "../../catalog/tables/keys.ts";
+import { levelOfMember } from "../../catalog/tables/member-codec.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
 import type { Hello } from "../../peers/calls/hello.ts";
@@ -64,6 +65,12 @@ async function buildAddCommand(options: ServiceOptions, id: NodeId, peer: Addres
     throw new DepositoError(
       "node-mismatch",
       `node ${id} runs a release that is too old for this cluster: install the release that the other nodes run, and restart it`,
+    );
+  if (levelOfMember(self) > readLevel(options.replication.catalog))
+    throw new DepositoError(
+      "node-mismatch",
+      `node ${id} has a machine or the role auto, which the cluster supports from level ${levelOfMember(self)}: ` +
+        "upgrade all nodes and raise the level first, or start the node without these settings",
     );
   return { type: "add-member", member: { ...self, peer } };
 }
