@@ -1,12 +1,13 @@
 /**
- * Ranks the nodes that could take a new replica of an existing file, by zone and free space. Repair, lifecycle rules
- * and replica handover use the ranking.
+ * Ranks the nodes that could take a new replica of an existing file, by zone, machine and free space. Repair,
+ * lifecycle rules and replica handover use the ranking.
  */
 
 import type { NodeId } from "../base/ids.ts";
 import type { Limits } from "../base/settings.ts";
 import type { FileRecord, MemberRecord } from "../catalog/model/types.ts";
 import { rankNodes } from "../catalog/placement/rank-nodes.ts";
+import { domainsOf } from "../catalog/placement/spread.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import { fitsInto, usableBytesOf } from "./disk/capacity.ts";
 
@@ -31,7 +32,8 @@ export interface CapacityView {
 }
 
 /**
- * Ranks the nodes of `placement`. Zones without a replica come first; within a zone, nodes already pulling the file do.
+ * Ranks the nodes of `placement`. Zones and machines without a replica come first; among equals, nodes that are
+ * already pulling the file do.
  */
 export function rankCandidates(
   { blob, holders }: FileRecord,
@@ -41,7 +43,8 @@ export function rankCandidates(
   const holderState = (node: NodeId) => holders.find((holder) => holder.node === node)?.state;
   const candidates = placement
     .filter(({ id }) => holderState(id) !== "present")
-    .map(({ id, zone }) => {
+    .map((member) => {
+      const { id } = member;
       const peer = gossipOf(id);
       const freeBytes = peer?.status.freeBytes ?? 0;
       const isAssigned = holderState(id) === "missing";
@@ -51,9 +54,10 @@ export function rankCandidates(
       // An assigned node's pending bytes already include this replica.
       const isFit = acceptsWrites && (isAssigned || fitsInto(usableBytes - pendingBytes, blob.sizeBytes));
       const fitsNow = acceptsWrites && fitsInto(usableBytes, blob.sizeBytes);
-      return { node: id, zone, weight: freeBytes, isCoordinator: false, tier: isFit ? 0 : fitsNow ? 1 : 2, isAssigned };
+      const tier = isFit ? 0 : fitsNow ? 1 : 2;
+      return { node: id, ...domainsOf(member), weight: freeBytes, isCoordinator: false, tier, isAssigned };
     });
-  const taken = placement.flatMap(({ id, zone }) => (holderState(id) === "present" ? zone : []));
+  const taken = placement.filter(({ id }) => holderState(id) === "present").map(domainsOf);
   const ranked = rankNodes({ key: blob.blobId, candidates, taken });
   const ofTier = (wanted: number) =>
     ranked.filter((node) => candidates.some((candidate) => candidate.node === node && candidate.tier === wanted));

@@ -125,7 +125,7 @@ export class InProcessCluster implements TestNetwork {
       clusterId: newIncarnation() as string as ClusterId,
       clusterName: "depot-tests",
       level: options.level ?? currentLevel,
-      members: ids.map((id, at) => ({ ...member(id, at), zone: options.zones?.[at] ?? `z${at}` })),
+      members: ids.map((id, at) => ({ ...member(id, at, options.hosts?.[at]), zone: options.zones?.[at] ?? `z${at}` })),
     });
   }
 
@@ -405,6 +405,8 @@ export interface InProcessClusterOptions {
   readonly nodes: number;
   /** The zone of each node. Default: a separate zone for each. */
   readonly zones?: readonly string[];
+  /** The peer host of each node, which tells its machine. Default: all nodes are on one machine. */
+  readonly hosts?: readonly string[];
   /** Whether the nodes run replica maintenance. Default: false. */
   readonly reconciling?: boolean;
   /** Whether the catalog came from a backup, and so may list replicas that do not exist. */
@@ -444,12 +446,12 @@ export function nodeId(text: string): NodeId {
   return id;
 }
 
-function member(id: NodeId, at: number): Omit<MemberInfo, "zone"> {
+function member(id: NodeId, at: number, peerHost = "127.0.0.1"): Omit<MemberInfo, "zone"> {
   return {
     id,
     incarnation: newIncarnation(),
     role: "voter",
     api: { host: "127.0.0.1", port: 4001 + at },
-    peer: { host: "127.0.0.1", port: 4101 + at },
+    peer: { host: peerHost, port: 4101 + at },
   };
 }

@@ -8,7 +8,7 @@ import { hasFeature } from "../model/level.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import { moveHolder, reconcileHolders } from "../placement/holders.ts";
 import type { Draft } from "../tables/draft.ts";
-import { readCluster, readFile, readMembers } from "../tables/read-rows.ts";
+import { readCluster, readFile } from "../tables/read-rows.ts";
 
 /** Assigns new holders to each file. File versions do not change, because clients see no difference. */
 export function decideReassign(draft: Draft, { files }: Extract<Command, { type: "reassign-replicas" }>): Outcome {
@@ -26,11 +26,11 @@ export function decideReassign(draft: Draft, { files }: Extract<Command, { type:
 
 /** Moves replicas between nodes, file by file. */
 export function decideMoveReplicas(draft: Draft, { files }: Extract<Command, { type: "move-replicas" }>): Outcome {
-  const members = readMembers(draft);
+  const cluster = readCluster(draft);
   for (const file of files) {
     const record = recordOf(draft, file);
     if (record === undefined) continue;
-    const holders = moveHolder(record, file, members);
+    const holders = moveHolder(record, file, cluster);
     if (holders !== undefined) draft.changeFile(record, { ...record, holders });
   }
   return { type: "done" };

@@ -76,6 +76,8 @@ const featureLevels = {
   expiryTime: 4,
   /** Recent commands and their responses are stored in log order, many to a row (`journal/`). */
   commandJournal: 4,
+  /** Surplus replicas that share a machine are dropped first, and a move to one more machine has a repair's priority. */
+  machineAwarePlacement: 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -16,7 +16,7 @@ import type { NodeId } from "../../base/ids.ts";
 import { hasFeature } from "../model/level.ts";
 import type { ClusterState, FileRecord, Holder, MemberRecord, ReplicaLane } from "../model/types.ts";
 import { isAvailable, placementMembers, storingMembers } from "./members.ts";
-import { spreadOverZones } from "./zones.ts";
+import { addsMachine, domainsOf, gainOfMove, spread } from "./spread.ts";
 
 /**
  * `counted`: counts towards the replica count. `beside`: away, yielding or draining. `parting`: leaving. `gone`: lost
@@ -25,9 +25,9 @@ import { spreadOverZones } from "./zones.ts";
 type HolderStatus = "counted" | "beside" | "parting" | "gone";
 
 /**
- * Drops surplus holders: first missing replicas, then present ones that share a zone with another, then those at the
- * end of the list. If `ranking` includes some present holders, the other holders may be down. Those are dropped first,
- * and do not count as replacements for holders that are waiting to be dropped.
+ * Drops surplus holders: first missing replicas, then present ones that share a machine or a zone with another, then
+ * those at the end of the list. If `ranking` includes some present holders, the other holders may be down. Those are
+ * dropped first, and do not count as replacements for holders that are waiting to be dropped.
  */
 export function trimHolders(
   holders: readonly Holder[],
@@ -72,12 +72,16 @@ function byKeepPriority(
   const present = counted.filter(({ state }) => state === "present");
   const missing = counted.filter(({ state }) => state === "missing");
   if (!hasFeature(level, "zoneAwareTrimming")) return [...present, ...missing];
-  const inZone = (holder: Holder) => ({ holder, zone: members.find(({ id }) => id === holder.node)?.zone ?? "" });
-  const first = spreadOverZones(present.filter((holder) => up.includes(holder)).map(inZone));
-  const others = present.filter((holder) => !up.includes(holder)).map(inZone);
-  const zonesOf = (items: typeof first) => items.map(({ zone }) => zone);
-  const rankedPresent = [...first, ...spreadOverZones(others, zonesOf(first))];
-  const rankedMissing = spreadOverZones(missing.map(inZone), zonesOf(rankedPresent));
+  const countsMachines = hasFeature(level, "machineAwarePlacement");
+  const located = (holder: Holder) => {
+    const { zone, machine } = domainsOf(members.find(({ id }) => id === holder.node));
+    // If all nodes seem to be on one machine, only the zones decide.
+    return { holder, zone, machine: countsMachines ? machine : "" };
+  };
+  const first = spread(present.filter((holder) => up.includes(holder)).map(located));
+  const others = present.filter((holder) => !up.includes(holder)).map(located);
+  const rankedPresent = [...first, ...spread(others, first)];
+  const rankedMissing = spread(missing.map(located), rankedPresent);
   return [...rankedPresent, ...rankedMissing].map(({ holder }) => holder);
 }
 
@@ -147,12 +151,13 @@ export function withoutMoves(holders: readonly Holder[]): readonly Holder[] {
 
 /**
  * Starts moving a replica from `from` to `to` and returns the new holders. Returns undefined if the move is not
- * possible, for example because the file lacks replicas or `from` has none.
+ * possible, for example because the file lacks replicas or `from` has none. A move that puts the file on one more
+ * machine is a repair.
  */
 export function moveHolder(
   { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
   { from, to }: { readonly from: NodeId; readonly to: NodeId },
-  members: readonly MemberRecord[],
+  { members, level }: ClusterState,
 ): readonly Holder[] | undefined {
   const counted = holders.filter((holder) => holderStatusOf(holder, members) === "counted");
   const isSettled = counted.length === holders.length && counted.length === replicas;
@@ -162,7 +167,10 @@ export function moveHolder(
   const yielded = holders.map((holder) =>
     holder.node === from && holder.state === "present" ? { ...holder, yielding: true } : holder,
   );
-  return [...yielded, { node: to, state: "missing", lane: "rebalance", damaged: false }];
+  const locate = (node: NodeId) => domainsOf(members.find(({ id }) => id === node));
+  const gain = gainOfMove(presentNodes(holders).map(locate), locate(from), locate(to));
+  const lane = hasFeature(level, "machineAwarePlacement") && addsMachine(gain) ? "repair" : "rebalance";
+  return [...yielded, { node: to, state: "missing", lane, damaged: false }];
 }
 
 export function presentNodes(holders: readonly Holder[]): readonly NodeId[] {

@@ -1,27 +1,26 @@
 /**
- * Chooses the nodes for a file's replicas: rendezvous hashing weighted by free space, spread over zones first.
+ * Chooses the nodes for a file's replicas: rendezvous hashing weighted by free space, spread over zones and machines.
  *
- *   each node's score: a hash of (key, its id), higher with more free space ──► ranking within each zone
- *   repeatedly take the best node of the zone with the fewest taken         ──► the ranking
+ *   each node's score: a hash of (key, its id), higher with more free space       ──► order by score
+ *   repeatedly take the best node among those that spread the replicas the most   ──► the ranking
  *
  * The first k nodes are the choice for k replicas. Adding or removing a node moves no replica between two others.
  */
 import { hash } from "node:crypto";
 import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../model/types.ts";
-import { spreadOverZones } from "./zones.ts";
+import { type Domains, domainsOf, spread } from "./spread.ts";
 
 /** A node that could take a replica. */
-export interface Candidate {
+export interface Candidate extends Domains {
   readonly node: NodeId;
-  readonly zone: string;
   /** Free bytes; nodes without any come after all others. */
   readonly weight: number;
   /** Whether this node is the coordinator, whose copy does not cross the network. */
   readonly isCoordinator: boolean;
   /** Candidates in a lower tier rank before all those in a higher tier. Defaults to 0. */
   readonly tier?: number;
-  /** Whether the node is already creating this replica. If so, it ranks first in its zone. */
+  /** Whether the node is already creating this replica. If so, it has the highest score. */
   readonly isAssigned?: boolean;
 }
 
@@ -37,31 +36,29 @@ export function rankNodes(options: {
   /** What is placed: a blob id, or client and name. */
   readonly key: string;
   readonly candidates: readonly Candidate[];
-  /** The zones of the replicas that are kept or are being created. */
-  readonly taken?: readonly string[];
+  /** The domains of the replicas that are kept or are being created. */
+  readonly taken?: readonly Domains[];
 }): readonly NodeId[] {
   const { key, candidates, taken = [] } = options;
   const ranked: Candidate[] = [];
   for (const tier of [...new Set(candidates.map(tierOf))].sort((one, other) => one - other)) {
     const sameTier = candidates.filter((candidate) => tierOf(candidate) === tier);
-    const zones = [...taken, ...ranked.map(({ zone }) => zone)];
-    ranked.push(...spreadOverZones(byScore(key, sameTier), zones));
+    ranked.push(...spread(byScore(key, sameTier), [...taken, ...ranked]));
   }
   return ranked.map(({ node }) => node);
 }
 
 /**
- * Reorders `ranked` for additional replicas, given the zones of the nodes in `holding`. The original ranking could not
+ * Reorders `ranked` for additional replicas, given the domains of the nodes in `holding`. The original ranking could not
  * know which of its nodes would fail.
  */
 export function rankAdditional(
-  members: readonly Pick<MemberRecord, "id" | "zone">[],
+  members: readonly MemberRecord[],
   ranked: readonly NodeId[],
   holding: readonly NodeId[],
 ): readonly NodeId[] {
-  const withZone = (node: NodeId) => ({ node, zone: members.find(({ id }) => id === node)?.zone ?? "" });
-  const taken = holding.map((node) => withZone(node).zone);
-  return spreadOverZones(ranked.map(withZone), taken).map(({ node }) => node);
+  const located = (node: NodeId) => ({ node, ...domainsOf(members.find(({ id }) => id === node)) });
+  return spread(ranked.map(located), holding.map(located)).map(({ node }) => node);
 }
 
 function tierOf({ tier = 0, weight }: Candidate): number {

@@ -6,13 +6,13 @@
 import type { NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
+import { type Domains, domainsOf } from "../../catalog/placement/spread.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import { fitsInto, usableBytesOf } from "../disk/capacity.ts";
 
 /** The projected disk usage of a node that is eligible for new replicas. */
-export interface DiskFill {
+export interface DiskFill extends Domains {
   readonly node: NodeId;
-  readonly zone: string;
   /** The fraction of the node's space that would be used with `extraBytes` more. */
   usedRatio(extraBytes: number): number;
   /** Whether a replica of this size fits in addition to the node's pending pulls. */
@@ -31,7 +31,8 @@ export function diskFills(
   movingBytes: (node: NodeId) => number,
 ): readonly DiskFill[] {
   const { nodes } = cluster.totals();
-  return placementMembers(cluster.members()).flatMap(({ id: node, zone }): readonly DiskFill[] => {
+  return placementMembers(cluster.members()).flatMap((member): readonly DiskFill[] => {
+    const node = member.id;
     const peer = gossipOf(node);
     if (peer?.alive !== true) return [];
     const { bytes, freeBytes, takesBytes } = peer.status;
@@ -39,7 +40,7 @@ export function diskFills(
     return [
       {
         node,
-        zone,
+        ...domainsOf(member),
         usedRatio: (extraBytes) => (bytes + movingBytes(node) + extraBytes) / Math.max(1, bytes + freeBytes),
         accepts: (sizeBytes) => takesBytes && fitsInto(usableBytes, sizeBytes),
       },

@@ -1,5 +1,5 @@
 /**
- * Tracks the rebalancing moves in flight, for `PlacementScanner`. It limits their number, and sums the bytes moving to
+ * Tracks the replica moves in flight, for `PlacementScanner`. It limits their number, and sums the bytes moving to
  * and from each node so that planning sees how full each disk will be.
  */
 
@@ -8,10 +8,10 @@ import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-t
 import { placementMembers } from "../../catalog/placement/members.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { moveInFlight } from "./placement-planner.ts";
+import { type MovePurpose, moveInFlight } from "./placement-planner.ts";
 
-/** The limit for moves that improve zone spread. Moves that only balance disks get half of it. */
-const maxConcurrentMoves = 64;
+/** A move starts only while fewer moves than this are in flight. Repairs must keep the nodes busy between two polls. */
+const maxConcurrentMoves: Readonly<Record<MovePurpose, number>> = { repair: 512, spread: 64, balance: 32 };
 /** Includes completed transfers whose source replica is still pending deletion. */
 const maxTrackedMoves = 1024;
 
@@ -46,11 +46,12 @@ export class InFlightMoves {
     this.#adjustBytes(move, 1);
   }
 
-  /** How many more moves may start, for zone spread and for disk balance. */
-  freeSlots(): { readonly zones: number; readonly balance: number } {
+  /** How many more moves may start, for each purpose. */
+  freeSlots(): Readonly<Record<MovePurpose, number>> {
     const moving = [...this.#moves.values()].filter((move) => this.#isMoving(move)).length;
     const slotsBelow = (limit: number) => (this.#moves.size >= maxTrackedMoves ? 0 : Math.max(0, limit - moving));
-    return { zones: slotsBelow(maxConcurrentMoves), balance: slotsBelow(maxConcurrentMoves / 2) };
+    const { repair, spread, balance } = maxConcurrentMoves;
+    return { repair: slotsBelow(repair), spread: slotsBelow(spread), balance: slotsBelow(balance) };
   }
 
   /** The node's incoming minus outgoing bytes. */

@@ -1,27 +1,29 @@
 /**
  * Pure functions with which `PlacementScanner` decides whether a file needs different holders, and how urgently:
  *
- *   last      under-replicated, with at most one replica on available nodes
- *   lacking   under-replicated, with several replicas on available nodes
- *   parting   a holder is draining or unavailable, or the number of holders differs from the replica count
- *   quiet     fully replicated; it may still benefit from more zones or emptier disks
+ *   last        under-replicated, with at most one replica on available nodes
+ *   lacking     under-replicated, with several replicas on available nodes
+ *   parting     a holder is draining or unavailable, or the number of holders differs from the replica count
+ *   colocated   fully replicated, but replicas share a machine while another machine has none
+ *   quiet       fully replicated; it may still benefit from more zones or emptier disks
  *
- * In the first three cases the holders are reassigned (`reconcileHolders`). A quiet file moves one replica
- * (`moveHolder`).
+ * In the first three cases the holders are reassigned (`reconcileHolders`). In the last two, which `planMove` tells
+ * apart, the file moves one replica (`moveHolder`).
  */
 
 import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
 import type { ClusterState, FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { countPresent, presentNodes, reconcileHolders } from "../../catalog/placement/holders.ts";
 import { isAvailable, placementMembers } from "../../catalog/placement/members.ts";
+import { addsMachine, compareGains, gainOfMove, noGain, type SpreadGain } from "../../catalog/placement/spread.ts";
 import { type CapacityView, rankCandidates } from "../replica-ranking.ts";
 import type { DiskFill } from "./disk-fills.ts";
 
 /** The most urgent first. */
-export const urgencies = ["last", "lacking", "parting", "quiet"] as const;
+export const urgencies = ["last", "lacking", "parting", "colocated", "quiet"] as const;
 export type Urgency = (typeof urgencies)[number];
 
-export function urgencyOf(file: FileRecord, members: readonly MemberRecord[]): Urgency {
+export function urgencyOf(file: FileRecord, members: readonly MemberRecord[]): Exclude<Urgency, "colocated"> {
   const { holders, replicas } = file;
   const memberOf = ({ node }: Holder) => members.find(({ id }) => id === node);
   const isOnAvailableNode = (holder: Holder) => {
@@ -34,11 +36,11 @@ export function urgencyOf(file: FileRecord, members: readonly MemberRecord[]): U
   return holders.length === replicas && holders.every(stays) ? "quiet" : "parting";
 }
 
-/** The file's rebalancing move, if one is in flight and the file waits for nothing else. */
+/** The file's replica move, if one is in flight and the file waits for nothing else. */
 export function moveInFlight({ clientId, name, blob, holders, replicas }: FileRecord): ReplicaMove | undefined {
   const from = holders.find((holder) => holder.state === "present" && holder.yielding);
   const [to, ...others] = holders.filter(({ state }) => state === "missing");
-  if (from === undefined || to?.state !== "missing" || to.lane !== "rebalance" || others.length > 0) return undefined;
+  if (from === undefined || to === undefined || others.length > 0) return undefined;
   return countPresent(holders) === replicas
     ? { clientId, name, blobId: blob.blobId, from: from.node, to: to.node }
     : undefined;
@@ -66,16 +68,21 @@ export function planReassignment(
   return { clientId, name, blobId: blob.blobId, ranking };
 }
 
-/** `improvesZoneSpread` is false for a move that only balances disk usage. */
+/**
+ * `repair`: the file gets onto one more machine. `spread`: its replicas are divided more evenly among zones or machines.
+ * `balance`: the move only evens out disk usage.
+ */
+export type MovePurpose = "repair" | "spread" | "balance";
+
 export interface PlannedMove {
   readonly move: ReplicaMove;
-  readonly improvesZoneSpread: boolean;
+  readonly purpose: MovePurpose;
 }
 
 /**
- * The best single move for a fully replicated file. It prefers a move from the zone with the most replicas to the zone
- * with the fewest. Otherwise it moves to a disk that is emptier by more than `minFillGap`, without worsening the zone
- * spread. So no move undoes an earlier one.
+ * The best single move for a fully replicated file. It prefers the move that improves the spread the most. Otherwise it
+ * moves to a disk that is emptier by more than `minFillGap`, without worsening the spread. So no move undoes an earlier
+ * one.
  */
 export function planMove(
   { clientId, name, blob, holders }: FileRecord,
@@ -84,28 +91,28 @@ export function planMove(
 ): PlannedMove | undefined {
   const isHolder = ({ node }: DiskFill) => holders.some((holder) => holder.node === node);
   const holderDisks = disks.filter(isHolder);
-  // Without disk information for every holder, the zone spread is unknown.
+  // Without disk information for every holder, the spread is unknown.
   if (holderDisks.length < holders.length) return undefined;
-  const inZone = (zone: string) => holderDisks.filter((disk) => disk.zone === zone).length;
   let best:
-    | { readonly from: DiskFill; readonly to: DiskFill; readonly spread: number; readonly fill: number }
+    | { readonly from: DiskFill; readonly to: DiskFill; readonly gain: SpreadGain; readonly fill: number }
     | undefined;
   for (const to of disks) {
     if (isHolder(to) || !to.accepts(blob.sizeBytes)) continue;
     for (const from of holderDisks) {
-      const spread = from.zone === to.zone ? 0 : inZone(from.zone) - inZone(to.zone) - 1;
+      const gain = gainOfMove(holderDisks, from, to);
+      const change = compareGains(gain, noGain);
       const fill = from.usedRatio(0) - to.usedRatio(0);
       const improvesBalance = fill > minFillGap && from.usedRatio(-blob.sizeBytes) >= to.usedRatio(blob.sizeBytes);
-      if (spread < 0 || (spread === 0 && !improvesBalance)) continue;
-      if (best === undefined || spread > best.spread || (spread === best.spread && fill > best.fill))
-        best = { from, to, spread, fill };
+      if (change < 0 || (change === 0 && !improvesBalance)) continue;
+      if (best === undefined || (compareGains(gain, best.gain) || fill - best.fill) > 0)
+        best = { from, to, gain, fill };
     }
   }
   if (best === undefined) return undefined;
-  const { from, to, spread } = best;
+  const { from, to, gain } = best;
   return {
     move: { clientId, name, blobId: blob.blobId, from: from.node, to: to.node },
-    improvesZoneSpread: spread > 0,
+    purpose: addsMachine(gain) ? "repair" : compareGains(gain, noGain) > 0 ? "spread" : "balance",
   };
 }
 

@@ -2,8 +2,8 @@
  * The leader's repair and rebalancing job. It scans all files and proposes better holders (`placement-planner.ts`).
  * Each urgency has its own pass and cursor, so the most urgent files are handled first:
  *
- *   last ─► lacking ─► parting      pages of the first pass that is due, for up to half of the time
- *                  └─► quiet        one page for each poll, when no other pass is due
+ *   last ─► lacking ─► parting ─► colocated   pages of the first pass that is due, for up to half of the time
+ *                             └─► quiet       one page for each poll, when no other pass is due
  *
  * An urgent pass repeats while its cause persists, with a longer pause if it was slow or found nothing to do. So a file
  * that fits on no node blocks nothing, in particular not the work that frees space. The job persists no state: the next
@@ -13,6 +13,7 @@ import type { Clock } from "../../base/clock.ts";
 import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-types.ts";
 import type { CatalogTotals, FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { isAvailable, placementMembers } from "../../catalog/placement/members.ts";
+import { domainsOf } from "../../catalog/placement/spread.ts";
 import { allFilesRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { fileOfRow, type Row, readCluster } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
@@ -78,6 +79,8 @@ interface PageResult {
   readonly next: Uint8Array | undefined;
   /** Whether anything was proposed. */
   readonly changed: boolean;
+  /** Whether the pass cannot continue until some moves have finished. */
+  readonly isBlocked?: boolean;
 }
 
 export class PlacementScanner {
@@ -87,6 +90,11 @@ export class PlacementScanner {
   #isRebalancing = false;
   /** The latest rebalancing pass, as long as it has found nothing to move. */
   #noOpPass: RebalancePass | undefined;
+  /**
+   * The disks at the start of the latest `colocated` pass. The pass is due when they have changed, or when a colocated
+   * file was seen since, which clears this field.
+   */
+  #separatedOver: string | undefined;
 
   constructor(options: PlacementScannerOptions) {
     this.#options = options;
@@ -104,6 +112,7 @@ export class PlacementScanner {
     this.#moves.clear();
     this.#isRebalancing = false;
     this.#noOpPass = undefined;
+    this.#separatedOver = undefined;
   }
 
   /**
@@ -118,15 +127,19 @@ export class PlacementScanner {
     if (urgency === undefined) return false;
     const pass = this.#passes[urgency];
     if (pass.from === undefined) Object.assign(pass, { members, misplaced: this.#countMisplaced() });
-    const page = urgency === "quiet" ? this.#rebalancePage(pass.from) : this.#reassignPage(urgency, pass.from);
-    const { next, changed } = await page;
+    const { next, changed, isBlocked = false } = await this.#processPage(urgency, pass.from);
     const nowMs = clock.monotonicMs();
     pass.from = next;
     pass.changed ||= changed;
     pass.workMs += nowMs - startedMs;
     if (next === undefined)
       this.#passes[urgency] = nextPass(pass, nowMs, urgency === "quiet" ? rebalancePauseMs : minPauseMs);
-    return urgency !== "quiet";
+    return urgency !== "quiet" && !isBlocked;
+  }
+
+  #processPage(urgency: Urgency, from: Uint8Array | undefined): Promise<PageResult> {
+    if (urgency === "quiet") return this.#rebalancePage(from);
+    return urgency === "colocated" ? this.#separatePage(from) : this.#reassignPage(urgency, from);
   }
 
   /** A change of members skips the pause, since a new node may take replicas that no node could take before. */
@@ -166,6 +179,13 @@ export class PlacementScanner {
         const hasMisplaced = unplaced + surplus + missing > 0;
         return hasReplicasOn(members.filter((member) => !eligible.includes(member))) || (hasChanges && hasMisplaced);
       }
+      case "colocated": {
+        const disks = this.#disks();
+        if (maySeparate(disks)) return this.#separatedOver !== disksFingerprint(disks);
+        // While the other machines are down, new files get all their replicas on this one.
+        this.#separatedOver = undefined;
+        return false;
+      }
       case "quiet":
         return true;
     }
@@ -194,7 +214,7 @@ export class PlacementScanner {
   }
 
   /**
-   * Whether the file only waits for a rebalancing move. Also tracks the move, which a previous leader may have started.
+   * Whether the file only waits for a replica move. Also tracks the move, which a previous leader may have started.
    */
   #isMoving(file: FileRecord, members: readonly MemberRecord[]): boolean {
     const move = moveInFlight(file);
@@ -205,19 +225,51 @@ export class PlacementScanner {
     return true;
   }
 
+  /** Moves replicas that share a machine to a machine that has none, in the page that starts at `from`. */
+  async #separatePage(from: Uint8Array | undefined): Promise<PageResult> {
+    const { cluster } = this.#options;
+    await this.#reassign(this.#moves.prune());
+    const start = from ?? allFilesRange(undefined).from;
+    if (this.#moves.freeSlots().repair < pageRows) return { next: start, changed: false, isBlocked: true };
+    const { rows, next } = await this.#readPage(start);
+    let disks = this.#disks();
+    if (from === undefined) this.#separatedOver = disksFingerprint(disks);
+    let files: ReplicaMove[] = [];
+    let changed = false;
+    for (const row of rows) {
+      const file = fileOfRow(row);
+      if (urgencyOf(file, cluster.members()) !== "quiet") continue;
+      const planned = planMove(file, disks, Number.POSITIVE_INFINITY);
+      if (planned?.purpose !== "repair") continue;
+      changed = true;
+      this.#separatedOver = undefined;
+      this.#moves.add(planned.move, file.blob.sizeBytes);
+      files.push(planned.move);
+      if (files.length < reassignBatchSize) continue;
+      await this.#move(files);
+      [files, disks] = [[], this.#disks()];
+    }
+    await this.#move(files);
+    return { next, changed };
+  }
+
+  #disks(): readonly DiskFill[] {
+    return diskFills(this.#options, (node) => this.#moves.netBytesTo(node));
+  }
+
   /** Moves replicas of the fully replicated files in the page that starts at `from` to better nodes. */
   async #rebalancePage(from: Uint8Array | undefined): Promise<PageResult> {
     const { cluster } = this.#options;
     await this.#reassign(this.#moves.prune());
-    const disks = diskFills(this.#options, (node) => this.#moves.netBytesTo(node));
+    const disks = this.#disks();
     const minFillGap = this.#minFillGap(disks);
     const freeSlots = this.#moves.freeSlots();
-    const hasSeveralZones = disks.some(({ zone }) => zone !== disks[0]?.zone);
-    if (!hasSeveralZones && minFillGap === undefined) return { next: undefined, changed: false };
+    const maySpread = maySeparate(disks) || disks.some(({ zone }) => zone !== disks[0]?.zone);
+    if (!maySpread && minFillGap === undefined) return { next: undefined, changed: false };
     if (minFillGap !== undefined) this.#noOpPass = undefined;
     else if (from === undefined && this.#repeatsNoOpPass(disks)) return { next: undefined, changed: false };
     // No free slots: keep the cursor in place until some moves have finished.
-    if ((hasSeveralZones ? freeSlots.zones : freeSlots.balance) === 0)
+    if ((maySpread ? freeSlots.spread : freeSlots.balance) === 0)
       return { next: from ?? allFilesRange(undefined).from, changed: false };
     const { rows, next } = await this.#readPage(from);
     const files: ReplicaMove[] = [];
@@ -227,9 +279,13 @@ export class PlacementScanner {
       const planned = planMove(file, disks, minFillGap ?? Number.POSITIVE_INFINITY);
       if (planned === undefined) continue;
       this.#noOpPass = undefined;
+      if (planned.purpose === "repair") {
+        // There may be many more such files, and the `colocated` pass is faster.
+        this.#separatedOver = undefined;
+        continue;
+      }
       // Resume at this file when a slot is free. If skipped, it would have to wait for the next pass.
-      if (files.length >= (planned.improvesZoneSpread ? freeSlots.zones : freeSlots.balance))
-        return { next: row.key, changed: await this.#move(files) };
+      if (files.length >= freeSlots[planned.purpose]) return { next: row.key, changed: await this.#move(files) };
       this.#moves.add(planned.move, file.blob.sizeBytes);
       files.push(planned.move);
       if (files.length === moveBatchSize) return { next: keyAfter(row.key), changed: await this.#move(files) };
@@ -244,7 +300,7 @@ export class PlacementScanner {
    */
   #repeatsNoOpPass(disks: readonly DiskFill[]): boolean {
     const { cluster, clock } = this.#options;
-    const candidates = disks.map((disk) => `${disk.node} ${disk.zone} ${disk.accepts(0)}`).join();
+    const candidates = disksFingerprint(disks);
     const now = { totals: cluster.totals(), candidates, atMs: clock.monotonicMs(), hasEnded: false };
     const last = this.#noOpPass;
     // Comparing by identity works: every change to a file or a replica creates a new totals object.
@@ -288,7 +344,7 @@ export class PlacementScanner {
 
 function newPasses(): Record<Urgency, Pass> {
   const pass = (): Pass => ({ ...notStarted, dueMs: 0, previousMembers: "", previousMisplaced: 0 });
-  return { last: pass(), lacking: pass(), parting: pass(), quiet: pass() };
+  return { last: pass(), lacking: pass(), parting: pass(), colocated: pass(), quiet: pass() };
 }
 
 const notStarted = { from: undefined, changed: false, workMs: 0, members: "", misplaced: 0 } as const;
@@ -300,6 +356,18 @@ function nextPass({ members, misplaced, changed, workMs }: Pass, nowMs: number, 
   return { ...notStarted, previousMembers: members, previousMisplaced: misplaced, dueMs: nowMs + pauseMs };
 }
 
-function memberFingerprint({ id, life, state, away }: MemberRecord): string {
-  return `${id} ${life} ${state} ${away}`;
+function memberFingerprint(member: MemberRecord): string {
+  const { id, life, state, away } = member;
+  const { zone, machine } = domainsOf(member);
+  return `${id} ${life} ${state} ${away} ${zone} ${machine}`;
+}
+
+/** Whether some machine has several disks, and another machine accepts replicas. */
+function maySeparate(disks: readonly DiskFill[]): boolean {
+  const shared = disks.filter((disk) => disks.some((other) => other !== disk && other.machine === disk.machine));
+  return disks.some((to) => to.accepts(0) && shared.some(({ machine }) => machine !== to.machine));
+}
+
+function disksFingerprint(disks: readonly DiskFill[]): string {
+  return disks.map((disk) => `${disk.node} ${disk.zone} ${disk.machine} ${disk.accepts(0)}`).join();
 }

@@ -114,7 +114,8 @@ export async function copyReplicas(
   const { self, holder, peers, logger, replication } = options;
   const blob: BlobInfo = { ...source.blob, blobId: plan.blobId };
   const holding = source.holders.filter(({ state }) => state === "present").map(({ node }) => node);
-  const sourceHolders = plan.candidates.filter((node) => holding.includes(node)).slice(0, plan.count);
+  const usable = plan.candidates.filter((node) => holding.includes(node));
+  const sourceHolders = rankAdditional(replication.members(), usable, []).slice(0, plan.count);
   const isTooLargeToPull = blob.sizeBytes > maxPulledBytes;
   if (isTooLargeToPull && sourceHolders.length < plan.count) return undefined;
   const localCopies = await tryEach(sourceHolders, (node) =>

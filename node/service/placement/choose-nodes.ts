@@ -1,5 +1,5 @@
 /**
- * Chooses the nodes that receive a blob's copies. It ranks the members by liveness, free space and zone, using the
+ * Chooses the nodes that receive a blob's copies. It ranks the members by liveness, free space, zone and machine, using the
  * status that each last gossiped, and refuses a write if too few of them qualify.
  */
 
@@ -8,6 +8,7 @@ import type { BlobId, LogIndex, NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { rankNodes } from "../../catalog/placement/rank-nodes.ts";
+import { domainsOf } from "../../catalog/placement/spread.ts";
 import { fitsInto, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -34,15 +35,15 @@ export interface ChosenNodes {
 }
 
 /**
- * How suitable a node is for a replica, regardless of its zone. Lower is better. A `back` node is reachable again but
+ * How suitable a node is for a replica, wherever it is. Lower is better. A `back` node is reachable again but
  * still marked as away. A `silent` node is unreachable.
  */
 const tiers = { fit: 0, back: 1, full: 2, silent: 3 } as const;
 
 /**
  * Ranks the members for a blob's replicas by their last status, minus the space that is already reserved. The nodes in
- * `holding` already have a replica or are creating one. They rank last, or are omitted if silent, and their zones count
- * as taken.
+ * `holding` already have a replica or are creating one. They rank last, or are omitted if silent, and their zones and
+ * machines count as taken.
  */
 export function chooseNodes(
   options: ServiceOptions,
@@ -53,7 +54,9 @@ export function chooseNodes(
 ): ChosenNodes {
   const { self, replication, gossip, limits, freeBytes } = options;
   const members = storingMembers(replication.members());
-  const scored = members.map(({ id, zone, away }) => {
+  const scored = members.map((member) => {
+    const { id, away } = member;
+    const { zone, machine } = domainsOf(member);
     const isSelf = id === self;
     const gossiped = isSelf ? undefined : gossip.of(id);
     const weight = isSelf ? freeBytes() : (gossiped?.status.freeBytes ?? 0);
@@ -62,13 +65,13 @@ export function chooseNodes(
     const hasSpace = (isSelf || gossiped?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
     // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
     const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
-    return { node: id, zone, weight, isCoordinator: isSelf, tier };
+    return { node: id, zone, machine, weight, isCoordinator: isSelf, tier };
   });
   const nonHolders = scored.filter(({ node }) => !holding.includes(node));
   const isHolding = ({ id }: MemberRecord) => holding.includes(id);
-  // The zone of a holder that is away is not taken, because its replica is recreated elsewhere.
-  const usedZones = members.filter((member) => isHolding(member) && !member.away).map(({ zone }) => zone);
-  const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken: usedZones });
+  // The domains of a holder that is away are not taken, because its replica is recreated elsewhere.
+  const taken = members.filter((member) => isHolding(member) && !member.away).map(domainsOf);
+  const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken });
   const eligible = new Set(scored.filter(({ tier }) => tier <= tiers.back).map(({ node }) => node));
   const epochs = new Map(members.map(({ id, life }) => [id, life]));
   const liveCount = scored.filter(({ tier }) => tier < tiers.silent).length;

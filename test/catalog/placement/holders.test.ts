@@ -52,6 +52,21 @@ test("Holders: from level 3 on, trimming keeps the replicas that cover the most 
   );
 });
 
+test("Holders: from level 4 on, trimming keeps the most machines, and a move to another machine is a repair", () => {
+  const at = (level: number) => ({
+    level,
+    members: members.map((member, index) => ({ ...member, machine: index < 2 ? "a" : "b" })),
+  });
+  assert.deepEqual(trimHolders(holders("n1", "n2", "n3"), 2, at(4)), holders("n1", "n3"));
+  assert.deepEqual(trimHolders(holders("n1", "n2", "n3"), 2, at(3)), holders("n1", "n2"));
+  const laneOf = (level: number, other: string) => {
+    const file = { holders: holders("n1", other), replicas: count(2) };
+    const added = moveHolder(file, { from: other as NodeId, to: "n4" as NodeId }, at(level))?.at(-1);
+    return added?.state === "missing" ? added.lane : undefined;
+  };
+  assert.deepEqual([laneOf(4, "n2"), laneOf(4, "n3"), laneOf(3, "n2")], ["repair", "rebalance", "rebalance"]);
+});
+
 test("Holders: a lowered replica count keeps a replica on a node that is up, even during a drain or a move", () => {
   const up = ["n4", "n1"] as NodeId[];
   const replicated = { holders: holders("n1", "n2"), replicas: count(2) } as unknown as FileRecord;
@@ -61,7 +76,7 @@ test("Holders: a lowered replica count keeps a replica on a node that is up, eve
   assert.deepEqual(recountHolders(replicated, count(1), ["n2", "n1"] as NodeId[], emptied), holders("n2"));
   assert.deepEqual(reconcileHolders({ ...replicated, replicas: count(1) }, up, emptied), replicated.holders);
   assert.deepEqual(reconcileHolders({ ...replicated, replicas: count(1) }, ["n2"] as NodeId[], emptied), holders("n2"));
-  const holdersThen = moveHolder(replicated, { from: "n1" as NodeId, to: "n3" as NodeId }, members);
+  const holdersThen = moveHolder(replicated, { from: "n1" as NodeId, to: "n3" as NodeId }, cluster);
   const moving = { ...replicated, holders: holdersThen } as FileRecord;
   assert.deepEqual(recountHolders(moving, count(1), up, cluster), holders("n1"), "the move is cancelled");
 });

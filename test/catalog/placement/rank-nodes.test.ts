@@ -5,7 +5,7 @@ import type { NodeId } from "../../../node/base/ids.ts";
 import { type Candidate, rankNodes } from "../../../node/catalog/placement/rank-nodes.ts";
 
 function candidate(node: string, weight: number, zone = "z", isCoordinator = false): Candidate {
-  return { node: node as NodeId, zone, weight, isCoordinator };
+  return { node: node as NodeId, zone, machine: node, weight, isCoordinator };
 }
 
 /** How often each node is among the first `replicas` of many keys. */
@@ -26,6 +26,7 @@ const anyCandidates = fc.uniqueArray(
   fc.record({
     node: fc.constantFrom("n1", "n2", "n3", "n4", "n5", "n6", "n7").map((node) => node as NodeId),
     zone: fc.constantFrom("a", "b", "c"),
+    machine: fc.constant("m"),
     weight: fc.integer({ min: 1, max: 10 ** 12 }),
     isCoordinator: fc.constant(false),
   }),

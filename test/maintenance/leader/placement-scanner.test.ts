@@ -22,7 +22,8 @@ const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
 const life = logIndex(1);
 
 /**
- * The leader n1's view of four nodes, optionally in given zones. No node carries out its tasks unless the test says so.
+ * The leader n1's view of four nodes, optionally in given zones, or as `zone@machine`. No node carries out its tasks
+ * unless the test says so.
  */
 class PlacementHarness {
   readonly clock = new ManualClock();
@@ -40,7 +41,10 @@ class PlacementHarness {
     const { members, ...founding } = foundingOf(...all);
     const log = new InProcessLog({
       ...founding,
-      members: members.map((member, at) => ({ ...member, zone: zones[at] ?? member.zone })),
+      members: members.map((member, at) => {
+        const [zone = member.zone, host = member.peer.host] = zones[at]?.split("@") ?? [];
+        return { ...member, zone, peer: { ...member.peer, host } };
+      }),
     });
     this.replication = new InProcessReplication(n1, log);
     this.#others = all.slice(1).map((node) => new InProcessReplication(node, log));
@@ -480,6 +484,61 @@ test("Zones: files are not scanned again until the catalog changes or a disk has
   cluster.full.clear();
   await cluster.scanFor(15);
   assert.equal(movesOf(cluster.replication.proposed).length, 1);
+});
+
+test("Machines: replicas that share a machine are moved apart as a repair, with many moves in flight", async () => {
+  const { cluster, files } = await PlacementHarness.open("z@a", "z@a", "z@a", "z@b");
+  const names = Array.from({ length: 700 }, (_, file) => `f${file}`);
+  for (const name of names) await files.deposit(name, [n1, n2], 2, 0);
+  await files.deposit("apart", [n1, n4], 2, 0);
+  await cluster.passAll();
+  const pulls = names.flatMap((name) => files.record(name).holders.filter((holder) => holder.state === "missing"));
+  assert.ok(pulls.length > 256 && pulls.length <= 512, `${pulls.length} moves`);
+  assert.ok(pulls.every(({ node, lane }) => node === n4 && lane === "repair"));
+  cluster.scanner.reset();
+  assert.ok(!(await cluster.passAll()).includes("reassign-replicas"), "a new leader cancels no move");
+  cluster.serveAllTasks(files);
+  await cluster.scanFor(10);
+  assert.equal(movesOf(cluster.replication.proposed).length, 700);
+});
+
+test("Machines: files that were stored while the other machine was briefly down or full are moved apart", async () => {
+  const { cluster, files } = await PlacementHarness.open("z@a", "z@a", "z@a", "z@b");
+  cluster.serveAllTasks(files);
+  for (const [name, unavailable] of Object.entries({
+    down: cluster.silent,
+    full: cluster.full,
+    unnoticed: new Set(),
+  })) {
+    await cluster.scanFor(2);
+    unavailable.add(n4);
+    await files.deposit(name, [n1, n2], 2, 0);
+    await cluster.scanFor(2);
+    unavailable.clear();
+    await cluster.scanFor(name === "unnoticed" ? 15 : 2);
+    assert.match(files.holders(name), /^n[12] n4$/, name);
+  }
+});
+
+test("Machines: repair and draining choose a machine without a replica", async () => {
+  for (const takeOut of ["note", "drain"] as const) {
+    const { cluster, files } = await PlacementHarness.open("z@a", "z@a", "z@b", "z@b");
+    const names = Array.from({ length: 20 }, (_, file) => `f${file}`);
+    for (const name of names) await files.deposit(name, [n1, n3], 2);
+    await cluster[takeOut](n3);
+    await cluster.passAll();
+    assert.deepEqual(new Set(names.map((name) => files.holders(name))), new Set(["n1 n3 n4?"]));
+  }
+});
+
+test("Machines: rebalancing never puts two replicas on one machine", async () => {
+  const { cluster, files } = await PlacementHarness.open("z@a", "z@a", "z@a", "z@b");
+  const names = Array.from({ length: 60 }, (_, file) => `f${file}`);
+  for (const name of names) await files.deposit(name, [n1, n4], 2, 10);
+  cluster.serveAllTasks(files);
+  await cluster.scanFor(60);
+  assert.notDeepEqual(movesOf(cluster.replication.proposed), []);
+  assert.ok(names.every((name) => files.holders(name).includes(n4)));
 });
 
 test("Risk: the totals suffice while all nodes are up, and the files of away nodes are counted once", async () => {

@@ -50,7 +50,15 @@ for (const sizeBytes of [500, 300_000])
 
 test("Zones: a replica that is being pulled counts for its zone, so the next one goes to another zone", () => {
   const members = ["a", "b", "b", "c", "c"].map((zone, at) => {
-    return { id: `n${at + 1}`, zone, state: "member", away: false, role: "voter", life: logIndex(1) };
+    return {
+      id: `n${at + 1}`,
+      zone,
+      machine: `m${at}`,
+      state: "member",
+      away: false,
+      role: "voter",
+      life: logIndex(1),
+    };
   }) as unknown as readonly MemberRecord[];
   for (let file = 0; file < 100; file++) {
     const record = {

@@ -560,9 +560,9 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["Liveness"],
     edits: [
       {
-        file: "maintenance/leader/placement-planner.ts",
-        from: "inZone(from.zone) - inZone(to.zone) - 1;",
-        to: "Math.min(0, inZone(from.zone) - inZone(to.zone) - 1);",
+        file: "catalog/placement/spread.ts",
+        from: "inZone(from) - inZone(to) - 1;",
+        to: "Math.min(0, inZone(from) - inZone(to) - 1);",
       },
     ],
   },
