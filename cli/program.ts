@@ -1,5 +1,5 @@
 /**
- * Builds the `deposito` command-line program. The node commands (`serve`, `check-config`, `backup`, `restore`) are
+ * Builds the `deposito` command-line program. The node commands (`server`, `serve`, `check-config`, `backup`, `restore`) are
  * declared here; all others come from `client-commands.ts`.
  */
 
@@ -9,9 +9,10 @@ import type { CheckOptions } from "./node/check-config.ts";
 import type { BackupOptions, NodeSelection, RestoreOptions } from "./node/commands.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
 import { withOptionRules } from "./options/option-rules.ts";
+import { declareServerCommand, type ServerFlags } from "./server/command.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
-const nodeCommands = ["serve", "check-config", "backup", "restore"];
+const nodeCommands = ["server", "serve", "check-config", "backup", "restore"];
 
 /**
  * Creates the program for a command line whose first argument is `first`. Node code and client code are loaded on
@@ -40,6 +41,9 @@ const nodeSelectionRules = { "--config": "always", "--node": "always", "--secret
 
 function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
+  declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
+    runOrExit(async () => (await import("./server/server.ts")).server(directories, flags)),
+  );
   withOptionRules(
     program
       .command("serve")

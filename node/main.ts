@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The entry point of the `deposito` executable. Checks the Node version, tunes the process, and starts the command line
- * in `cli/`; its `serve` command runs a node (`node.ts`).
+ * in `cli/`; its `serve` and `server` commands run a node (`node.ts`).
  */
 
 import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
@@ -11,7 +11,7 @@ import { setV8Flags } from "./process/v8-flags.ts";
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
   const [command] = process.argv.slice(2);
-  if (command === "serve") setV8Flags();
+  if (command === "serve" || command === "server") setV8Flags();
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
   const { useCompileCache } = await import("../cli/process/compile-cache.ts");

@@ -44,6 +44,7 @@ import {
   secretsOf,
 } from "./startup/node-context.ts";
 import { openStores } from "./startup/open-stores.ts";
+import { prepareService } from "./startup/prepare-service.ts";
 import { RememberedMembers } from "./startup/remembered-members.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
@@ -183,10 +184,9 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
     remembered.follow(cluster.replicated);
-    // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
-    void closeStartupServer(drainRequestsMs);
-    await openApis(context, directory, peers, disk, cluster);
+    await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited: exited.promise });
     options.logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
+    options.onServing?.();
     await Promise.race([waitForAbort(options.stop), exited.promise]);
   } catch (error) {
     if (!hasCode(error, "catalog-damaged")) throw error;
@@ -347,6 +347,7 @@ async function openApis(
   peers: PeerClient,
   disk: LocalDisk,
   cluster: ClusterParticipation,
+  startup: { readonly closeStartupServer: CloseServer; readonly exited: Promise<void> },
 ): Promise<void> {
   const { nodeConfig, config, logger, metrics, clientTraffic, environment, late, resources, fatal } = context;
   const { clock, random, network, gcSettings, blobCacheBytes } = environment;
@@ -429,6 +430,13 @@ async function openApis(
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
     certificate: context.carryOver.certificate,
   };
+  const start = (): void => {
+    replicated.start();
+    service.start();
+  };
+  const onPortsOpen = await prepareService(context, { service, replicated, start, exited: startup.exited });
+  // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
+  void startup.closeStartupServer(drainRequestsMs);
   const closers = [await network.openHttpApi(listenAddress(nodeConfig.api), apiOptions)];
   const { s3: settings, defaultReplicas } = config;
   if (nodeConfig.s3 !== undefined)
@@ -446,6 +454,5 @@ async function openApis(
       ]);
     await closed;
   });
-  replicated.start();
-  service.start();
+  onPortsOpen();
 }

@@ -4,32 +4,25 @@
  */
 
 import { existsSync } from "node:fs";
-import { flushCompileCache } from "node:module";
 import type { BackupHeader } from "../../node/backup/format.ts";
-import { systemClock } from "../../node/base/clock.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { createLogger, type Logger } from "../../node/base/telemetry/logger.ts";
 import { type Config, loadConfig, type NodeConfig } from "../../node/config/config.ts";
 import { readEnvironmentFile } from "../../node/config/settings-file.ts";
 import { runUntilStopped } from "../../node/node.ts";
-import { countBuffersInHeapLimit, startBufferGcMonitor } from "../../node/process/buffer-gc.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { refuseForeignDirectory } from "../../node/storage/data-directory.ts";
 import { makePrivate, privateUmask } from "../../node/storage/system/private-folder.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { exitCodes } from "../errors/exit-codes.ts";
 import { sanitize } from "../output/terminal-text.ts";
-import { onExitSignal } from "../process/exit-signals.ts";
 import { forceExit } from "../process/force-exit.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
 import { textsFor } from "../texts/texts.ts";
 import { saveBackup } from "./backup.ts";
 import { type CheckOptions, checkConfig } from "./check-config.ts";
-import { exitWithError } from "./exit-with-error.ts";
+import { onStopSignal, runNodeProcess } from "./node-process.ts";
 import { restoreNode } from "./restore.ts";
-
-/** A signal counts as a second one only this long after the first. */
-const secondSignalMs = 1000;
 
 /** Selects a configuration file and one of its nodes. */
 export interface NodeSelection {
@@ -132,18 +125,6 @@ async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promi
   }
 }
 
-/** Calls `stop` for each exit signal. A second signal exits the process immediately. */
-function onStopSignal(exitCode: number, stop: (signal: NodeJS.Signals) => void): void {
-  let firstMs: number | undefined;
-  onExitSignal((signal) => {
-    const nowMs = systemClock.monotonicMs();
-    firstMs ??= nowMs;
-    stop(signal);
-    // A signal right after the first is the same Ctrl-C, delivered by both the terminal and the parent process.
-    if (nowMs - firstMs >= secondSignalMs) forceExit(exitCode);
-  });
-}
-
 function print(text: string): void {
   process.stdout.write(`${sanitize(text, process.stdout)}\n`);
 }
@@ -161,27 +142,13 @@ function describeBackup({ clusterName, applied, totals, madeAt }: BackupHeader):
  * peers.
  */
 export async function serve(options: NodeSelection): Promise<void> {
-  // Node.js saves the compile cache only on exit, and a node may be killed.
-  flushCompileCache();
   const { config, self } = loadNodeConfig(options);
-  countBuffersInHeapLimit();
-  startBufferGcMonitor(systemClock);
   const { id: nodeId } = self;
   const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
-  await restrictDataDirectory(self.dataDir, logger);
-  const stop = new AbortController();
-  onStopSignal(1, (signal) => {
-    logger.info({ signal }, "stopping");
-    stop.abort(new DepositoError("no-quorum", "this node is stopping"));
+  await runNodeProcess(logger, async (control) => {
+    await restrictDataDirectory(self.dataDir, logger);
+    await runUntilStopped({ ...control, config, nodeId, logger, environment: systemEnvironment });
   });
-  const die = (error: unknown) => {
-    logger.fatal({ err: error }, "exiting immediately, so that no further write is acknowledged");
-    exitWithError(error); // also prints to standard error, because the log may be on the failed disk
-  };
-  process.on("uncaughtException", die);
-  await runUntilStopped({ config, nodeId, logger, environment: systemEnvironment, stop: stop.signal, die });
-  logger.info("stopped");
-  forceExit(exitCodes.done.code);
 }
 
 /**

@@ -205,12 +205,20 @@ export function readConfig(
   path: string,
   environment: NodeJS.ProcessEnv,
 ): { readonly config: Config } | { readonly problems: readonly string[] } {
-  const parsed = withOverrides(readJsonFile(path), environment);
+  return validateConfig(readJsonFile(path), dirname(resolve(path)), environment);
+}
+
+/** Like `readConfig`, for settings that are not in a file. Relative paths are resolved from `folder`. */
+export function validateConfig(
+  settings: unknown,
+  folder: string,
+  environment: NodeJS.ProcessEnv,
+): { readonly config: Config } | { readonly problems: readonly string[] } {
+  const parsed = withOverrides(settings, environment);
   const { data, error } = schema.safeParse(parsed, { error: settingsErrorMap });
   const issues = [...(error?.issues ?? []), ...findConflicts(parsed)];
   if (data === undefined || issues.length > 0)
     return { problems: issues.flatMap((issue) => describeIssue(issue, environment)) };
-  const folder = dirname(resolve(path));
   const nodes = data.nodes.map((each) => ({ ...each, dataDir: resolve(folder, each.dataDir) }));
   const auditLog = data.auditLog && resolve(folder, data.auditLog);
   const tls = data.tls && { certificate: resolve(folder, data.tls.certificate), key: resolve(folder, data.tls.key) };

@@ -58,7 +58,8 @@ function readSettingsBytes(path: string): Buffer {
   }
 }
 
-function readTextFile(path: string): string {
+/** Reads a text file in UTF-8 or UTF-16, without its byte-order mark. @throws {DepositoError} `config-invalid` */
+export function readTextFile(path: string): string {
   const bytes = readSettingsBytes(path);
   const encoding = detectEncoding(bytes);
   try {

@@ -15,6 +15,7 @@ import type { Hello } from "../peers/calls/hello.ts";
 import type { PeerPortOptions } from "../peers/peer-port.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
+import type { Service } from "../service/service.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
@@ -30,6 +31,10 @@ export interface NodeOptions {
   readonly stop: AbortSignal;
   /** Exits the process immediately after a bug or a disk failure, so that nothing more is acknowledged. */
   readonly die: (error: unknown) => void;
+  /** Makes changes that clients rely on, such as the root key. See `prepare-service.ts` for when it runs. */
+  readonly prepare?: ((service: Service) => Promise<void>) | undefined;
+  /** Called when the client-facing ports have opened, also after a restart within the process. */
+  readonly onServing?: (() => void) | undefined;
 }
 
 /** State that survives a restart of the node within the process. */

@@ -1,0 +1,54 @@
+/** What `deposito server` prints for a person, on standard output. The log goes to standard error. */
+
+import { baseUrlOf, isLoopback, isWildcardAddress } from "../../node/base/addresses.ts";
+import { version } from "../../node/base/version.ts";
+import { listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
+import { shellQuote } from "../output/shell-quote.ts";
+import type { OpenServer } from "./open-server.ts";
+import type { RootKey } from "./settings/root-key.ts";
+
+type Server = Pick<OpenServer, "settings" | "config" | "self" | "directory">;
+
+/** The lines that announce a server whose ports are open. They contain no secret. */
+export function readyLines({ settings, config, self, directory }: Server): readonly string[] {
+  if (settings.output === "quiet") return [];
+  const [s3, api] = [urlsOf(self.s3, config.tls !== undefined), urlsOf(self.api, config.tls !== undefined)];
+  const { root } = directory.layout;
+  if (settings.output === "json")
+    return [JSON.stringify({ status: "ready", version, s3, console: api, directory: root, node: self.id })];
+  const user = settings.rootKey === undefined || settings.isAnonymous ? "ROOT_USER" : shellQuote(settings.rootKey.id);
+  return [
+    `deposito ${version} is ready, with its data in ${root}`,
+    "",
+    `  S3       ${s3.join("  ")}`,
+    `  Console  ${api.join("  ")}`,
+    "",
+    "Next steps:",
+    "  Open the console, and sign in with the root user and password.",
+    `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
+    `  Use the CLI:    deposito login ${api[0]}`,
+    `  Add a machine:  deposito invite ${shellQuote(root)}`,
+  ];
+}
+
+/** Shows a generated root key, even with `--quiet`: nobody could use the server otherwise. */
+export function generatedKeyLines({ id, secret }: RootKey, { output }: Server["settings"]): readonly string[] {
+  if (output === "json") return [JSON.stringify({ status: "root-key", rootUser: id, rootPassword: secret })];
+  return [
+    "A root key was generated. It is shown only this once:",
+    "",
+    `  Root user      ${id}`,
+    `  Root password  ${secret}`,
+    "",
+    "To replace it, restart with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD set. The data stays.",
+    "",
+  ];
+}
+
+/** `localhost` comes first: in a container, the machine's own address is of no use to the reader. */
+function urlsOf(settings: PortSettings, isSecure: boolean): readonly string[] {
+  const { host, port } = settings;
+  const isEverywhere = isWildcardAddress(listenAddress(settings).host);
+  const hosts = !isEverywhere ? [host] : isLoopback(host) ? ["localhost"] : ["localhost", host];
+  return hosts.map((each) => baseUrlOf({ host: each, port }, { isSecure }));
+}

@@ -1,0 +1,73 @@
+/** Chooses what `deposito server` remembers: facts and secrets at the first start, and their changes at later ones. */
+
+import { randomBytes } from "node:crypto";
+import { isWildcardAddress } from "../../node/base/addresses.ts";
+import { machineOf } from "../../node/catalog/placement/machines.ts";
+import type { ServerDirectory, ServerFacts, ServerLayout } from "./directory/server-directory.ts";
+import { findFreePort, type MachineNetwork } from "./machine-network.ts";
+import { refusal } from "./refusal.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
+
+const peerPortOffset = 10_000;
+const fallbackPeerPort = 19_000;
+const requiredSecrets = ["DEPOSITO_SECRET", "DEPOSITO_ADMIN_TOKEN"] as const;
+
+/** The host that the peer port binds. */
+export function peerBindHost({ peer, s3 }: ServerSettings, { wildcard }: MachineNetwork): string {
+  return (peer ?? s3).host ?? wildcard;
+}
+
+/** The host at which other machines reach this one. `facts` is undefined at the first start. */
+export function advertisedHost(settings: ServerSettings, network: MachineNetwork, facts?: ServerFacts): string {
+  const bound = peerBindHost(settings, network);
+  return settings.advertise ?? facts?.advertise ?? (isWildcardAddress(bound) ? network.ownHost : bound);
+}
+
+/** Returns `--peer-address`'s port, or else a free one; in either case none of `reserved`. */
+export async function choosePeerPort(
+  settings: ServerSettings,
+  network: MachineNetwork,
+  reserved: readonly number[] = [],
+): Promise<number> {
+  const { peer, s3, api } = settings;
+  if (peer !== undefined && !reserved.includes(peer.port)) return peer.port;
+  const preferred = peer?.port ?? s3.port + peerPortOffset;
+  const first = preferred <= 65_535 ? preferred : fallbackPeerPort;
+  return await findFreePort(peerBindHost(settings, network), first, [s3.port, api.port, ...reserved]);
+}
+
+/** The facts and secrets of a server that founds a cluster. Secrets from the environment are not copied to the disk. */
+export async function newServerDirectory(
+  layout: ServerLayout,
+  settings: ServerSettings,
+  network: MachineNetwork,
+): Promise<ServerDirectory> {
+  const peerPort = await choosePeerPort(settings, network);
+  const facts: ServerFacts = {
+    cluster: `deposito-${randomBytes(3).toString("hex")}`,
+    nodeId: "n1",
+    machine: settings.machine ?? machineOf({ peer: { host: advertisedHost(settings, network), port: peerPort } }),
+    zone: settings.zone,
+    advertise: settings.advertise,
+    peerPort,
+    needsRootKey: true,
+    disks: [],
+  };
+  const generated = requiredSecrets.filter((name) => settings.secrets[name] === undefined);
+  const secrets = Object.fromEntries(generated.map((name) => [name, randomBytes(32).toString("base64url")]));
+  return { layout, facts, secrets };
+}
+
+/** Applies the flags of a later start to what is stored. @throws {DepositoError} `config-invalid` */
+export function updatedServerDirectory(stored: ServerDirectory, settings: ServerSettings): ServerDirectory {
+  const { layout, facts, secrets } = stored;
+  const missing = requiredSecrets.find((name) => (settings.secrets[name] ?? secrets[name]) === undefined);
+  if (missing !== undefined)
+    throw refusal(
+      `${missing} is neither in the environment nor in ${layout.secrets}: set it to the value that it had at the last start`,
+    );
+  if (settings.machine !== undefined && settings.machine !== facts.machine)
+    throw refusal(`${layout.root} belongs to the machine ${facts.machine}, and that cannot change: omit --machine`);
+  const { advertise = facts.advertise, zone = facts.zone, peer } = settings;
+  return { ...stored, facts: { ...facts, advertise, zone, peerPort: peer?.port ?? facts.peerPort } };
+}

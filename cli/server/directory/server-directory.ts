@@ -1,0 +1,132 @@
+/**
+ * The layout of a directory of `deposito server`, and the reading of what is stored there. Commands that run beside a
+ * server, such as `healthcheck`, import this file, so it loads none of the node's heavy modules.
+ *
+ *   DIR/.deposito/server.json      `ServerFacts`. Written last: without it, the directory is blank.
+ *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them
+ *   DIR/.deposito/last-start.json  `LastStart`
+ *   DIR/.deposito/lock/            held by the process that uses the directory
+ *   DIR/.deposito/data/            the node's data directory
+ *   DIR/<name>/                    an empty folder that asks for a bucket
+ */
+
+import { statSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { z } from "zod";
+import { baseUrlOf } from "../../../node/base/addresses.ts";
+import { readEnvironmentFile, readJsonFile } from "../../../node/config/settings-file.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { refusal } from "../refusal.ts";
+import type { Variables } from "../settings/variables.ts";
+
+export const stateFolder = ".deposito";
+
+export type ServerLayout = Readonly<
+  Record<"root" | "state" | "facts" | "secrets" | "lastStart" | "lock" | "data", string>
+>;
+
+/** Returns absolute paths. */
+export function serverLayout(directory: string): ServerLayout {
+  const root = resolve(directory);
+  const state = join(root, stateFolder);
+  return {
+    root,
+    state,
+    facts: join(state, "server.json"),
+    secrets: join(state, "secrets.env"),
+    lastStart: join(state, "last-start.json"),
+    lock: join(state, "lock"),
+    data: join(state, "data"),
+  };
+}
+
+const address = z.object({ host: z.string(), port: z.int() });
+
+// Loose, so that rewriting the file keeps the fields of a later release.
+const factsSchema = z.looseObject({
+  cluster: z.string(),
+  nodeId: z.string(),
+  machine: z.string(),
+  zone: z.string().optional(),
+  /** The last `--advertise`. */
+  advertise: z.string().optional(),
+  peerPort: z.int(),
+  /** Set from the creation of a cluster until its root key has been chosen or shown. */
+  needsRootKey: z.boolean().default(false),
+  /** The members that this node asks to add it. Absent if it founded the cluster. */
+  joined: z.array(z.object({ id: z.string(), peer: address })).optional(),
+  /** The machine's other disks. */
+  disks: z.array(z.object({ nodeId: z.string(), path: z.string(), peerPort: z.int() })).default([]),
+});
+
+/** What is chosen at the first start and remembered. */
+export type ServerFacts = z.infer<typeof factsSchema>;
+
+const lastStartSchema = z.object({ api: address, s3: address, certificate: z.string().optional() });
+
+/** Where this machine reaches the server, as of its latest start, and the path of its certificate if it uses TLS. */
+export type LastStart = z.infer<typeof lastStartSchema>;
+
+export interface ServerDirectory {
+  readonly layout: ServerLayout;
+  readonly facts: ServerFacts;
+  /** The contents of `secrets.env`. The environment takes precedence over them. */
+  readonly secrets: Variables;
+}
+
+/** Returns undefined if the directory is blank or does not exist. @throws {DepositoError} `config-invalid` */
+export function findServerDirectory(directory: string): ServerDirectory | undefined {
+  const layout = serverLayout(directory);
+  const facts = readStored(layout, layout.facts, factsSchema);
+  return facts && { layout, facts, secrets: exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets) : {} };
+}
+
+/** A server as a command on the same machine sees it. */
+export interface LocalServer extends ServerDirectory {
+  readonly lastStart: LastStart;
+  readonly apiUrl: string;
+  readonly s3Url: string;
+}
+
+/** @throws {DepositoError} `config-invalid` if no server has started on the directory. */
+export function readServerDirectory(directory: string): LocalServer {
+  const found = findServerDirectory(directory);
+  const lastStart = found && readStored(found.layout, found.layout.lastStart, lastStartSchema);
+  if (found === undefined || lastStart === undefined)
+    throw refusal(`no server has started on ${resolve(directory)}: name the directory that deposito server was given`);
+  const scheme = { isSecure: lastStart.certificate !== undefined };
+  return { ...found, lastStart, apiUrl: baseUrlOf(lastStart.api, scheme), s3Url: baseUrlOf(lastStart.s3, scheme) };
+}
+
+function readStored<T>(layout: ServerLayout, path: string, schema: z.ZodType<T>): T | undefined {
+  if (!exists(layout, path)) return undefined;
+  const { data, error } = schema.safeParse(readJsonFile(path));
+  if (error === undefined) return data;
+  throw refusal(
+    `${path} is damaged at ${error.issues[0]?.path.join(".") || "its top level"}: correct it, or put back a copy`,
+  );
+}
+
+/** Unlike `existsSync`, does not take a file that cannot be reached for a missing one. */
+function exists(layout: ServerLayout, path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    throw explainAccessError(layout, error);
+  }
+}
+
+/** Turns a failed system call on a server directory into advice. Returns any other error unchanged. */
+export function explainAccessError({ root }: ServerLayout, error: unknown): unknown {
+  const { code } = error as NodeJS.ErrnoException;
+  const user = `${process.getuid?.()}:${process.getgid?.()}`;
+  if (code === "EACCES" || code === "EPERM")
+    return refusal(
+      `user ${user} may not write to ${root}: run sudo chown -R ${user} ${shellQuote(root)}. In a container, run that ` +
+        "on the host for the mounted folder, or set user: in the compose file to the folder's owner",
+      error,
+    );
+  if (code === "EROFS") return refusal(`${root} is on a read-only file system: mount it writable`, error);
+  if (code === "ENOTDIR") return refusal(`${root} is not a directory: name a directory for the data`, error);
+  return error;
+}

@@ -1,0 +1,56 @@
+/** Takes a directory of `deposito server` from inspected to ready to run: locked, with its facts and secrets stored. */
+
+import { DepositoError } from "../../node/base/errors.ts";
+import type { DiskLock } from "../../node/storage/disk/storage-disk.ts";
+import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
+import type { Inspection } from "./directory/inspect-directory.ts";
+import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
+import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
+import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
+import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
+
+export interface OpenServer extends ServerConfig {
+  readonly settings: ServerSettings;
+  readonly inspection: Inspection;
+  readonly directory: ServerDirectory;
+  readonly lock: DiskLock;
+}
+
+/**
+ * Changes the facts and secrets before they are stored, for a server that joins a cluster or has further disks.
+ * `planned` is what the directory holds, or for a blank one what a founding server would store.
+ */
+export type AdjustDirectory = (planned: ServerDirectory, network: MachineNetwork) => Promise<ServerDirectory>;
+
+/**
+ * Writes nothing unless the settings are valid and `adjust` has succeeded.
+ * @throws {DepositoError} `config-invalid`, `data-directory-in-use`
+ */
+export async function openServer(
+  settings: ServerSettings,
+  inspection: Inspection,
+  adjust: AdjustDirectory = async (planned) => planned,
+): Promise<OpenServer> {
+  const { layout, stored } = inspection;
+  const network = await probeNetwork();
+  const planned =
+    stored === undefined
+      ? await newServerDirectory(layout, settings, network)
+      : updatedServerDirectory(stored, settings);
+  // Validate before `adjust`, which may spend an invitation.
+  serverConfig(settings, planned, network);
+  const directory = await adjust(planned, network);
+  const config = serverConfig(settings, directory, network);
+  const lock = await lockServerDirectory(layout);
+  try {
+    if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
+      throw new DepositoError("data-directory-in-use", `another process has just changed ${layout.root}: start again`);
+    await writeServerDirectory(directory);
+    await writeLastStart(layout, lastStartOf(config));
+  } catch (error) {
+    await lock.release();
+    throw error;
+  }
+  return { ...config, settings, inspection, directory, lock };
+}

@@ -1,0 +1,15 @@
+/** The two outputs of a server process: lines for a person on standard output, and the log on standard error. */
+
+import { createLogger, type Logger } from "../../node/base/telemetry/logger.ts";
+import { sanitize } from "../output/terminal-text.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
+
+export function printLines(lines: readonly string[]): void {
+  if (lines.length > 0) process.stdout.write(`${sanitize(lines, process.stdout)}\n`);
+}
+
+/** @throws {DepositoError} `config-invalid` */
+export function serverLogger({ logLevel, isAnonymous }: ServerSettings): Logger {
+  const logger = createLogger({}, logLevel, process.stderr.fd);
+  return isAnonymous ? logger.child({}, { formatters: { log: () => ({}) } }) : logger;
+}

@@ -1,0 +1,31 @@
+/**
+ * `deposito server DIR`: a front end to the ordinary node, which needs no configuration file.
+ *
+ *   flags, environment ─► settings ─► inspect DIR ─► facts, Config, lock ─► run: root key, buckets, ports
+ *                         settings/   directory/     open-server.ts         run-server.ts
+ *
+ * Everything that can be refused is refused before the first write.
+ */
+
+import { systemEnvironment } from "../../node/startup/environment.ts";
+import { runNodeProcess } from "../node/node-process.ts";
+import type { ServerFlags } from "./command.ts";
+import { inspectDirectory } from "./directory/inspect-directory.ts";
+import { openServer } from "./open-server.ts";
+import { printLines, serverLogger } from "./output.ts";
+import { refusal } from "./refusal.ts";
+import { runServer } from "./run-server.ts";
+import { readServerSettings } from "./settings/server-settings.ts";
+
+/** Runs until an exit signal arrives, and then exits the process. */
+export async function server(operands: readonly string[], flags: ServerFlags): Promise<void> {
+  const settings = readServerSettings(operands, flags, process.env);
+  const [directory, ...more] = settings.directories;
+  if (directory === undefined || more.length > 0) throw refusal("name one directory");
+  const logger = serverLogger(settings);
+  await runNodeProcess(logger, async (control) => {
+    const opened = await openServer(settings, await inspectDirectory(directory, settings));
+    const options = { ...control, logger: logger.child({ node: opened.self.id }), print: printLines };
+    await runServer(opened, { ...options, environment: systemEnvironment });
+  });
+}

@@ -1,0 +1,71 @@
+/** Reads the root key that the environment chooses, under deposito's or MinIO's names. */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { readTextFile } from "../../../node/config/settings-file.ts";
+import { refusal } from "../refusal.ts";
+import type { Variables } from "./variables.ts";
+
+export interface RootKey {
+  readonly id: string;
+  readonly secret: string;
+}
+
+/** The variables for id and secret. The first pair that is set wins. */
+const pairs = [
+  ["DEPOSITO_ROOT_USER", "DEPOSITO_ROOT_PASSWORD"],
+  ["MINIO_ROOT_USER", "MINIO_ROOT_PASSWORD"],
+  ["MINIO_ACCESS_KEY", "MINIO_SECRET_KEY"],
+] as const;
+
+export const rootKeyVariables: readonly string[] = pairs.flat().flatMap((name) => [name, `${name}_FILE`]);
+
+interface Value {
+  readonly text: string;
+  /** The variable that gave it. */
+  readonly source: string;
+}
+
+/**
+ * Returns the chosen key, or undefined if none is chosen. A relative `_FILE` is looked up in `secretsFolder` first.
+ * @throws {DepositoError} `config-invalid`
+ */
+export function readRootKey(variables: Variables, secretsFolder = "/run/secrets"): RootKey | undefined {
+  const fromFile = (name: string) => readFileVariable(variables, `${name}_FILE`, secretsFolder);
+  const read = (name: string): Value | undefined => {
+    // MinIO lets the file of the older name override the plain variable of the newer one.
+    const older = pairs[2][(pairs[1] as readonly string[]).indexOf(name)];
+    const text = variables[name];
+    return fromFile(name) ?? (older && fromFile(older)) ?? (text === undefined ? undefined : { text, source: name });
+  };
+  for (const [idName, secretName] of pairs) {
+    const [id, secret] = [read(idName), read(secretName)];
+    if (id !== undefined && secret !== undefined) return checked(id, secret);
+    const given = id ?? secret;
+    if (given !== undefined)
+      throw refusal(`${given.source} is set, but ${id ? secretName : idName} is not: set both, or neither`);
+  }
+  return undefined;
+}
+
+function readFileVariable(variables: Variables, source: string, secretsFolder: string): Value | undefined {
+  const name = variables[source];
+  if (name === undefined) return undefined;
+  const path = [join(secretsFolder, name), name].find((each) => existsSync(each));
+  // MinIO's image sets these two names, whether or not the files exist.
+  if (path === undefined && /^(?:access|secret)_key$/.test(name)) return undefined;
+  // The value is not shown, because it may be the password itself, set in the wrong variable.
+  if (path === undefined)
+    throw refusal(
+      `${source} names a file that does not exist or cannot be reached: correct the path, or mount the file`,
+    );
+  const text = readTextFile(path).trim();
+  if (text === "") throw refusal(`${source} names ${path}, which is empty: write the value into it`);
+  return { text, source };
+}
+
+function checked(id: Value, secret: Value): RootKey {
+  if (id.text.length < 3) throw refusal(`${id.source} is too short: use 3 or more characters`);
+  if (secret.text.length < 8) throw refusal(`${secret.source} is too short: use 8 or more characters`);
+  return { id: id.text, secret: secret.text };
+}

@@ -1,0 +1,54 @@
+/**
+ * The startup step that runs `NodeOptions.prepare`. A sole voter can commit by itself, so it prepares before its ports
+ * open, and no client sees the state from before. Any other node may have to wait for a quorum: it opens its ports
+ * first, and prepares as soon as it can.
+ */
+
+import { hasCode } from "../base/errors.ts";
+import { sleep, unlessAborted } from "../base/flow/abort.ts";
+import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
+import { isSoleVoter } from "../raft/configuration.ts";
+import type { Service } from "../service/service.ts";
+import type { NodeContext } from "./node-context.ts";
+
+const retryMs = 200;
+
+interface Parts {
+  readonly service: Service;
+  readonly replicated: ReplicatedCatalog;
+  /** Starts replication and maintenance. */
+  readonly start: () => void;
+  /** Settles when the node must restart or exit. */
+  readonly exited: Promise<void>;
+}
+
+/**
+ * Call this before the client-facing ports open, and the returned function afterwards. One of the two calls `start`.
+ * @throws what `prepare` throws on a sole voter; `no-quorum` if the node is stopped meanwhile.
+ */
+export async function prepareService(context: NodeContext, parts: Parts): Promise<() => void> {
+  const { prepare, nodeId, stop, resources, fatal, environment } = context;
+  const { service, replicated, start, exited } = parts;
+  if (prepare === undefined) return start;
+  const closed = new AbortController();
+  resources.defer(() => closed.abort());
+  const signal = AbortSignal.any([stop, closed.signal]);
+  const prepareWithRetries = async (): Promise<void> => {
+    while (!signal.aborted) {
+      try {
+        return await prepare(service);
+      } catch (error) {
+        if (!signal.aborted && !hasCode(error, "no-quorum") && !hasCode(error, "node-busy")) throw error;
+        await sleep(environment.clock, retryMs, signal);
+      }
+    }
+  };
+  if (!isSoleVoter(replicated.raft().configuration, nodeId))
+    return () => {
+      start();
+      prepareWithRetries().catch(fatal);
+    };
+  start();
+  await unlessAborted(stop, Promise.race([prepareWithRetries(), exited]));
+  return () => undefined;
+}
