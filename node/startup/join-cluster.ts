@@ -180,6 +180,7 @@ export async function joinCluster(
     cluster: replicated,
     gossipOf: (node) => gossip.of(node),
     graceMs: config.repair.graceMs,
+    defaultReplicas: config.defaultReplicas,
     limits: config.limits,
     clock,
     logger,

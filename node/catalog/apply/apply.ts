@@ -23,7 +23,7 @@ import { isFileKey, isMembersKey } from "../tables/keys.ts";
 import { type CatalogMeta, metaWrite } from "../tables/meta.ts";
 import type { ChangedRow } from "../tables/overlay.ts";
 import { readClient, readMembers } from "../tables/read-rows.ts";
-import { addFileTotals, addNodeTotals, addToClient, noncurrentAfter } from "../tables/totals.ts";
+import { addFileTotals, addNodeTotals, addToClient, cappedAfter, noncurrentAfter } from "../tables/totals.ts";
 import { decideEncoded, decodeCommitted, type EncodedProposal } from "./decide-encoded.ts";
 
 export { isRecentCommand } from "../journal/recent-commands.ts";
@@ -125,6 +125,7 @@ class ApplyBatch {
       applied: this.#applied,
       configuration: this.#configuration,
       totals: Object.assign(addFileTotals(before, files, 1), noncurrentAfter(before.noncurrent, noncurrent), {
+        ...cappedAfter(before.capped, draft.totalsDelta.capped),
         nodes: addNodeTotals(before.nodes, nodes),
       }),
       digest: digestAfter(this.#before, changes),

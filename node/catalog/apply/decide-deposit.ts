@@ -136,10 +136,16 @@ function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithByt
     isSame && current !== undefined
       ? { isPublic: hasPublicAcl(draft, clientId, name, current) }
       : { retention: undefined, isHeld: undefined, isPublic: undefined };
-  const { replicas, hasDefaultCount } = initialReplicaCount(target, current, deposit.defaultReplicas, members);
+  const { replicas, hasDefaultCount, cappedFrom } = initialReplicaCount(
+    target,
+    current,
+    deposit.defaultReplicas,
+    members,
+  );
   const before: StoredMetadata = {
     replicas,
     hasDefaultCount,
+    cappedFrom,
     contentType: current?.contentType ?? defaultContentType,
     attributes: keepsAttributes ? withAttributes(current.attributes, versionAttributes) : undefined,
   };
@@ -154,6 +160,7 @@ function storeVersion(draft: Draft, target: WriteTarget, deposit: DepositWithByt
       holders,
       replicas: metadata.replicas,
       hasDefaultCount: metadata.hasDefaultCount,
+      cappedFrom: metadata.cappedFrom,
       contentType: metadata.contentType,
       attributes: metadata.attributes,
     },

@@ -35,6 +35,7 @@ import {
   decideNoteAway,
   decideRemoveMember,
 } from "./decide-members.ts";
+import { decideRaiseCounts } from "./decide-raise-counts.ts";
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
@@ -111,6 +112,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideNoteAway(draft, command);
     case "move-replicas":
       return decideMoveReplicas(draft, command);
+    case "raise-counts":
+      return decideRaiseCounts(draft, command);
     case "raise-level":
       return decideRaiseLevel(draft, index, command);
     case "reassign-replicas":

@@ -25,7 +25,7 @@ import type {
   Outcome,
 } from "../model/types.ts";
 import { countPresent } from "../placement/holders.ts";
-import { cappedReplicaCount } from "../placement/replica-count.ts";
+import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
 import { defaultReplicaCount, type Rules } from "../tables/rules.ts";
@@ -138,8 +138,9 @@ export function initialReplicaCount(
 ): StoredReplicaCount {
   const defaultValue = defaultReplicaCount(rules, before, defaultReplicas);
   // The previous count is not capped: it may date from a time with more nodes, and those nodes may return.
-  if (defaultValue === before?.replicas) return pickReplicaCount(before);
-  return { replicas: cappedReplicaCount(defaultValue, members), hasDefaultCount: true };
+  if (defaultValue === before?.replicas)
+    return pickReplicaCount({ replicas: before.replicas, hasDefaultCount: before.hasDefaultCount });
+  return defaultCountOf(cappedReplicaCount(defaultValue, members), defaultValue);
 }
 
 /**
@@ -188,6 +189,7 @@ export function makeCurrent(
     holders,
   };
   if (content.hasDefaultCount === true) record.hasDefaultCount = true;
+  if (content.cappedFrom !== undefined) record.cappedFrom = content.cappedFrom;
   if (attributes !== undefined) record.attributes = attributes;
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (rules.s3Versions === "enabled") record.s3Version = "own";

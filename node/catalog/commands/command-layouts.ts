@@ -368,6 +368,11 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   },
   "finish-migration": { level: 4, fields: {} },
   "set-root-key": setRootKeyLayout,
+  "raise-counts": {
+    level: 4,
+    fields: { files: repeated(rowOf({ blobId, ranking })), at },
+    extras: { assumedDefault: { number: 1, level: 4, ...replicaCount } },
+  },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -389,6 +389,14 @@ export type Command =
   | { readonly type: "note-away"; readonly node: NodeId; readonly life: LogIndex; readonly away: boolean }
   /** Assigns additional holders to files, when a node must be replaced or there were too few nodes before. */
   | { readonly type: "reassign-replicas"; readonly files: readonly Reassignment[] }
+  /** Raises default replica counts that were capped at the number of nodes. */
+  | {
+      readonly type: "raise-counts";
+      readonly files: readonly Pick<Reassignment, "blobId" | "ranking">[];
+      readonly at: WallMs;
+      /** Stands in for `cappedFrom` in records from before level 4. */
+      readonly assumedDefault?: ReplicaCount | undefined;
+    }
   /** Rebalances the disks: each file moves one replica to another node. */
   | { readonly type: "move-replicas"; readonly files: readonly ReplicaMove[] }
   /** Removes the pending deletions of a leaving node that does not respond. */

@@ -22,15 +22,30 @@ export function dueAt(fromMs: WallMs, ageMs: number): WallMs {
   return ageMs > 0 && ageMs % dayMs === 0 ? Math.ceil(dueMs / dayMs) * dayMs : dueMs;
 }
 
+type AgedFile = Pick<FileRecord, "name" | "blob" | "modifiedAt" | "updatedAt" | "renewedAt">;
+
+function isOlderThan(file: AgedFile, ageMs: number, nowMs: WallMs): boolean {
+  return !isBucketMarker(file) && nowMs >= dueAt(ageStartOf(file), ageMs);
+}
+
+/** The count that the rules give a file of this age; undefined if they give none. */
+export function replicaCountByRule(
+  { later, replicas }: Rules,
+  file: AgedFile,
+  nowMs: WallMs,
+): ReplicaCount | undefined {
+  return later !== undefined && isOlderThan(file, later.afterMs, nowMs) ? later.replicas : replicas;
+}
+
 /** The action due at `nowMs`, if any. `maxReplicas` is the highest replica count that the cluster currently allows. */
 export function dueRuleAction(
-  { removeAfterMs = 0, later, replicas }: Rules,
-  file: Pick<FileRecord, "name" | "blob" | "replicas" | "hasDefaultCount" | "modifiedAt" | "updatedAt" | "renewedAt">,
+  rules: Rules,
+  file: AgedFile & Pick<FileRecord, "replicas" | "hasDefaultCount">,
   { nowMs, maxReplicas = 0 }: { readonly nowMs: WallMs; readonly maxReplicas?: number },
 ): RuleAction | undefined {
-  const isOlderThan = (ms: number) => !isBucketMarker(file) && nowMs >= dueAt(ageStartOf(file), ms);
-  if (removeAfterMs > 0 && isOlderThan(removeAfterMs)) return { type: "remove" };
-  const wanted = later !== undefined && isOlderThan(later.afterMs) ? later.replicas : replicas;
+  const { removeAfterMs = 0 } = rules;
+  if (removeAfterMs > 0 && isOlderThan(file, removeAfterMs, nowMs)) return { type: "remove" };
+  const wanted = replicaCountByRule(rules, file, nowMs);
   if (wanted === undefined || wanted === file.replicas || wanted > maxReplicas) return undefined;
   return file.hasDefaultCount === true ? { type: "recount", replicas: wanted } : { type: "keep" };
 }

@@ -31,7 +31,7 @@ export function matchesMetadata(record: FileRecord, { replicas, contentType, att
 }
 
 /** A file's metadata as its record stores it. */
-export type StoredMetadata = Pick<FileRecord, "replicas" | "hasDefaultCount" | "contentType" | "attributes">;
+export type StoredMetadata = StoredReplicaCount & Pick<FileRecord, "contentType" | "attributes">;
 
 /** Copies only the metadata fields from a larger object. */
 export function pickMetadata<T extends FileMetadata>({
@@ -43,9 +43,10 @@ export function pickMetadata<T extends FileMetadata>({
 }
 
 /** A file's replica count, and whether that count is a default or was requested. */
-export type StoredReplicaCount = Pick<FileRecord, "replicas" | "hasDefaultCount">;
+export type StoredReplicaCount = Pick<FileRecord, "replicas" | "hasDefaultCount" | "cappedFrom">;
 
-export function pickReplicaCount({ replicas, hasDefaultCount }: StoredReplicaCount): StoredReplicaCount {
+export function pickReplicaCount({ replicas, hasDefaultCount, cappedFrom }: StoredReplicaCount): StoredReplicaCount {
+  if (cappedFrom !== undefined) return { replicas, hasDefaultCount, cappedFrom };
   return hasDefaultCount === true ? { replicas, hasDefaultCount } : { replicas };
 }
 
@@ -57,6 +58,7 @@ export function mergeMetadata(existing: StoredMetadata, metadata: FileMetadata<R
     contentType: metadata.contentType ?? existing.contentType,
   };
   if (metadata.replicas === undefined && existing.hasDefaultCount === true) changed.hasDefaultCount = true;
+  if (metadata.replicas === undefined && existing.cappedFrom !== undefined) changed.cappedFrom = existing.cappedFrom;
   if (attributes !== undefined) changed.attributes = attributes;
   return changed;
 }

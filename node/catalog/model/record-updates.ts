@@ -41,6 +41,7 @@ export function updateRecord(
     origin: ___,
     earlier: ____,
     ended: _____,
+    cappedFrom: ______,
     hasDefaultCount,
     ...kept
   } = existing;
@@ -72,7 +73,7 @@ function historyFieldsOf(existing: FileRecord, name: FileName): Pick<FileRecord,
 }
 
 /** Marks the file's current replica count as requested. Clients see no change, so the version stays the same. */
-function withExplicitCount({ hasDefaultCount: _, ...existing }: FileRecord): FileRecord {
+function withExplicitCount({ hasDefaultCount: _, cappedFrom: __, ...existing }: FileRecord): FileRecord {
   return existing;
 }
 

@@ -114,6 +114,8 @@ export interface FileRecord {
    * change only default counts.
    */
   readonly hasDefaultCount?: true | undefined;
+  /** The default count that there were too few nodes for. Set only while it is above `replicas`; see `dueReplicaCount`. */
+  readonly cappedFrom?: ReplicaCount | undefined;
   readonly version: Version;
   readonly createdAt: WallMs;
   /** Never decreases, even though the coordinators' clocks differ. */
@@ -341,6 +343,8 @@ export interface ClientTotals {
 export interface CatalogTotals extends FileTotals {
   /** The share of the totals that is noncurrent versions; omitted if there are none. */
   readonly noncurrent?: NoncurrentTotals | undefined;
+  /** How many files have `cappedFrom`, indexed by their replica count; omitted if there are none. */
+  readonly capped?: readonly number[] | undefined;
   readonly nodes: ReadonlyMap<NodeId, NodeTotals>;
 }
 

@@ -1,13 +1,14 @@
 /**
- * The rules for a file's replica count: its allowed range, its default, the write quorum, and how the holders change
- * when the count changes.
+ * The rules for a file's replica count: its allowed range, its default, how it grows with the cluster, the write quorum,
+ * and how the holders change when the count changes.
  */
 
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { StoredReplicaCount } from "../model/file-metadata.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "../model/types.ts";
+import type { CatalogTotals, ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "../model/types.ts";
 import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
 import { storingMembers } from "./members.ts";
 
@@ -32,6 +33,31 @@ export function cappedReplicaCount(defaultReplicas: number, members: readonly Me
   const count = parseReplicaCount(Math.min(defaultReplicas, storingMembers(members).length));
   invariant(count !== undefined, () => `no default count for ${members.length} members`);
   return count;
+}
+
+/** A default count of `replicas`, which remembers `wanted` if that is more. */
+export function defaultCountOf(replicas: ReplicaCount, wanted: number): StoredReplicaCount {
+  const cappedFrom = wanted > replicas ? parseReplicaCount(wanted) : undefined;
+  return cappedFrom === undefined
+    ? { replicas, hasDefaultCount: true }
+    : { replicas, hasDefaultCount: true, cappedFrom };
+}
+
+/**
+ * The count that a file should have with these members. It is above the stored count from the moment a node joins until
+ * the leader has raised the file (`apply/decide-raise-counts.ts`), so a file's health is judged by this count.
+ */
+export function dueReplicaCount(
+  { replicas, cappedFrom }: Pick<FileRecord, "replicas" | "cappedFrom">,
+  members: readonly MemberRecord[],
+): ReplicaCount {
+  if (cappedFrom === undefined) return replicas;
+  return Math.max(replicas, Math.min(cappedFrom, storingMembers(members).length)) as ReplicaCount;
+}
+
+/** How many files have a `dueReplicaCount` above their stored count. */
+export function countFilesToRaise({ capped }: Pick<CatalogTotals, "capped">, members: readonly MemberRecord[]): number {
+  return capped?.slice(0, storingMembers(members).length).reduce((sum, files) => sum + files, 0) ?? 0;
 }
 
 /**

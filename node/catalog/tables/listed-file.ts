@@ -50,6 +50,8 @@ export function asListed(record: FileRecord): ListedFile {
 
 const readModifiedAt = (cursor: RowCursor): WallMs | undefined =>
   fileExtras.find("modifiedAt", cursor) ? cursor.integer() : undefined;
+const readCappedFrom = (cursor: RowCursor): ReplicaCount | undefined =>
+  fileExtras.find("cappedFrom", cursor) ? (cursor.integer() as ReplicaCount) : undefined;
 const findAttribute = (name: keyof FileAttributes, cursor: RowCursor): boolean =>
   fileExtras.find("attributes", cursor) && fileAttributes.find(name, cursor);
 const shownAttributes = [...recordAttributes, "retention", "isHeld"] as const;
@@ -147,6 +149,10 @@ export class ListedFile implements FileRecord {
     return this.#hasOnlyDefaultCount || this.#optional(hasDefaultCountField) === true ? true : undefined;
   }
 
+  get cappedFrom(): ReplicaCount | undefined {
+    return this.#optional(readCappedFrom);
+  }
+
   get origin(): Origin | undefined {
     return this.#optional(hasHistoryFields) === true ? this.#decoded.origin : undefined;
   }
@@ -206,7 +212,7 @@ export class ListedFile implements FileRecord {
     return { bytes: this.#row, from: this.#blobIdOffset, to: this.#blobIdOffset + uuidSizeBytes };
   }
 
-  /** Equal for files with the same replica count, and with the same holders in the same order and state. */
+  /** Equal for files with the same replica count and `cappedFrom`, and with the same holders in the same order and state. */
   get placementKey(): string {
     const row = this.#row;
     if (scratch.length < row.length) scratch = Buffer.allocUnsafeSlow(2 * row.length);
@@ -224,7 +230,7 @@ export class ListedFile implements FileRecord {
       const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;
       for (let at = from; at < to; at += 1) scratch[length++] = row[at] as number;
     }
-    return scratch.toString("latin1", 0, length);
+    return `${this.cappedFrom ?? ""} ${scratch.toString("latin1", 0, length)}`;
   }
 
   /** Reads from the list of optional fields; undefined if there is none. */

@@ -18,7 +18,7 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
-import { distinctNodes, type Field, integer, logIndex, node, rowOf, verbatim } from "../codec/layouts.ts";
+import { distinctNodes, type Field, integer, logIndex, node, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf } from "../codec/optional-fields.ts";
 import type { CatalogTotals, CatalogView, NodeTotals, NoncurrentTotals, Write } from "../model/types.ts";
 import type { Digest } from "./digest.ts";
@@ -55,17 +55,19 @@ export function readMeta(view: CatalogView): CatalogMeta {
   if (value === undefined) throw new DepositoError("catalog-damaged", "the catalog has no meta row");
   return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
     // Check the format first, because a newer format may have other fields.
-    const [format, noncurrent] = [
-      requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat)),
-      fields[rowLength + 1],
-    ];
-    const values = noncurrent === undefined ? fieldsWithExtrasOf(fields, rowLength) : fieldsOf(fields, rowLength + 2);
+    const format = requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat));
+    const [noncurrent = null, capped] = fields.slice(rowLength + 1);
+    const values =
+      fields.length > rowLength + 1
+        ? fieldsOf(fields, rowLength + (capped === undefined ? 2 : 3))
+        : fieldsWithExtrasOf(fields, rowLength);
     const meta = row.read(values.slice(0, rowLength));
     return {
       ...meta,
       totals: {
         ...meta.totals,
-        ...(noncurrent !== undefined && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
+        ...(noncurrent !== null && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
+        ...(capped !== undefined && { capped: cappedField.read(capped) }),
       },
       format,
     };
@@ -74,9 +76,12 @@ export function readMeta(view: CatalogView): CatalogMeta {
 
 export function metaWrite(meta: CatalogMeta): Write {
   const { format, totals } = meta;
-  const noncurrent = totals.noncurrent === undefined ? [] : [noncurrentTotalsField.write(totals.noncurrent)];
-  const trailing = format === firstFormat ? [] : [format, ...noncurrent];
-  return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing]) };
+  const noncurrent = totals.noncurrent && noncurrentTotalsField.write(totals.noncurrent);
+  const trailing =
+    format === firstFormat ? [] : [format, noncurrent, totals.capped && cappedField.write(totals.capped)];
+  // Earlier releases read the row only without the fields that they do not know.
+  const length = trailing.findLastIndex((field) => field !== undefined) + 1;
+  return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing.slice(0, length)]) };
 }
 
 function requireKnownFormat(format: number): number {
@@ -93,6 +98,7 @@ const lane = verbatim((value) => {
   return number;
 });
 const noncurrentTotalsField = rowOf<NoncurrentTotals>({ files: integer, bytes: integer });
+const cappedField = repeated(integer);
 const totals = { present: integer, missing: integer, doomed: integer, bytes: integer, missingBytes: integer };
 const nodeTotalsField = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
 const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
@@ -126,7 +132,7 @@ const row = rowOf<Omit<CatalogMeta, "format">>({
       return [lane.read(a), lane.read(b), lane.read(c), lane.read(d)];
     },
   },
-  totals: rowOf<Omit<CatalogTotals, "noncurrent">>({
+  totals: rowOf<Omit<CatalogTotals, "noncurrent" | "capped">>({
     files: integer,
     bytes: integer,
     wanted: integer,

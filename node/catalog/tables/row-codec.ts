@@ -98,6 +98,7 @@ export const fileExtras = new OptionalFields<
     | "s3Version"
     | "namedAt"
     | "aclEpoch"
+    | "cappedFrom"
   >
 >({
   modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
@@ -114,6 +115,7 @@ export const fileExtras = new OptionalFields<
   s3Version: { number: 8, level: 3, ...choice(["own", "null", "over"]) },
   namedAt: { number: 9, level: 4, ...integer },
   aclEpoch: { number: 10, level: 4, ...integer },
+  cappedFrom: { number: 11, level: 4, ...verbatim(replicaCountOf) },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

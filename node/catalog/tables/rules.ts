@@ -126,11 +126,12 @@ export function keepsOnlyVersions({ s3Versions, keepFormerMs }: Rules): boolean 
  */
 export function defaultReplicaCount(
   rules: Rules,
-  existing: Pick<FileRecord, "replicas" | "hasDefaultCount"> | undefined,
+  existing: Pick<FileRecord, "replicas" | "hasDefaultCount" | "cappedFrom"> | undefined,
   defaultReplicas: number,
 ): number {
   if (existing !== undefined && existing.hasDefaultCount !== true) return existing.replicas;
-  return rules.replicas ?? (rules.later === undefined ? existing?.replicas : undefined) ?? defaultReplicas;
+  const inherited = rules.later === undefined ? (existing?.cappedFrom ?? existing?.replicas) : undefined;
+  return rules.replicas ?? inherited ?? defaultReplicas;
 }
 
 /** Applies a change to one folder's rules and returns the new list. */

@@ -37,6 +37,8 @@ export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 export class TotalsDelta {
   files: FileTotals = noFileTotals;
   noncurrent: NoncurrentTotals = noNoncurrentTotals;
+  /** Indexed by replica count, with holes. */
+  readonly capped: number[] = [];
   readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
   readonly clients = new Map<ClientId, ClientTotals>();
 
@@ -46,6 +48,7 @@ export class TotalsDelta {
     this.files = addFileTotals(this.files, totalsOf(record), sign);
     if (record.ended !== undefined)
       this.noncurrent = addNoncurrent(this.noncurrent, { files: 1, bytes: record.blob.sizeBytes }, sign);
+    if (record.cappedFrom !== undefined) this.capped[record.replicas] = (this.capped[record.replicas] ?? 0) + sign;
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
   }
 
@@ -178,6 +181,15 @@ export function noncurrentAfter(
 ): Pick<CatalogTotals, "noncurrent"> {
   const { files, bytes } = addNoncurrent(before, change, 1);
   return files > 0 ? { noncurrent: { files, bytes: Math.max(0, bytes) } } : {};
+}
+
+/** The cluster's counts of capped files after a change; omitted if there are no such files. */
+export function cappedAfter(before: readonly number[] = [], change: readonly number[]): Pick<CatalogTotals, "capped"> {
+  const length = Math.max(before.length, change.length);
+  const capped = Array.from({ length }, (_, replicas) => (before[replicas] ?? 0) + (change[replicas] ?? 0));
+  // Trimmed, so that the meta row does not depend on how the entries were split into batches.
+  while (capped.at(-1) === 0) capped.pop();
+  return capped.length > 0 ? { capped } : {};
 }
 
 export function addToClient(totals: ClientTotals = noClientTotals, change: ClientTotals, sign: 1 | -1): ClientTotals {

@@ -6,8 +6,8 @@
  *
  * A publication is a folder's public access. A marker file is an empty file that records a bucket, such as `photos/`.
  *
- * The job persists no state: the next leader skips what is already migrated. Current files need no change and are not
- * read.
+ * The job persists no state: the next leader skips what is already migrated. Current files keep their format, and are
+ * read only if their replica counts may have been capped.
  */
 import type { ClientId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -36,6 +36,8 @@ type ClusterView = Pick<Replication, "catalog" | "propose">;
 interface MigrationOptions {
   readonly cluster: ClusterView & Pick<Replication, "totals">;
   readonly logger: Logger;
+  /** The last step: `markCappedCounts`. */
+  readonly markCappedCounts?: () => AsyncIterable<void>;
 }
 
 /** Kept small: every node applies a page in one step, and clients wait meanwhile. */
@@ -87,6 +89,7 @@ export class Migration {
           yield;
         }
       }
+    yield* this.#options.markCappedCounts?.() ?? [];
     await cluster.propose({ type: "finish-migration" });
     logger.info({ versions }, "the migration to level 4 is finished");
   }

@@ -6,6 +6,7 @@
  *   all nodes support a higher level   ──► LevelWatch                      ──► raise-level
  *   a node is silent for too long      ──► AwayDetector                    ──► note-away
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
+ *   nodes have joined a small cluster  ──► CountGrowth                     ──► raise-counts
  *   rows have the format of level 3    ──► Migration                       ──► migrate
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
@@ -27,6 +28,7 @@ import type { Gossip, Replication } from "../../consensus/types.ts";
 import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { LevelWatch } from "./cluster-level.ts";
+import { CountGrowth, markCappedCounts } from "./count-growth.ts";
 import { LifecycleScanner } from "./lifecycle-scanner.ts";
 import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
@@ -49,6 +51,7 @@ export interface SupervisorOptions {
   readonly gossipOf: Gossip["of"];
   /** A node that is silent for this long is marked away. */
   readonly graceMs: number;
+  readonly defaultReplicas: number;
   readonly limits: Pick<Limits, "minFreeBytes">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -68,7 +71,7 @@ export class Supervisor {
   readonly #memberRemoval: MemberRemoval;
   readonly #placementScanner: PlacementScanner;
   /** In order of priority. */
-  readonly #jobs: readonly (PlacementScanner | Migration | VersionExpiry | LifecycleScanner)[];
+  readonly #jobs: readonly (PlacementScanner | CountGrowth | Migration | VersionExpiry | LifecycleScanner)[];
   readonly #stopping = new AbortController();
   #unsubscribe: (() => void) | undefined;
   #cancelPoll: (() => void) | undefined;
@@ -89,7 +92,8 @@ export class Supervisor {
     this.#placementScanner = new PlacementScanner(options);
     this.#jobs = [
       this.#placementScanner,
-      new Migration(options),
+      new CountGrowth(withClusterClock),
+      new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) }),
       new VersionExpiry(withClusterClock),
       new LifecycleScanner(withClusterClock),
     ];

@@ -7,6 +7,7 @@ import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
+import { placementMembers } from "../../catalog/placement/members.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { writeQuorum } from "../../catalog/placement/replica-count.ts";
 import type { ProposalResult } from "../../consensus/types.ts";
@@ -187,9 +188,10 @@ async function handleRefusal(
   // The replica count was raised in the meantime. Nodes copy from each other, so the client need not resend the bytes.
   if (refusal.code === "too-few-copies") {
     const minCopies = writeQuorum(deposit.copyCount(deposit.current()), options.replication.members());
-    const more = await addCopies(options, plan, durable, minCopies);
+    const wider = withJoinedNodes(options, plan);
+    const more = await addCopies(options, wider, durable, minCopies);
     if (more.copies.length > durable.copies.length)
-      return await commitDeposit(options, { deposit, plan, durable: more });
+      return await commitDeposit(options, { deposit, plan: wider, durable: more });
   }
   // `behind-fence`: garbage collection may already have deleted a copy. `expired`: the proposal is too old for the log
   // to tell whether it is a duplicate. In both cases an earlier command may refer to the copies, so they are left to
@@ -197,6 +199,18 @@ async function handleRefusal(
   // says that the cluster was too slow, and asks the client to retry.
   if (refusal.code !== "behind-fence" && refusal.code !== "expired") await discardCopies(options, durable);
   throw refusalError(refusal);
+}
+
+/** Adds the nodes that the plan lacks. A default count grows with each node that joins during the upload. */
+function withJoinedNodes({ replication }: ServiceOptions, plan: CopyPlan): CopyPlan {
+  const joined = placementMembers(replication.members()).filter(({ id }) => !plan.candidates.includes(id));
+  const nodes = joined.map(({ id }) => id);
+  return {
+    ...plan,
+    candidates: [...plan.candidates, ...nodes],
+    ranking: [...new Set([...plan.ranking, ...nodes])],
+    epochs: new Map([...plan.epochs, ...joined.map(({ id, life }) => [id, life] as const)]),
+  };
 }
 
 async function abandon(options: ServiceOptions, durable: DurableCopies): Promise<never> {

@@ -181,6 +181,7 @@ type FileExtras = Pick<
   | "s3Version"
   | "namedAt"
   | "aclEpoch"
+  | "cappedFrom"
 >;
 export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, keyof FileExtras>, FileExtras>(
   {
@@ -205,6 +206,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     s3Version: fc.constantFrom("own", "null", "over"),
     namedAt: anyInteger,
     aclEpoch: anyInteger,
+    cappedFrom: anyCount,
   },
 );
 
@@ -351,6 +353,17 @@ const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
     versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
   }),
   fc.constant({ type: "finish-migration" }),
+  withOptional(
+    {
+      type: fc.constant("raise-counts" as const),
+      files: fc.array(
+        anyReassignment.map(({ blobId, ranking }) => ({ blobId, ranking })),
+        { maxLength: 4 },
+      ),
+      at: anyInteger,
+    },
+    { assumedDefault: anyCount },
+  ),
 ];
 
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(

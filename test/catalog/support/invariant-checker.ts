@@ -76,10 +76,21 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   for (const file of files) totals = addFileTotals(totals, totalsOf(file), 1);
   let perNode = noTotals.nodes;
   for (const row of allReplicas(catalog)) perNode = addNodeTotals(perNode, new Map([[row.node, nodeTotalsOf(row)]]));
-  const { nodes, noncurrent: noncurrentTotals = { files: 0, bytes: 0 }, ...fileTotals } = catalog.meta.totals;
+  const {
+    nodes,
+    capped = [],
+    noncurrent: noncurrentTotals = { files: 0, bytes: 0 },
+    ...fileTotals
+  } = catalog.meta.totals;
   const ended = files.filter((file) => file.ended !== undefined);
   assert.deepEqual(noncurrentTotals, { files: ended.length, bytes: sum(ended.map(({ blob }) => blob.sizeBytes)) });
   assert.deepEqual(fileTotals, totals);
+  const marked = files.filter(({ cappedFrom }) => cappedFrom !== undefined);
+  assert.ok(marked.every(({ cappedFrom = 0, replicas, hasDefaultCount }) => hasDefaultCount && cappedFrom > replicas));
+  assert.deepEqual(
+    capped.flatMap((count, replicas) => Array.from({ length: count }, () => replicas)),
+    marked.map(({ replicas }) => replicas).toSorted(),
+  );
   assert.deepEqual(nodes, perNode, "the rows of each node are counted");
   for (const client of allClients(catalog)) {
     const isOwn = ({ clientId }: FileRecord) => clientId === client.clientId;

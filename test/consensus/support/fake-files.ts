@@ -50,7 +50,13 @@ export class FakeFiles {
     return new FakeFiles(coordinator, await register(coordinator));
   }
 
-  async deposit(name: string, holders: readonly NodeId[], replicas: number, sizeBytes = 1): Promise<BlobId> {
+  /** Without `replicas`, the file gets the default count of 2. */
+  async deposit(
+    name: string,
+    holders: readonly NodeId[],
+    replicas: number | undefined,
+    sizeBytes = 1,
+  ): Promise<BlobId> {
     const blobId = newBlobId();
     const epochs = new Map(this.#coordinator.replicated.members().map(({ id, life: epoch }) => [id, epoch]));
     const copies = holders.map((node): Copy => {
@@ -66,8 +72,8 @@ export class FakeFiles {
       sizeBytes,
       sha256: "ab".repeat(32) as Sha256,
       contentType: undefined,
-      replicas: replicas as ReplicaCount,
-      defaultReplicas: 1 as ReplicaCount,
+      replicas: replicas as ReplicaCount | undefined,
+      defaultReplicas: 2 as ReplicaCount,
       copies,
       ranking: [],
       preconditions: noPreconditions,

@@ -237,6 +237,7 @@ export class ReplicationGroup {
       cluster: replicated,
       gossipOf,
       graceMs: this.#graceMs,
+      defaultReplicas: 2,
       limits: { minFreeBytes: 0 },
       clock: this.clock,
       logger: silentLogger,

@@ -63,6 +63,7 @@ class SupervisorHarness {
     this.replication = new InProcessReplication(n1, this.#log);
     this.supervisor = new Supervisor({
       self: n1,
+      defaultReplicas: 2,
       cluster: Object.assign(this.replication, {
         changeMembership: (wanted: DesiredMembers) => {
           this.wanted.push(wanted);

@@ -10,9 +10,16 @@ export function etagOf(record: Pick<FileRecord, "attributes" | "blob">): string 
   return s3Tag(record).slice(1, -1);
 }
 
-/** Returns the storage class that corresponds to an object's replica count. */
-export function storageClassOf({ replicas }: Pick<FileMetadata, "replicas">, defaultReplicas: number): string {
-  return replicas === undefined || replicas === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
+/**
+ * Returns the storage class that corresponds to an object's replica count. A default count is `STANDARD` even while there
+ * are too few nodes for it, or a tool that copies the class would turn it into an explicit count.
+ */
+export function storageClassOf(
+  file: Pick<FileMetadata, "replicas"> & Pick<FileRecord, "cappedFrom">,
+  defaultReplicas: number,
+): string {
+  const { replicas = defaultReplicas } = file;
+  return replicas === defaultReplicas || file.cappedFrom === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
 }
 
 /** Returns the `Owner` element of S3 responses. */

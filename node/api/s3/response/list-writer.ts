@@ -93,7 +93,7 @@ export function writeVersionList({ root, before, after, entries, ...format }: Ve
 class ObjectWriter {
   readonly #list: DocumentWriter;
   readonly #format: ObjectFormat;
-  readonly #classes = new Map<number, Buffer>();
+  readonly #classes = new Map<string, Buffer>();
 
   constructor(list: DocumentWriter, format: ObjectFormat) {
     this.#list = list;
@@ -121,11 +121,11 @@ class ObjectWriter {
   }
 
   #classOf(file: ListedFile): Buffer {
-    let storageClass = this.#classes.get(file.replicas);
+    const name = storageClassOf(file, this.#format.defaultReplicas);
+    let storageClass = this.#classes.get(name);
     if (storageClass === undefined) {
-      const name = storageClassOf(file, this.#format.defaultReplicas);
       storageClass = xml(`</Size><StorageClass>${name}</StorageClass>`);
-      this.#classes.set(file.replicas, storageClass);
+      this.#classes.set(name, storageClass);
     }
     return storageClass;
   }

@@ -1,0 +1,102 @@
+/**
+ * The leader's job that raises replica counts after nodes have joined. It finds the files whose default count was capped
+ * at the number of nodes, and proposes `raise-counts` for them. The holders then make the new replicas as for any other
+ * change of count.
+ *
+ * The catalog's totals tell how many files are due, so the job reads no file unless one is, and repeats its scan until
+ * none is left. It persists no state: the next leader finds the same work in the catalog.
+ */
+import type { Clock } from "../../base/clock.ts";
+import { parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
+import { wantedReplicaCount } from "../../catalog/apply/decide-raise-counts.ts";
+import type { FileRecord } from "../../catalog/model/types.ts";
+import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
+import { countFilesToRaise, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { rankCandidates } from "../replica-ranking.ts";
+import type { DiskFillOptions } from "./disk-fills.ts";
+import { IncrementalJob } from "./incremental-job.ts";
+import { rangePages } from "./range-pages.ts";
+
+export interface CountGrowthOptions extends DiskFillOptions {
+  readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
+  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+}
+
+/** Kept small: every node applies a command in one step, and clients wait meanwhile. */
+const batchFiles = 64;
+/** A second pass finds the files that were moved behind the first pass's cursor. */
+const upgradePasses = 2;
+
+export class CountGrowth {
+  readonly #options: CountGrowthOptions;
+  readonly #job: IncrementalJob;
+
+  constructor(options: CountGrowthOptions) {
+    this.#options = options;
+    const isDue = (file: FileRecord) => dueReplicaCount(file, options.cluster.members()) > file.replicas;
+    this.#job = new IncrementalJob(options.clock, 0, () => raiseFiles(options, isDue));
+  }
+
+  /** Discards all progress. Called when leadership changes. */
+  reset(): void {
+    this.#job.reset();
+  }
+
+  /**
+   * Processes one page or batch, and returns true if more may remain.
+   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
+   */
+  async step(): Promise<boolean> {
+    const { cluster } = this.#options;
+    if (countFilesToRaise(cluster.totals(), cluster.members()) > 0) return await this.#job.step();
+    this.reset();
+    return false;
+  }
+}
+
+/**
+ * Finds the capped counts among records from before level 4, which do not store that fact. A count is taken as capped if
+ * it is a default, is below what a new file would get, and the cluster was founded with no more nodes than that count.
+ * The last condition leaves alone the files of a cluster whose operator has only raised `defaultReplicas`.
+ */
+export async function* markCappedCounts(
+  options: CountGrowthOptions & { readonly defaultReplicas: number },
+): AsyncGenerator<void, void> {
+  const { cluster, clock } = options;
+  const assumedDefault = parseReplicaCount(options.defaultReplicas);
+  const epochs = storingMembers(cluster.members()).map(({ life }) => life);
+  const founders = epochs.filter((life) => life === Math.min(...epochs)).length;
+  if (options.defaultReplicas <= founders) return;
+  const isUnmarked = (file: FileRecord) =>
+    file.cappedFrom === undefined &&
+    file.replicas >= founders &&
+    file.replicas < (wantedReplicaCount(cluster.catalog, file, { at: clock.wallMs(), assumedDefault }) ?? 0);
+  for (let pass = 0; pass < upgradePasses; pass += 1) yield* raiseFiles(options, isUnmarked, assumedDefault);
+}
+
+/** Scans all records, including noncurrent versions and the parts of uploads. Yields after each page and each batch. */
+async function* raiseFiles(
+  options: CountGrowthOptions,
+  isChosen: (file: FileRecord) => boolean,
+  assumedDefault?: ReplicaCount,
+): AsyncGenerator<void, void> {
+  const { cluster, clock } = options;
+  for await (const rows of rangePages(cluster, allFilesRange(undefined))) {
+    const chosen = rows.map((row) => listedFile(parseFileKey(row.key).clientId, row)).filter(isChosen);
+    if (chosen.length === 0) yield;
+    for (let offset = 0; offset < chosen.length; offset += batchFiles) {
+      const placement = placementMembers(cluster.members());
+      const capacity = { ...options, totals: cluster.totals() };
+      // A file is raised even if no node has space for it. It is then reported as short of replicas, which it is.
+      const files = chosen.slice(offset, offset + batchFiles).map((file) => {
+        const { fit, overcommitted, unfit } = rankCandidates(file, placement, capacity);
+        return { blobId: file.blob.blobId, ranking: [...fit, ...overcommitted, ...unfit] };
+      });
+      await cluster.propose({ type: "raise-counts", files, at: clock.wallMs(), assumedDefault });
+      yield;
+    }
+  }
+}

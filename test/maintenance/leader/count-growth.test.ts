@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { countFilesToRaise } from "../../../node/catalog/placement/replica-count.ts";
+import { allFilesRange, migrationKey } from "../../../node/catalog/tables/keys.ts";
+import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
+import { CountGrowth, type CountGrowthOptions } from "../../../node/maintenance/leader/count-growth.ts";
+import { S3Client } from "../../api/s3/support/s3-client.ts";
+import { FakeFiles } from "../../consensus/support/fake-files.ts";
+import { fastTimings, ReplicationGroup } from "../../consensus/support/replication-group.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
+import { nodeStatus } from "../../support/node-status.ts";
+
+/** Three nodes of which only the first stores replicas, until the others are let in. */
+async function startSmall(t: TestContext) {
+  const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, clusterSecret: "a cluster secret" }, t);
+  const { replication } = cluster.node(0);
+  const setStoring = async (cancel: boolean) => {
+    for (const { id: node, life } of replication.members().slice(1))
+      await replication.propose({ type: "drain-member", node, life, cancel });
+  };
+  await setStoring(false);
+  const options: CountGrowthOptions = {
+    cluster: replication,
+    clock: cluster.clock,
+    limits: { minFreeBytes: 0 },
+    gossipOf: (node) => ({
+      status: nodeStatus(node, { freeBytes: cluster.freeBytes.get(node) ?? 1e9, takesBytes: true }),
+      lastSeenWallMs: 0,
+      alive: true,
+    }),
+  };
+  const job = new CountGrowth(options);
+  const toRaise = () => countFilesToRaise(replication.totals(), replication.members());
+  return {
+    cluster,
+    job,
+    toRaise,
+    grow: () => setStoring(true),
+    records: async (): Promise<readonly FileRecord[]> =>
+      (await replication.catalog.range({ ...allFilesRange(undefined), limit: 1000 })).map(fileOfRow),
+    async raiseAll() {
+      while (toRaise() > 0) await job.step();
+    },
+  };
+}
+
+describe("count growth: the leader's job", () => {
+  test("versions, locked versions and parts are raised, and S3 sees no difference", async (t) => {
+    const { cluster, grow, raiseAll, records } = await startSmall(t);
+    const s3 = await S3Client.open(cluster, 0);
+    const ok = async (...request: Parameters<S3Client["request"]>) => {
+      const response = await s3.request(...request);
+      assert.equal(response.status, 200, response.text);
+      return response;
+    };
+    await ok("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+    await ok("PUT", "/vault/a", { body: "old", headers: { "x-amz-object-lock-legal-hold": "ON" } });
+    await ok("PUT", "/vault/a", { body: "new" });
+    const id = /<UploadId>(.*?)</.exec((await ok("POST", "/vault/big?uploads")).text)?.[1];
+    const { etag } = (await ok("PUT", `/vault/big?partNumber=1&uploadId=${id}`, { body: "part" })).headers;
+    const listing = (await ok("GET", "/vault?versions")).text;
+    assert.match(listing, /<StorageClass>STANDARD</);
+    cluster.clock.advance(5000);
+
+    await grow();
+    await raiseAll();
+
+    await cluster.until(() => cluster.node(0).replication.totals().short === 0, "all replicas are made");
+    assert.equal((await ok("GET", "/vault?versions")).text, listing);
+    const body = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
+    assert.deepEqual(
+      (await records()).map(({ replicas }) => replicas),
+      [2, 2, 2, 2],
+    );
+    await ok("POST", `/vault/big?uploadId=${id}`, { body });
+    await cluster.untilReplicated("vault/big", 2);
+    assert.equal((await ok("GET", "/vault/big")).text, "part");
+  });
+
+  test("a deposit that began before the join is stored with the default count", async (t) => {
+    const { cluster, grow } = await startSmall(t);
+    const bytes = someBytes(200_000);
+    async function* body() {
+      yield bytes.subarray(0, 100_000);
+      await grow();
+      yield bytes.subarray(100_000);
+    }
+    const { record } = await cluster.deposit(0, "a", bytes, { body: body() });
+    assert.deepEqual([record.replicas, record.holders.map(({ state }) => state)], [2, ["present", "present"]]);
+  });
+
+  test("a file that is moved behind the scan is raised too", async (t) => {
+    const { cluster, job, grow, raiseAll, toRaise } = await startSmall(t);
+    await Promise.all(Array.from({ length: 300 }, (_, at) => cluster.deposit(0, `f${at + 100}`, someBytes(1))));
+    await grow();
+    await job.step();
+    assert.equal(toRaise(), 300 - 64);
+    const move = { name: parseFileName("f399"), newName: parseFileName("a") };
+    await cluster.node(0).service.edit({ ...move, grant: cluster.grant, metadata: {}, preconditions: noPreconditions });
+    await raiseAll();
+    assert.equal((await cluster.record(0, "a")).replicas, 2);
+  });
+
+  test("new replicas go to nodes with space; without any, a file is raised and counts as short", async (t) => {
+    const { cluster, grow, raiseAll } = await startSmall(t);
+    await cluster.deposit(0, "small", someBytes(10));
+    await cluster.deposit(0, "large", someBytes(300_000));
+    cluster.freeBytes.set(cluster.node(1).id, 0).set(cluster.node(2).id, 100_000);
+    await grow();
+    await raiseAll();
+    assert.deepEqual(
+      (await cluster.record(0, "small")).holders.map(({ node }) => node),
+      ["n1", "n3"],
+    );
+    assert.equal((await cluster.record(0, "large")).replicas, 2);
+    assert.equal(cluster.node(0).replication.totals().short, 2);
+  });
+
+  test("no file is read while none is due", async (t) => {
+    const { cluster, job, grow, raiseAll } = await startSmall(t);
+    await cluster.deposit(0, "a", someBytes(1));
+    const readsOfStep = async () => {
+      const range = t.mock.method(cluster.node(0).replication.catalog, "range");
+      const stepping = job.step();
+      range.mock.restore();
+      return [await stepping, range.mock.callCount()];
+    };
+    assert.deepEqual(await readsOfStep(), [false, 0]);
+    await grow();
+    assert.deepEqual(await readsOfStep(), [true, 1]);
+    await raiseAll();
+    assert.deepEqual(await readsOfStep(), [false, 0]);
+  });
+});
+
+describe("count growth: with Raft", () => {
+  test("a node of the last release is grown and upgraded, and a new leader finishes the work", async (t) => {
+    const group = await ReplicationGroup.start(t, 1, {}, fastTimings, undefined, (prepared) => {
+      Object.assign(prepared.founding, { level: 3 });
+    });
+    const first = await group.leader();
+    const files = await FakeFiles.open(first);
+    await Promise.all(Array.from({ length: 400 }, (_, at) => files.deposit(`f${at}`, [first.id], undefined)));
+    await files.deposit("explicit", [first.id], 1);
+    const second = await group.addNode(first, "n2");
+    await group.until(
+      "n2 votes",
+      () =>
+        first.replicated.configuration().voters.length === 2 && first.replicated.configuration().outgoing.length === 0,
+    );
+    for (const node of [first, second]) files.serveTasksOn(node);
+
+    await first.replicated.propose({ type: "raise-level", level: 4 });
+    await group.until("the first files are raised", () => first.replicated.totals().wanted > 401);
+    await group.until("n2 leads", () => {
+      if (first.replicated.raft().role === "leader") first.replicated.transferLeadership(second.id);
+      return second.replicated.raft().role === "leader";
+    });
+
+    await group.until("the upgrade has ended", () => first.replicated.catalog.get(migrationKey) === undefined);
+    assert.equal(first.replicated.totals().wanted, 801);
+    assert.deepEqual([files.record("f0").replicas, files.record("explicit").replicas], [2, 1]);
+  });
+
+  test("the files of one node are replicated when a second one joins", async (t) => {
+    const group = await ReplicationGroup.start(t, 1);
+    const first = await group.leader();
+    const files = await FakeFiles.open(first);
+    await Promise.all(Array.from({ length: 100 }, (_, at) => files.deposit(`f${at}`, [first.id], undefined)));
+    files.serveTasksOn(await group.addNode(first, "n2"));
+    await group.until("all files have two replicas", () => first.replicated.totals().present === 200);
+    assert.equal(files.holders("f99"), "n1 n2");
+  });
+});
