@@ -4,10 +4,12 @@ import { baseUrlOf, isLoopback, isWildcardAddress } from "../../node/base/addres
 import { version } from "../../node/base/version.ts";
 import { listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
 import { shellQuote } from "../output/shell-quote.ts";
-import type { OpenServer } from "./open-server.ts";
+import type { ServerDirectory } from "./directory/server-directory.ts";
+import type { ServerConfig } from "./server-config.ts";
 import type { RootKey } from "./settings/root-key.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
 
-type Server = Pick<OpenServer, "settings" | "config" | "self" | "directory">;
+type Server = ServerConfig & { readonly settings: ServerSettings; readonly directory: ServerDirectory };
 
 /** The lines that announce a server whose ports are open. They contain no secret. */
 export function readyLines({ settings, config, self, directory }: Server): readonly string[] {
@@ -26,13 +28,17 @@ export function readyLines({ settings, config, self, directory }: Server): reado
     "Next steps:",
     "  Open the console, and sign in with the root user and password.",
     `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
-    `  Use the CLI:    deposito login ${api[0]}`,
+    `  Use the CLI:    deposito login ${api[0]} --client-id ${user}`,
     `  Add a machine:  deposito invite ${shellQuote(root)}`,
   ];
 }
 
+export const hiddenKeyAdvice =
+  "--anonymous hides a generated root key: set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD";
+
 /** Shows a generated root key, even with `--quiet`: nobody could use the server otherwise. */
-export function generatedKeyLines({ id, secret }: RootKey, { output }: Server["settings"]): readonly string[] {
+export function generatedKeyLines({ id, secret }: RootKey, { output, isAnonymous }: ServerSettings): readonly string[] {
+  if (isAnonymous) return [hiddenKeyAdvice];
   if (output === "json") return [JSON.stringify({ status: "root-key", rootUser: id, rootPassword: secret })];
   return [
     "A root key was generated. It is shown only this once:",

@@ -2,11 +2,13 @@
 
 import { DepositoError } from "../../node/base/errors.ts";
 import type { DiskLock } from "../../node/storage/disk/storage-disk.ts";
+import { hiddenKeyAdvice } from "./announce.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
+import { refusal } from "./refusal.ts";
 import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
@@ -41,6 +43,8 @@ export async function openServer(
   // Validate before `adjust`, which may spend an invitation.
   serverConfig(settings, planned, network);
   const directory = await adjust(planned, network);
+  if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
+    throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
   const lock = await lockServerDirectory(layout);
   try {

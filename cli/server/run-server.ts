@@ -1,10 +1,18 @@
-/** Runs the node of an open server directory, and announces it. */
+/** Runs the node of an open server directory: gives it its root key and buckets, and announces it. */
 
+import { hasCode } from "../../node/base/errors.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 import { runUntilStopped } from "../../node/node.ts";
+import { newSecret } from "../../node/service/access/authentication.ts";
+import type { Service } from "../../node/service/service.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
-import { readyLines } from "./announce.ts";
+import { generatedKeyLines, readyLines } from "./announce.ts";
+import { createBuckets } from "./create-buckets.ts";
+import { findServerDirectory } from "./directory/server-directory.ts";
+import { writeServerDirectory } from "./directory/write-directory.ts";
 import type { OpenServer } from "./open-server.ts";
+import { refusal } from "./refusal.ts";
+import type { RootKey } from "./settings/root-key.ts";
 
 export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die"> {
   readonly logger: Logger;
@@ -16,14 +24,91 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
 export async function runServer(server: OpenServer, { print, ...options }: RunOptions): Promise<void> {
   const { config, self, settings, inspection, lock } = server;
   for (const warning of [...settings.warnings, ...inspection.warnings]) options.logger.warn(warning);
-  let isAnnounced = false;
-  const onServing = (): void => {
-    if (!isAnnounced) print(readyLines(server));
-    isAnnounced = true;
-  };
+  const start = new ServerStart(server, { ...options, print });
   try {
-    await runUntilStopped({ ...options, config, nodeId: self.id, onServing });
+    await runUntilStopped({
+      ...options,
+      config,
+      nodeId: self.id,
+      prepare: hasPreparation(server) ? (service) => start.prepare(service) : undefined,
+      onServing: () => start.announce(),
+    });
   } finally {
+    await start.announced;
     await lock.release();
+  }
+}
+
+/** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
+function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
+  const hasBuckets = settings.buckets.length + inspection.bucketFolders.length > 0;
+  return directory.facts.joined === undefined || settings.rootKey !== undefined || hasBuckets;
+}
+
+/** What happens once per process, although the node may restart within it. */
+class ServerStart {
+  readonly #server: OpenServer;
+  readonly #options: RunOptions;
+  #isPrepared = false;
+  /** A generated key that has not been shown yet. */
+  #generated: RootKey | undefined;
+  /** Undefined until the ports have opened. */
+  announced: Promise<void> | undefined;
+
+  constructor(server: OpenServer, options: RunOptions) {
+    this.#server = server;
+    this.#options = options;
+  }
+
+  /** Idempotent, because it is called again after a failure. */
+  async prepare(service: Service): Promise<void> {
+    if (this.#isPrepared) return;
+    const { settings, inspection } = this.#server;
+    const { grant } = await this.#ensureRootKey(service);
+    if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
+    else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
+    await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
+    this.#isPrepared = true;
+  }
+
+  announce(): void {
+    const { print, die } = this.#options;
+    this.announced ??= this.#showGeneratedKey().then(() => print(readyLines(this.#server)), die);
+  }
+
+  async #ensureRootKey(service: Service): ReturnType<Service["ensureRootKey"]> {
+    const { settings } = this.#server;
+    const key = await service.ensureRootKey(settings.rootKey).catch((error: unknown) => {
+      if (!hasCode(error, "name-taken")) throw error;
+      throw refusal(
+        "another access key has the id of the root user: choose another root user, or remove that key",
+        error,
+      );
+    });
+    if (key.generatedSecret !== undefined) this.#generated = { id: key.id, secret: key.generatedSecret };
+    if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
+    // An earlier start stored this key, but ended before it could show it.
+    const replacement = { id: "root", secret: newSecret(this.#options.environment.random) };
+    const replaced = await service.ensureRootKey(replacement);
+    this.#generated = replacement;
+    return replaced;
+  }
+
+  /** Waits for the ports, so that a start that fails on a port in use does not use up the one showing. */
+  async #showGeneratedKey(): Promise<void> {
+    if (this.#generated === undefined) return;
+    this.#options.print(generatedKeyLines(this.#generated, this.#server.settings));
+    this.#generated = undefined;
+    await this.#markRootKeyKnown();
+  }
+
+  #needsRootKey(): boolean {
+    return findServerDirectory(this.#server.directory.layout.root)?.facts.needsRootKey === true;
+  }
+
+  async #markRootKeyKnown(): Promise<void> {
+    const stored = findServerDirectory(this.#server.directory.layout.root);
+    if (stored?.facts.needsRootKey === true)
+      await writeServerDirectory({ ...stored, facts: { ...stored.facts, needsRootKey: false } });
   }
 }

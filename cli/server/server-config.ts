@@ -38,6 +38,8 @@ export function serverConfig(
   const s3 = clientPort(settings.s3);
   const node = {
     id: facts.nodeId,
+    role: "auto",
+    machine: facts.machine,
     zone: facts.zone,
     dataDir: layout.data,
     api: clientPort(settings.api),

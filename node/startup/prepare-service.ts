@@ -38,7 +38,7 @@ export async function prepareService(context: NodeContext, parts: Parts): Promis
       try {
         return await prepare(service);
       } catch (error) {
-        if (!signal.aborted && !hasCode(error, "no-quorum") && !hasCode(error, "node-busy")) throw error;
+        if (!signal.aborted && !isTemporary(error)) throw error;
         await sleep(environment.clock, retryMs, signal);
       }
     }
@@ -51,4 +51,9 @@ export async function prepareService(context: NodeContext, parts: Parts): Promis
   start();
   await unlessAborted(stop, Promise.race([prepareWithRetries(), exited]));
   return () => undefined;
+}
+
+/** Whether `prepare` is called again after it has thrown `error`. */
+export function isTemporary(error: unknown): boolean {
+  return hasCode(error, "no-quorum") || hasCode(error, "node-busy");
 }

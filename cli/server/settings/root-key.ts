@@ -2,7 +2,9 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { keyNameRule, parseKeyName } from "../../../node/catalog/model/key-names.ts";
 import { readTextFile } from "../../../node/config/settings-file.ts";
+import { isValidSecret, secretRule } from "../../../node/service/access/chosen-secrets.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "./variables.ts";
 
@@ -65,7 +67,7 @@ function readFileVariable(variables: Variables, source: string, secretsFolder: s
 }
 
 function checked(id: Value, secret: Value): RootKey {
-  if (id.text.length < 3) throw refusal(`${id.source} is too short: use 3 or more characters`);
-  if (secret.text.length < 8) throw refusal(`${secret.source} is too short: use 8 or more characters`);
+  if (parseKeyName(id.text) === undefined) throw refusal(`${id.source} ${keyNameRule}`);
+  if (!isValidSecret(secret.text)) throw refusal(`${secret.source} ${secretRule}`);
   return { id: id.text, secret: secret.text };
 }

@@ -122,7 +122,10 @@ const sampleFileCache = new Map<string, FileName>();
 const maxCachedBuckets = 1000;
 
 /** A bucket exists as long as it has a folder row or a file. */
-export async function bucketExists({ service }: S3Options, { grant, bucket }: BucketRef): Promise<boolean> {
+export async function bucketExists(
+  { service }: Pick<S3Options, "service">,
+  { grant, bucket }: BucketRef,
+): Promise<boolean> {
   if (bucket === allFilesBucket) return true;
   // The bucket that an access key is restricted to always exists, even if it is empty.
   if (grant.folder.startsWith(prefixOf(bucket))) return true;
