@@ -3,10 +3,11 @@
  * directly to the socket, in the format of the port's protocol.
  */
 
-import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import type { ProblemCode } from "../../base/errors.ts";
 import { newRequestId } from "../observability/request-id.ts";
+import { STATUS_CODES } from "./node-http.ts";
 
 /** The response to a request that could not be parsed. */
 export interface RawErrorResponse {

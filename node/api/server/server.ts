@@ -3,7 +3,7 @@
  * timeouts and connection limits, and passes each request to `RequestPipeline`.
  */
 
-import { createServer, IncomingMessage, type Server, ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import type { Socket } from "node:net";
 import type { Express, Request } from "express";
@@ -14,6 +14,7 @@ import type { AuditLog } from "../observability/audit-log.ts";
 import type { HttpMetrics } from "../observability/http-metrics.ts";
 import { requestIdFor } from "../observability/request-id.ts";
 import type { AdmissionControl, ApiConfig, ApiLimits, ApiOptions, ServerCertificate } from "../options.ts";
+import * as http from "./node-http.ts";
 import { handleParserErrors } from "./parser-errors.ts";
 import { trackRawSockets } from "./tls-sockets.ts";
 
@@ -53,7 +54,8 @@ export function createApiServer(options: ServerOptions): Server {
     // `RequestPipeline` checks this instead, so that each protocol can use its own error format.
     requireHostHeader: false,
   };
-  const server = certificate === undefined ? createServer(settings) : certificate.attach(createSecureServer(settings));
+  const server =
+    certificate === undefined ? http.createServer(settings) : certificate.attach(createSecureServer(settings));
   if (certificate !== undefined) trackRawSockets(server, options.protocol.formatRawError);
   limitConnections(server, new FairSharePool(connections));
   handleParserErrors(server, options.protocol.formatRawError);
@@ -95,8 +97,8 @@ function limitConnections(server: Server, slots: FairSharePool): void {
  * prototype of each object, which defeats V8's optimisations and is a large part of Express's cost.
  */
 function messageClassesFor(app: Express) {
-  class ExpressRequest extends IncomingMessage {}
-  class ExpressResponse extends ServerResponse {
+  class ExpressRequest extends http.IncomingMessage {}
+  class ExpressResponse extends http.ServerResponse {
     readonly locals: ResponseLocals = { requestId: requestIdFor(this.req), route: "none", access: undefined };
   }
   // Makes CONNECT go through the pipeline and be refused like any other request. Otherwise `node:http` hands over the

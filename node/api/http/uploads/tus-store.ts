@@ -13,9 +13,8 @@ import type { Grant } from "../../../service/request/grant.ts";
 import type { Service } from "../../../service/service.ts";
 import type { PartChecksum, UploadState } from "../../../storage/uploads/upload-holder.ts";
 import type { AuditedFile } from "../../exchange.ts";
+import { tusExtensions } from "./tus-options.ts";
 import { parseUploadMetadata, uploadName } from "./upload-metadata.ts";
-
-export const tusExtensions = ["creation", "creation-with-upload", "checksum", "expiration", "termination"];
 
 export interface TusStoreOptions {
   readonly uploads: Service["uploads"];

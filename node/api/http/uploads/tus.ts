@@ -14,11 +14,10 @@ import { type Exchange, filePath } from "../../exchange.ts";
 import type { ApiOptions } from "../../options.ts";
 import { sendEmpty } from "../../response.ts";
 import type { UploadBody } from "../../transfer/upload-body.ts";
-import { TusStore, tusExtensions } from "./tus-store.ts";
+import { tusVersion, uploadsPath } from "./tus-options.ts";
+import { TusStore } from "./tus-store.ts";
 import { requireUtf8Metadata, uploadName } from "./upload-metadata.ts";
 
-export const uploadsPath = "/v1/uploads";
-const version = "1.0.0";
 const partType = "application/offset+octet-stream";
 /** After an early response, the deposit is aborted if the client does not send another request within this time. */
 const reconnectTimeoutMs = 60_000;
@@ -39,13 +38,13 @@ export interface TusRequest {
 export async function handleTus({ service, config }: ApiOptions, request: TusRequest): Promise<void> {
   const { exchange, grant, method, body, onDeposited } = request;
   const { headers } = exchange.request;
-  exchange.response.setHeader("Tus-Resumable", version);
+  exchange.response.setHeader("Tus-Resumable", tusVersion);
   // `@tus/server` builds its response headers itself.
   const { vary } = exchange.response.locals;
   if (vary !== undefined) exchange.response.setHeader("Vary", vary);
-  if (headers["tus-resumable"] !== version) {
-    exchange.response.setHeader("Tus-Version", version);
-    throw new DepositoError("precondition-failed", `Tus-Resumable must be ${version}`);
+  if (headers["tus-resumable"] !== tusVersion) {
+    exchange.response.setHeader("Tus-Version", tusVersion);
+    throw new DepositoError("precondition-failed", `Tus-Resumable must be ${tusVersion}`);
   }
   if (method === "PATCH" && headers["content-type"] !== partType)
     throw new DepositoError("unsupported-media-type", `a part must be sent as Content-Type: ${partType}`);
@@ -97,18 +96,6 @@ export async function handleTus({ service, config }: ApiOptions, request: TusReq
   sendEmpty(exchange, tusResponse.status, {
     ...tusResponseHeaders(tusResponse),
     ...uploadStateHeaders(datastore.state),
-  });
-}
-
-/** Responds to `OPTIONS` with the supported versions and extensions. */
-export function handleTusOptions({ config }: ApiOptions, exchange: Exchange): void {
-  sendEmpty(exchange, 204, {
-    Allow: "POST, OPTIONS",
-    "Tus-Resumable": version,
-    "Tus-Version": version,
-    "Tus-Extension": tusExtensions.join(","),
-    "Tus-Max-Size": config.limits.maxFileBytes,
-    "Tus-Checksum-Algorithm": checksumAlgorithms.join(","),
   });
 }
 

@@ -14,7 +14,8 @@ import { fileBody } from "../../../transfer/file-body.ts";
 import { refuseContentCoding } from "../../json-body.ts";
 import type { ProblemCode } from "../../problems/problems.ts";
 import type { Route, RouteDoc } from "../../route.ts";
-import { handleTus, handleTusOptions, type TusRequest, uploadsPath } from "../../uploads/tus.ts";
+import type { TusRequest } from "../../uploads/tus.ts";
+import { handleTusOptions, uploadsPath } from "../../uploads/tus-options.ts";
 import { refuseMisplacedHeaders } from "../../uploads/upload-metadata.ts";
 
 /** The routes under `/v1/uploads`. */
@@ -49,6 +50,8 @@ async function handle(
 ): Promise<void> {
   refuseContentCoding(exchange);
   refuseMisplacedHeaders(exchange.request.headers);
+  // Loaded on first use, because most nodes never get a tus request, and the package brings an HTTP client and HTTP/2.
+  const { handleTus } = await import("../../uploads/tus.ts");
   const body = fileBody(options, exchange);
   const startMs = options.clock.monotonicMs();
   const onDeposited = () => options.latencies.recordDeposit(options.clock.monotonicMs() - startMs - body.clientWaitMs);
