@@ -1,9 +1,10 @@
-/** `npm run build`: writes dist/, the content of the npm packages: JavaScript, type declarations and the console. */
+/** `npm run build`: writes dist/, the content of the npm packages: the library, the command and the console. */
 
 import { spawnSync } from "node:child_process";
 import { chmodSync, cpSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { buildClient } from "./build-client.ts";
+import { buildCommand } from "./build-command.ts";
 import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
 
@@ -17,6 +18,7 @@ const compiled = spawnSync(`${root}node_modules/.bin/tsc`, ["-p", "tsconfig.buil
   stdio: "inherit",
 });
 if (compiled.status !== 0) process.exit(compiled.status ?? 1);
+await buildCommand(root);
 
 if (!readFileSync(bin, "utf8").startsWith("#!/usr/bin/env node\n")) {
   process.stderr.write(`${bin} does not start with #!/usr/bin/env node, so it cannot be run as a command.\n`);

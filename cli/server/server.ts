@@ -7,6 +7,7 @@
  * Everything that can be refused is refused before the first write.
  */
 
+import { releaseMemoryWhenIdle } from "../../node/process/release-memory.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { runNodeProcess } from "../node/node-process.ts";
 import type { ServerFlags } from "./command.ts";
@@ -24,6 +25,7 @@ export async function server(operands: readonly string[], flags: ServerFlags): P
   if (directory === undefined || more.length > 0) throw refusal("name one directory");
   const logger = serverLogger(settings);
   await runNodeProcess(logger, async (control) => {
+    releaseMemoryWhenIdle(systemEnvironment.clock);
     const opened = await openServer(settings, await inspectDirectory(directory, settings));
     const options = { ...control, logger: logger.child({ node: opened.self.id }), print: printLines };
     await runServer(opened, { ...options, environment: systemEnvironment });
