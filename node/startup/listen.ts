@@ -67,7 +67,7 @@ const closeIdleEveryMs = 50;
  * Stops accepting connections. Resolves when the requests in flight have finished, or were cut off after `timeoutMs`.
  */
 export function closeServer(server: Server, timeoutMs: number): Promise<void> {
-  return drainServer(server, new Promise((resolve) => server.close(() => resolve())), timeoutMs);
+  return drainServer(server, new Promise<void>((resolve) => server.close(() => resolve())), timeoutMs);
 }
 
 /** Closes each connection after its request, and all of them after `timeoutMs`. `closed` resolves when none is left. */
