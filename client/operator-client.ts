@@ -15,6 +15,7 @@ import {
   membership,
   newSecret,
 } from "./connection/response-checks.ts";
+import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 import type {
   AddNodeRequest,
   ClientEdit,
@@ -37,6 +38,14 @@ export interface OperatorOptions extends ConnectionOptions {
 export class OperatorClient extends ClusterView {
   constructor(options: OperatorOptions) {
     super(new Connection(options, bearer(options.adminToken)));
+  }
+
+  /** Issues a token with which one machine can join, by `deposito server DIR --join TOKEN`. */
+  invite(request: InvitationRequest = {}, options: Abortable = {}): Promise<InvitationJson> {
+    return this.connection.requestJson<InvitationJson>(
+      { method: "POST", path: "/v1/cluster/invitations", json: request, ...options },
+      { token: "string", addresses: "list" },
+    );
   }
 
   /** Adds a running node that is not yet a member. `peer` is the address of its peer port. */

@@ -24,6 +24,7 @@ import type { CatalogReplacement } from "./consensus/snapshot/catalog-fetch.ts";
 import { ClientTraffic } from "./maintenance/client-traffic.ts";
 import { BlobHolder } from "./maintenance/disk/blob-holder.ts";
 import { FreeSpaceMonitor } from "./maintenance/disk/free-space-monitor.ts";
+import { InvitationKeys } from "./peers/invitations/token.ts";
 import type { PeerClient } from "./peers/types.ts";
 import { SealedCursors } from "./service/access/sealed-cursors.ts";
 import { SealedSecrets } from "./service/access/sealed-secrets.ts";
@@ -273,6 +274,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
       throw new DepositoError("peer-refused", "this node is starting");
     },
     services: () => late.services,
+    invitationKeys: new InvitationKeys(config),
     unavailableError: () =>
       late.initialCatalogPull === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
@@ -386,6 +388,7 @@ async function openApis(
   const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
   resources.defer(() => audit?.close());
+  const joining = createJoinServices(context, { ...cluster, service, audit });
   late.services = {
     holder: service.peerHolder,
     buffers: clientTraffic.buffers,
@@ -393,7 +396,7 @@ async function openApis(
     uploads: service.localUploads,
     snapshots,
     streams,
-    joining: createJoinServices(context, { service, audit }),
+    joining,
     reportLost: (lost) => service.reportLost(lost),
   };
   // Closed concurrently: the service waits for its blob pulls, which only closing the holder aborts.
@@ -409,6 +412,7 @@ async function openApis(
     audit,
     latencies,
     traffic,
+    invitations: joining.invitations,
     cursors: new SealedCursors({
       ...config,
       clusterId: replicated.roster().clusterId,

@@ -11,6 +11,7 @@ export interface ServerFlags {
   readonly advertise?: string | undefined;
   readonly machine?: string | undefined;
   readonly zone?: string | undefined;
+  readonly join?: string | undefined;
   readonly certsDir?: string | undefined;
   readonly config?: string | undefined;
   readonly quiet?: boolean | undefined;
@@ -34,6 +35,7 @@ export function declareServerCommand(command: Command): Command {
     .option("--advertise <host>", "the name or address at which other machines reach this one")
     .option("--machine <name>", "the name of this machine as a failure domain; first start only")
     .option("--zone <name>", "the zone of this machine; first start only")
+    .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")
     .option("--quiet", "do not print the addresses and next steps")
@@ -50,6 +52,7 @@ export function declareServerCommand(command: Command): Command {
     "--advertise": "always",
     "--machine": "always",
     "--zone": "always",
+    "--join": "always",
     "--certs-dir": "always",
     "--config": "always",
     "--quiet": "always",

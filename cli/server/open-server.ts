@@ -7,6 +7,7 @@ import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
+import { joinWithToken } from "./join/join-with-token.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
@@ -40,9 +41,9 @@ export async function openServer(
     stored === undefined
       ? await newServerDirectory(layout, settings, network)
       : updatedServerDirectory(stored, settings);
-  // Validate before `adjust`, which may spend an invitation.
-  serverConfig(settings, planned, network);
-  const directory = await adjust(planned, network);
+  // Validated before an invitation is spent.
+  const start = { ...serverConfig(settings, planned, network), settings, planned, isBlank: stored === undefined };
+  const directory = await adjust(await joinWithToken(start), network);
   if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);

@@ -48,7 +48,13 @@ export function serverConfig(
   };
   refuseSharedPort({ "--address": s3, "--console-address": node.api, "--peer-address": node.peer });
   const { values, file } = settings.node;
-  const all = { ...defaults, ...values, cluster: facts.cluster, tls: settings.tls, nodes: [node] };
+  const derived = {
+    cluster: facts.cluster,
+    tls: settings.tls,
+    nodes: [node],
+    join: facts.joined?.map(({ peer }) => peer),
+  };
+  const all = { ...defaults, ...facts.inherited, ...values, ...derived };
   const read = validateConfig(all, dirname(file ?? layout.state), { ...secrets, ...settings.secrets });
   if ("problems" in read) throw refusal(`${file === undefined ? "" : `${file}: `}${read.problems.join("; ")}`);
   const self = { ...(read.config.nodes[0] as NodeConfig), s3 };

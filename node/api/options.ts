@@ -14,6 +14,7 @@ import type { Address } from "../catalog/model/types.ts";
 import type { Replication } from "../consensus/types.ts";
 import { bufferMemoryBytes } from "../maintenance/client-traffic.ts";
 import type { SealedCursors } from "../service/access/sealed-cursors.ts";
+import type { Invitations } from "../service/cluster/invitations.ts";
 import type { NodeEndpoint } from "../service/cluster/node-endpoint.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { TrafficHistory } from "../service/cluster/traffic-history.ts";
@@ -36,6 +37,7 @@ export interface ApiOptions {
    * @throws {DepositoError} `too-many-requests` while this node is streaming another backup; `no-quorum`
    */
   readonly backup: () => AsyncIterable<Uint8Array>;
+  readonly invitations: Pick<Invitations, "issue">;
   readonly config: ApiConfig;
   readonly self: NodeId;
   readonly metrics: Metrics;

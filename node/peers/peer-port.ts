@@ -13,6 +13,8 @@ import { serveSink } from "./calls/remote-sink.ts";
 import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
 import { serveSnapshot } from "./calls/snapshot.ts";
 import { serveAppendToUpload, serveCreateUpload, serveGetUpload, serveRemoveUpload } from "./calls/uploads.ts";
+import { type Redeem, serveRedemption } from "./invitations/redemption.ts";
+import { type Invitation, type InvitationKeys, presharedKeyOf } from "./invitations/token.ts";
 import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./rpc/serve-calls.ts";
 import type { AcceptingPeerStreams } from "./streams/peer-streams.ts";
 import { type PeerConnection, SocketConnection } from "./transport/connection.ts";
@@ -30,6 +32,7 @@ interface PeerPortServices extends PeerServices {
 
 export interface JoinServices {
   readonly addCaller: AddCaller;
+  readonly redeem: Redeem;
 }
 
 export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
@@ -37,6 +40,8 @@ export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   readonly hello: () => Hello;
   /** Undefined until this node's stores are open. */
   readonly services: () => PeerPortServices | undefined;
+  /** Without it, no invitation is accepted. */
+  readonly invitationKeys?: InvitationKeys;
   /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
@@ -93,10 +98,20 @@ export function serveCaller(
   });
 }
 
+function serveInvited(options: PeerPortOptions, socket: Socket, invitation: Invitation): void {
+  const redeem: Redeem = async (...args) => {
+    const joining = options.services()?.joining;
+    if (joining === undefined) throw options.unavailableError();
+    return await joining.redeem(...args);
+  };
+  serveRedemption(socket, invitation, { clock: options.clock, redeem }).catch(options.fatal);
+}
+
 /**
  * Creates the peer server; the caller starts listening. `close` closes every connection.
  *
  *   socket ─► TLS or plain, by the first byte ─► handshake ─► the peer's calls, or its stream
+ *             TLS with an invitation's key ─────► one request to redeem it
  */
 export function createPeerPort(options: PeerPortOptions): {
   readonly server: Server;
@@ -118,10 +133,17 @@ export function createPeerPort(options: PeerPortOptions): {
     else serveCaller(options, new SocketConnection(socket), caller, purpose);
   };
   const logRejected = (error: unknown) => logger.debug({ err: error }, "connection of a peer not accepted");
-  const acceptEncrypted = encryption.createAcceptor(
-    (socket) => void authenticate(socket).catch(logRejected),
+  const acceptEncrypted = encryption.createAcceptor<{ readonly invitation: Invitation; readonly psk: Buffer }>(
+    (socket, guest) => {
+      if (guest === undefined) authenticate(socket).catch(logRejected);
+      else serveInvited(options, socket, guest.invitation);
+    },
     clock,
     handshakeMs,
+    (identity) => {
+      const invitation = options.invitationKeys?.find(identity);
+      return invitation && { invitation, psk: presharedKeyOf(invitation).psk };
+    },
   );
 
   const handleSocket = async (socket: Socket) => {

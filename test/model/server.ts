@@ -114,6 +114,7 @@ export async function startNodes(): Promise<Server> {
     logger,
     latencies: new RequestLatencies(clock),
     traffic: { after: unused },
+    invitations: { issue: unused },
     backup: unused,
     config: { adminToken, registration: "open", limits: { maxFileBytes: 2 ** 30, uploadIdleMs: 30_000 } } as const,
     onFatal: (error: unknown) => void cluster.fatal.push(error),

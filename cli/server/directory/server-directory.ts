@@ -5,6 +5,7 @@
  *   DIR/.deposito/server.json      `ServerFacts`. Written last: without it, the directory is blank.
  *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them
  *   DIR/.deposito/last-start.json  `LastStart`
+ *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
  *   DIR/.deposito/lock/            held by the process that uses the directory
  *   DIR/.deposito/data/            the node's data directory
  *   DIR/<name>/                    an empty folder that asks for a bucket
@@ -55,6 +56,10 @@ const factsSchema = z.looseObject({
   needsRootKey: z.boolean().default(false),
   /** The members that this node asks to add it. Absent if it founded the cluster. */
   joined: z.array(z.object({ id: z.string(), peer: address })).optional(),
+  /** The cluster id in the invitation with which this machine joined. */
+  joinedClusterId: z.string().optional(),
+  /** The cluster's settings when this machine joined. `--config` overrides them. */
+  inherited: z.record(z.string(), z.unknown()).optional(),
   /** The machine's other disks. */
   disks: z.array(z.object({ nodeId: z.string(), path: z.string(), peerPort: z.int() })).default([]),
 });

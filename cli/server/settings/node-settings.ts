@@ -15,6 +15,7 @@ export interface NodeSettings {
 const derived: Readonly<Record<string, string>> = {
   cluster: "the first start names the cluster",
   nodes: "use --address, --console-address, --peer-address and --zone",
+  join: "use --join",
   tls: "use --certs-dir",
   secret: "set DEPOSITO_SECRET",
   otherSecret: "set DEPOSITO_OTHER_SECRET",

@@ -25,6 +25,8 @@ export interface ServerSettings {
   readonly advertise: string | undefined;
   readonly machine: string | undefined;
   readonly zone: string | undefined;
+  /** The token of an invitation, as given. */
+  readonly join: string | undefined;
   readonly tls: CertificateFiles | undefined;
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
@@ -57,6 +59,7 @@ export function readServerSettings(
     advertise: flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise),
     machine: flags.machine,
     zone: flags.zone,
+    join: flags.join ?? variables["DEPOSITO_JOIN"],
     tls: readTls(flags),
     rootKey: readRootKey(variables),
     buckets: readBucketList(variables),

@@ -16,6 +16,7 @@ import { keyRoutes } from "./routes/clients/keys.ts";
 import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
 import { backupRoute } from "./routes/cluster/backup.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
+import { inviteRoute } from "./routes/cluster/invitations.ts";
 import {
   addNodeRoute,
   drainNodeRoutes,
@@ -92,6 +93,7 @@ export function apiRoutes(
     clusterTrafficRoute(options, largeRequests),
     unsafeFilesRoute(options),
     whatIfRoute(options),
+    inviteRoute(options),
     addNodeRoute(options),
     removeNodeRoute(options),
     ...drainNodeRoutes(options),

@@ -27,6 +27,7 @@ import {
 import { decideDeposit } from "./decide-deposit.ts";
 import { decideEdit, decideRestore } from "./decide-edit.ts";
 import { decideFolders } from "./decide-folders.ts";
+import { decideUseInvitation } from "./decide-invitations.ts";
 import {
   decideAddMember,
   decideDrainMember,
@@ -104,6 +105,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideCollectionFence(draft, command);
     case "add-member":
       return decideAddMember(draft, context, command);
+    case "use-invitation":
+      return decideUseInvitation(draft, command);
     case "remove-member":
       return decideRemoveMember(draft, context, command);
     case "drain-member":

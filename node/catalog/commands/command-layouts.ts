@@ -49,6 +49,7 @@ import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
 import type { FileAttributes } from "../model/types.ts";
 import { chosenKeyFields, rights } from "../tables/access-keys.ts";
+import { invitationUseFields } from "../tables/invitations.ts";
 import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
 import { fileNameOf, sealedSecretOf } from "../tables/row-codec.ts";
@@ -373,6 +374,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     fields: { files: repeated(rowOf({ blobId, ranking })), at },
     extras: { assumedDefault: { number: 1, level: 4, ...replicaCount } },
   },
+  "use-invitation": { level: 4, fields: { ...invitationUseFields, at } },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

@@ -18,6 +18,7 @@ import type { FileName, PublicName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { BlobInfo, FileAttributes, MemberInfo, WallMs } from "../model/types.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
+import type { InvitationUse } from "../tables/invitations.ts";
 import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
@@ -351,6 +352,8 @@ export type Command =
       readonly versions: readonly { readonly name: FileName; readonly isNewest: boolean }[];
     }
   | { readonly type: "finish-migration" }
+  /** Uses up an invitation, and assigns the joining machine a node id. */
+  | ({ readonly type: "use-invitation"; readonly at: WallMs } & InvitationUse)
   /**
    * Changes many files in one log entry. A refused command does not affect the others. No two commands change the same
    * name.

@@ -7,6 +7,7 @@
  *   14                                  level                          the cluster, from level 2 on
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
+ *   1C                                  expiry, joiner, node id …      the used invitations that have not been dropped
  *   20 clientId:16                      secret hash, label, counters   a client
  *   21                                  keyId                          the root key
  *   22 keyId:16                         client, secret hash, rights    an additional access key of a client
@@ -48,6 +49,7 @@ export const table = {
   level: 0x14,
   migration: 0x16,
   lastReport: 0x18,
+  invitations: 0x1c,
   client: 0x20,
   rootKey: 0x21,
   accessKey: 0x22,

@@ -56,23 +56,32 @@ export class Encryption {
   connect({ host, port }: Address): Socket {
     if (this.mode === "off" || (this.mode === "auto" && isLoopback(host)))
       return connectPlainly({ host, port, lookup });
-    const pskCallback = () => this.#localKey;
-    return connectEncrypted({ host, port, lookup, secureContext, pskCallback, rejectUnauthorized: true });
+    return connectWithKey({ host, port }, this.#localKey);
   }
 
   /**
    * Returns a function that runs the server side of TLS on a socket. It calls `onSocket` if the other side proves
-   * within `timeoutMs` that it has the key.
+   * within `timeoutMs` that it has the cluster's key, or one that `findGuest` returns for its identity.
    */
-  createAcceptor(onSocket: (socket: Socket) => void, clock: Clock, timeoutMs: number): (socket: Socket) => void {
+  createAcceptor<Guest extends { readonly psk: Buffer }>(
+    onSocket: (socket: Socket, guest: Guest | undefined) => void,
+    clock: Clock,
+    timeoutMs: number,
+    findGuest?: (identity: string) => Guest | undefined,
+  ): (socket: Socket) => void {
     // Keyed by address, because TLS wraps the socket in another object. TLS's own timeout does not fire while single
     // bytes keep arriving.
     const deadlines = new Map<string, () => void>();
-    const pskCallback = (_socket: Socket, identity: string) =>
-      this.#acceptedKeys.find((key) => key.identity === identity)?.psk ?? null;
-    const server = createEncryptedServer({ ...protocol, pskCallback }, (socket) => {
+    const guests = new WeakMap<Socket, Guest | undefined>();
+    // A client may offer several identities. TLS verifies the last one that it asks for.
+    const pskCallback = (socket: Socket, identity: string) => {
+      const guest = findGuest?.(identity);
+      guests.set(socket, guest);
+      return (guest ?? this.#acceptedKeys.find((key) => key.identity === identity))?.psk ?? null;
+    };
+    const server = createEncryptedServer({ ...tlsProtocol, pskCallback }, (socket) => {
       deadlines.get(connectionKeyOf(socket))?.();
-      onSocket(socket);
+      onSocket(socket, guests.get(socket));
     });
     return (socket) => {
       const connectionKey = connectionKeyOf(socket);
@@ -86,6 +95,11 @@ export class Encryption {
       server.emit("connection", socket);
     };
   }
+}
+
+/** Opens a TLS connection that fails if the other side does not have `key`. */
+export function connectWithKey({ host, port }: Address, key: PresharedKey): Socket {
+  return connectEncrypted({ host, port, lookup, secureContext, pskCallback: () => key, rejectUnauthorized: true });
 }
 
 /** Identifies a connection. A TLS socket has the same key as its underlying socket. */
@@ -108,14 +122,18 @@ export function isKeyMismatchError(error: unknown): boolean {
   return error instanceof Error && "code" in error && /^(ERR_SSL_|EPROTO$)/.test(String(error.code));
 }
 
-type PresharedKey = ReturnType<typeof presharedKey>;
+/** A TLS pre-shared key and the name under which it is offered. */
+export interface PresharedKey {
+  readonly identity: string;
+  readonly psk: Buffer;
+}
 
-function presharedKey(secret: string) {
+function presharedKey(secret: string): PresharedKey {
   const derive = (label: string, bytes: number) =>
     Buffer.from(hkdfSync("sha256", secret, "deposito-peer/1", label, bytes));
   return { identity: derive("tls identity", 16).toString("hex"), psk: derive("tls key", 32) };
 }
 
 /** No certificate is trusted; only the pre-shared key authenticates. */
-const protocol: SecureContextOptions = { minVersion: "TLSv1.3", ciphers: "TLS_AES_128_GCM_SHA256", ca: [] };
-const secureContext = createSecureContext(protocol);
+export const tlsProtocol: SecureContextOptions = { minVersion: "TLSv1.3", ciphers: "TLS_AES_128_GCM_SHA256", ca: [] };
+const secureContext = createSecureContext(tlsProtocol);

@@ -54,6 +54,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/cluster/traffic", "either"],
   ["get", "/v1/cluster/unsafe-files", "either"],
   ["get", "/v1/cluster/what-if", "either"],
+  ["post", "/v1/cluster/invitations", "operator"],
   ["post", "/v1/cluster/nodes", "operator"],
   ["delete", "/v1/cluster/nodes/{id}", "operator"],
   ["post", "/v1/cluster/nodes/{id}/drain", "operator"],

@@ -11,6 +11,7 @@ import type { Route } from "../../../node/api/http/route.ts";
 import type { AuditLog } from "../../../node/api/observability/audit-log.ts";
 import { type ApiConfig, type ApiLimits, defaultApiLimits } from "../../../node/api/options.ts";
 import type { Clock } from "../../../node/base/clock.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
 import { type Logger, silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import type { NodeEndpoint } from "../../../node/service/cluster/node-endpoint.ts";
@@ -132,6 +133,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     endpoints: () => running.endpoints,
     latencies,
     traffic: { after: (at) => running.traffic.filter((sample) => sample.at > (at ?? 0)) },
+    invitations: { issue: () => Promise.reject(new DepositoError("node-mismatch", "this node has no peer port")) },
     consolePage: async () => running.page,
     backup: () => running.backup(),
     config,

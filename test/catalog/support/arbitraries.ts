@@ -353,6 +353,13 @@ const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
     versions: fc.array(record({ name: anyName, isNewest: fc.boolean() }), { maxLength: 3 }),
   }),
   fc.constant({ type: "finish-migration" }),
+  record({
+    type: fc.constant("use-invitation" as const),
+    invitation: anyBlobId,
+    expiresAt: anyInteger,
+    joiner: anyBlobId,
+    at: anyInteger,
+  }),
   withOptional(
     {
       type: fc.constant("raise-counts" as const),

@@ -55,6 +55,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "delete /v1/cluster/nodes/{id}/drain": "cancelDrain",
   "get /v1/cluster/nodes/{id}/drain": "listHeldFiles",
   "post /v1/cluster/leader": "moveLeadership",
+  "post /v1/cluster/invitations": "createInvitation",
   "post /v1/cluster/level": "raiseLevel",
   "get /v1/cluster/backup": "readBackup",
   "get /livez": "readLiveness",

@@ -50,6 +50,7 @@ export class HttpClient {
       self: id,
       latencies: new RequestLatencies(clock),
       traffic: { after: unused },
+      invitations: { issue: unused },
       backup: unused,
       consolePage: async () => undefined,
       config: {

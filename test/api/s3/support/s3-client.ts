@@ -62,6 +62,7 @@ export class S3Client {
       replication,
       latencies: this.latencies,
       traffic: { after: unused },
+      invitations: { issue: unused },
       backup: unused,
       config: {
         adminToken: "",
