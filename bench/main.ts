@@ -3,13 +3,14 @@
  * another checkout of deposito. A machine's speed drifts within minutes, so in every round each workload runs on all
  * systems back to back.
  */
-import { spawnSync } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
+import { promisify } from "node:util";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
-import { type ClusterShape, startDeposito, threeReplicas } from "./systems/deposito.ts";
+import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
 import { ensureMinioAddress, startMinio } from "./systems/minio.ts";
 import { Processes } from "./systems/processes.ts";
@@ -53,14 +54,16 @@ const seconds = values.quick === true ? 1 : 2;
 const pauseMs = 400;
 /** Systems finish their startup work within this time. */
 const settleMs = 2500 * seconds;
-const idleTitle = "idle, for a second";
+const freshTitle = "idle after the start, for a second";
+const idleTitle = "idle after 2,000 deposits, for a second";
 const emptyRound: Round = { perSecond: NaN, p50Ms: NaN, p99Ms: NaN, cpuMs: NaN, peakBytes: NaN, failures: [] };
 const here = join(import.meta.dirname, "..");
 const only = new RegExp(values.only ?? "");
 
 const selected = comparisons().filter(
   ({ title, peer }) =>
-    new RegExp(values.beside ?? "").test(title) && (only.test(idleTitle) || workloadsFor(peer).length > 0),
+    new RegExp(values.beside ?? "").test(title) &&
+    (only.test(freshTitle) || only.test(idleTitle) || workloadsFor(peer).length > 0),
 );
 if (selected.length === 0) exitWithUsage(usage, "Nothing to measure: no workload of an installed system matches.");
 if (selected.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
@@ -97,10 +100,10 @@ function comparisons(): readonly Comparison[] {
     ];
 
   const isInstalled = (command: string) => spawnSync(command, ["--version"]).error === undefined;
-  const minio = (title: string, nodeCount: number, replicas: number): Comparison => ({
+  const minio = (title: string, nodeCount: number, start: Start): Comparison => ({
     title,
     peer: "MinIO",
-    starts: [depositoStart({ nodeCount, replicas, throughS3: true }), (processes) => startMinio(nodeCount, processes)],
+    starts: [start, (processes) => startMinio(nodeCount, processes)],
   });
   const others = [
     { name: "SeaweedFS", command: "weed", start: startSeaweedfs },
@@ -112,7 +115,16 @@ function comparisons(): readonly Comparison[] {
     starts: [depositoStart(shape), ...others.map(({ start }) => start)],
   };
   if (!isInstalled("minio")) return [threeCopies];
-  return [minio("MinIO, one node", 1, 1), minio("MinIO, three nodes", 3, 2), threeCopies];
+  return [
+    minio("MinIO, one node", 1, startBuiltServer),
+    minio("MinIO, three nodes", 3, depositoStart({ nodeCount: 3, replicas: 2, throughS3: true })),
+    threeCopies,
+  ];
+}
+
+async function startBuiltServer(processes: Processes): Promise<System> {
+  await promisify(execFile)(process.execPath, [join(here, "scripts", "build.ts")]);
+  return await startServer(here, processes);
 }
 
 function workloadsFor(peer: Peer | undefined): typeof workloads {
@@ -120,8 +132,13 @@ function workloadsFor(peer: Peer | undefined): typeof workloads {
 }
 
 async function compare({ peer, starts }: Comparison): Promise<readonly Result[]> {
-  const systems = await Promise.all(starts.map((start) => prepare(start)));
-  const idle = only.test(idleTitle) ? await Promise.all(systems.map((system) => measureIdle(system))) : [];
+  const systems = await Promise.all(starts.map((start) => start(newProcesses())));
+  const idleRows = async (title: string) =>
+    only.test(title) ? await Promise.all(systems.map((system) => measureIdle(title, system))) : [];
+  const fresh = await idleRows(freshTitle);
+  await Promise.all(systems.map((system) => storeSmallFiles(system)));
+  log("the systems are running and have their test files");
+  const idle = [...fresh, ...(await idleRows(idleTitle))];
   const byWorkload: (Result & { system: System; rounds: Round[]; measurement: Measurement })[][] = [];
   for (const workload of workloadsFor(peer)) {
     const results = [];
@@ -145,16 +162,13 @@ async function compare({ peer, starts }: Comparison): Promise<readonly Result[]>
   return [...results, ...idle, ...peaks];
 }
 
-async function prepare(start: Start): Promise<System> {
+function newProcesses(): Processes {
   const processes = new Processes(join(folder, `${started.length}`));
   started.push(processes);
-  const system = await start(processes);
-  await storeSmallFiles(system);
-  log(`${system.name} is running and has its test files`);
-  return system;
+  return processes;
 }
 
-async function measureIdle(system: System): Promise<Result> {
+async function measureIdle(title: string, system: System): Promise<Result> {
   const rounds: Round[] = [];
   await delay(settleMs);
   while (rounds.length < roundCount) {
@@ -163,7 +177,7 @@ async function measureIdle(system: System): Promise<Result> {
     const { cpuMs, peakBytes } = stopMeasuring();
     rounds.push({ ...emptyRound, cpuMs: cpuMs / seconds, peakBytes });
   }
-  return { title: idleTitle, system, rounds };
+  return { title, system, rounds };
 }
 
 async function measure(system: System, measurement: Measurement): Promise<Round> {

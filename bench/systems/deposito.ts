@@ -52,6 +52,18 @@ export async function startNodes(
   return { api, s3: urls("s3"), clientId: client["clientId"] ?? "", secret: client["secret"] ?? "" };
 }
 
+/** Starts `deposito server` as users do: from the built package, and with a root key of their choice. */
+export async function startServer(checkout: string, processes: Processes): Promise<System> {
+  const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const [clientId, secret] = ["bench", randomUUID()];
+  const command = [join(checkout, "dist", "node", "main.js"), "server", join(processes.folder, "data")];
+  const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
+  const environment = { DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret };
+  processes.start(process.execPath, [...command, ...flags], {}, environment);
+  await fetchWhenReady(`http://${s3}/minio/health/cluster`);
+  return { name: "deposito", pids: processes.pids, ...(await s3Requests({ s3: [`http://${s3}`], clientId, secret })) };
+}
+
 export async function startDeposito(
   name: string,
   checkout: string,
