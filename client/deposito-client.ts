@@ -256,7 +256,8 @@ export class DepositoClient extends ClusterView {
    */
   async share(name: string, { seconds, signal }: Abortable & { readonly seconds: number }): Promise<string> {
     await this.stat(name, { signal });
-    const { s3 } = await this.cluster({ signal });
+    const status = await this.cluster({ signal });
+    const s3 = status.shareUrl ?? status.s3;
     if (s3 === undefined || s3 === null)
       throw new TypeError("the node does not serve S3: its configuration has no S3 address");
     const { clientId, secret } = this.#options;

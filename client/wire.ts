@@ -621,6 +621,10 @@ export const clusterStatus = z
       description: "The URL of this node's S3 endpoint; null if it has none",
       example: "http://n1:4201",
     }),
+    shareUrl: z.url().optional().meta({
+      description: "The URL for which share links are signed, if that is not `s3`",
+      example: "http://n1:9001",
+    }),
   })
   .meta({ id: "ClusterStatus" });
 export type ClusterStatusJson = z.infer<typeof clusterStatus>;

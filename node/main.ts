@@ -10,7 +10,9 @@ import { setV8Flags } from "./process/v8-flags.ts";
 // All other modules are imported after this check, because an older Node cannot load them.
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
-  const [command] = process.argv.slice(2);
+  let args: readonly string[] = process.argv.slice(2);
+  if (args[0]?.startsWith("-")) args = (await import("../cli/server/leading-flags.ts")).withServerFirst(args);
+  const [command] = args;
   if (command === "serve" || command === "server") setV8Flags();
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
@@ -23,6 +25,6 @@ else {
   } else {
     const { createProgram } = await import("../cli/program.ts");
     const program = await createProgram(command);
-    await program.parseAsync();
+    await program.parseAsync(args, { from: "user" });
   }
 }

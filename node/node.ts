@@ -9,6 +9,7 @@
 import { AuditLog } from "./api/observability/audit-log.ts";
 import { HttpMetrics } from "./api/observability/http-metrics.ts";
 import { createAdmissionControl, defaultApiLimits } from "./api/options.ts";
+import { ShareLinks } from "./api/server/share-links.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { waitForAbort } from "./base/flow/abort.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
@@ -432,6 +433,7 @@ async function openApis(
     httpMetrics: new HttpMetrics(metrics),
     admission: createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory),
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
+    shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort === true ? new ShareLinks() : undefined,
     certificate: context.carryOver.certificate,
   };
   const start = (): void => {

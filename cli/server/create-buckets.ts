@@ -29,8 +29,9 @@ export async function createBuckets(
   { layout, bucketFolders }: Pick<Inspection, "layout" | "bucketFolders">,
 ): Promise<void> {
   const folders = new Set(bucketFolders);
-  const unlisted = folders.difference(new Set(listed.map(({ name }) => name)));
-  for (const bucket of [...listed, ...[...unlisted].map((name) => ({ name, isPublic: undefined }))]) {
+  const names = new Set(listed.map(({ name }) => name));
+  const unlisted = bucketFolders.filter((name) => !names.has(name));
+  for (const bucket of [...listed, ...unlisted.map((name) => ({ name, isPublic: undefined }))]) {
     try {
       await createBucket(context, bucket);
     } catch (error) {

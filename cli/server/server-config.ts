@@ -11,6 +11,7 @@ import type { LastStart, ServerDirectory } from "./directory/server-directory.ts
 import type { MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import type { BindAddress } from "./settings/addresses.ts";
+import { mergeSettings } from "./settings/node-settings.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
 export interface ServerConfig {
@@ -19,8 +20,11 @@ export interface ServerConfig {
   readonly self: NodeConfig & { readonly s3: PortSettings };
 }
 
-/** A server is reachable from other machines by default, so it shows nothing to a caller without credentials. */
-const defaults = { registration: "admin", metrics: "admin" } as const;
+/**
+ * A server is reachable from other machines by default, so it shows nothing to a caller without credentials. It often
+ * runs behind a port mapping, which it cannot see.
+ */
+const defaults = { registration: "admin", metrics: "admin", s3: { linksOnApiPort: true } } as const;
 
 /** Touches neither disk nor network. @throws {DepositoError} `config-invalid` */
 export function serverConfig(
@@ -54,7 +58,7 @@ export function serverConfig(
     nodes: [node],
     join: facts.joined?.map(({ peer }) => peer),
   };
-  const all = { ...defaults, ...facts.inherited, ...values, ...derived };
+  const all = { ...mergeSettings(mergeSettings(defaults, facts.inherited ?? {}), values), ...derived };
   const read = validateConfig(all, dirname(file ?? layout.state), { ...secrets, ...settings.secrets });
   if ("problems" in read) throw refusal(`${file === undefined ? "" : `${file}: `}${read.problems.join("; ")}`);
   const self = { ...(read.config.nodes[0] as NodeConfig), s3 };

@@ -24,6 +24,7 @@ import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { RequestQueue } from "./admission/request-queue.ts";
 import type { AuditLog } from "./observability/audit-log.ts";
 import type { HttpMetrics } from "./observability/http-metrics.ts";
+import type { ShareLinks } from "./server/share-links.ts";
 
 /** The dependencies of the API. */
 export interface ApiOptions {
@@ -45,6 +46,8 @@ export interface ApiOptions {
   readonly endpoints?: (() => readonly NodeEndpoint[]) | undefined;
   /** The address of this node's S3 port, if it has one. */
   readonly s3?: Address | undefined;
+  /** Set if the API port serves share links too. */
+  readonly shareLinks?: ShareLinks | undefined;
   /** The TLS certificate of both ports. If omitted, they serve plain HTTP. */
   readonly certificate?: ServerCertificate | undefined;
   /** Metrics shared between the HTTP API and S3. */
@@ -111,6 +114,7 @@ export interface ApiConfig {
   readonly otherAdminToken?: string | undefined;
   readonly registration: "open" | "admin";
   readonly metrics?: "open" | "admin";
+  readonly console?: boolean | undefined;
   readonly corsOrigins?: readonly string[];
   readonly trustedProxies?: readonly string[];
   /** `url` is the public S3 URL, if it differs from this node's own address. */

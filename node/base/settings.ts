@@ -9,6 +9,10 @@ export interface S3Settings {
   readonly domains: readonly string[];
   /** Maps S3 storage classes to replica counts. */
   readonly storageClasses: Readonly<Record<string, number>>;
+  /** The region that buckets report. Signatures may name any region. */
+  readonly region?: string | undefined;
+  /** The origins that the default CORS headers allow, each with at most one `*`. If omitted, all origins. */
+  readonly corsOrigins?: readonly string[] | undefined;
 }
 
 /** Raft's timing. */

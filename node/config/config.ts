@@ -93,6 +93,8 @@ export const schema = z.strictObject({
   registration: z.enum(["open", "admin"]).default("open"),
   /** Who may read a node's metrics. */
   metrics: z.enum(["open", "admin"]).default("open"),
+  /** False turns the console off. The HTTP API is still served. */
+  console: z.boolean().optional(),
   /** Origins besides the node's own that may call the API from a browser, or `*` for all. */
   corsOrigins: z.array(origin).default([]),
   /** The file that gets one line per change and per refusal. Without it, there is no audit log. */
@@ -105,6 +107,16 @@ export const schema = z.strictObject({
     .strictObject({
       /** The URL advertised to clients instead of the node's own address, for example behind a proxy. */
       url: z.url({ protocol: /^https?$/, error: "must be a URL such as https://s3.example.org" }).optional(),
+      /** Whether the API port serves share links too. Unless `url` is set, new links then point there. */
+      linksOnApiPort: z.boolean().optional(),
+      region: z
+        .string()
+        .regex(/^[\w-]{1,64}$/, "must be a name such as eu-west-1")
+        .optional(),
+      /** Whose pages may read responses from buckets without CORS rules. Without it, all origins may. */
+      corsOrigins: z
+        .array(z.string().regex(/^[^*?\s]*\*?[^*?\s]*$/, "must be an origin with at most one *"))
+        .optional(),
       domains: z.array(z.hostname().toLowerCase()).default([]),
       storageClasses: z
         .record(z.string().regex(/^[A-Z][A-Z0-9_]*$/, "must be an upper-case name such as ONEZONE_IA"), z.int().min(1))

@@ -5,13 +5,15 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
+import { Command } from "commander";
 import { type CertificateFiles, readCertificate } from "../../../node/config/certificate.ts";
 import { secretVariables } from "../../../node/config/config.ts";
-import type { ServerFlags } from "../command.ts";
+import { declareServerCommand, type ServerFlags } from "../command.ts";
 import { refusal } from "../refusal.ts";
 import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from "./addresses.ts";
 import { readBucketList, type WantedBucket } from "./bucket-list.ts";
-import { type NodeSettings, readNodeSettings } from "./node-settings.ts";
+import { translateMinioVariables } from "./minio-variables.ts";
+import { mergeSettings, type NodeSettings, readNodeSettings } from "./node-settings.ts";
 import { type RootKey, readRootKey } from "./root-key.ts";
 import { readVariables, type Variables } from "./variables.ts";
 
@@ -43,37 +45,79 @@ export interface ServerSettings {
 /** @throws {DepositoError} `config-invalid` */
 export function readServerSettings(
   operands: readonly string[],
-  flags: ServerFlags,
+  typed: ServerFlags,
   environment: NodeJS.ProcessEnv,
 ): ServerSettings {
   const variables = readVariables(environment);
-  const address = (flag: string, text: string | undefined, variable: string): BindAddress | undefined => {
-    if (text !== undefined) return parseBindAddress(text, flag);
-    return variables[variable] === undefined ? undefined : parseBindAddress(variables[variable], variable);
-  };
+  const flags = { ...parseMinioOptions(variables["MINIO_OPTS"]), ...typed };
+  const minio = translateMinioVariables(variables);
+  const { values, file } = readNodeSettings(flags.config);
+  const { directories, warnings } = readDirectories(operands, variables);
   return {
-    directories: readDirectories(operands, variables),
-    s3: address("--address", flags.address, "MINIO_ADDRESS") ?? { host: undefined, port: 9000 },
-    api: address("--console-address", flags.consoleAddress, "MINIO_CONSOLE_ADDRESS") ?? { host: undefined, port: 9001 },
+    directories,
+    s3: readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000),
+    api: readAddress(
+      ["--console-address", flags.consoleAddress],
+      variables,
+      ["MINIO_CONSOLE_ADDRESS", "MINIO_CONSOLE_PORT_NUMBER"],
+      9001,
+    ),
     peer: flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address"),
     advertise: flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise),
     machine: flags.machine,
     zone: flags.zone,
     join: flags.join ?? variables["DEPOSITO_JOIN"],
-    tls: readTls(flags),
+    tls: readTls(flags, variables, environment["HOME"]),
     rootKey: readRootKey(variables),
     buckets: readBucketList(variables),
     secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
-    node: readNodeSettings(flags.config),
+    node: { values: mergeSettings(values, minio.values), file },
     output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
     logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
     isAnonymous: flags.anonymous === true,
-    warnings: [],
+    warnings: [...warnings, ...minio.warnings],
   };
 }
 
-function readDirectories(operands: readonly string[], variables: Variables): readonly string[] {
-  const directories = operands.length > 0 ? operands : (unquote(variables["MINIO_VOLUMES"] ?? "").match(/\S+/g) ?? []);
+/** MinIO's systemd unit keeps the flags in this variable. Flags that were typed take precedence. */
+function parseMinioOptions(text: string | undefined): ServerFlags {
+  if (text === undefined) return {};
+  const words = (unquote(text).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []).map((word) =>
+    word.replace(/(["'])(.*?)\1/g, "$2"),
+  );
+  const command = declareServerCommand(new Command()).configureOutput({ writeErr: () => undefined });
+  command.exitOverride((error) => {
+    throw refusal(`MINIO_OPTS: ${error.message.replace(/^error: /, "")}`);
+  });
+  const { operands, unknown } = command.parseOptions(words);
+  const [extra] = [...unknown, ...operands];
+  if (extra !== undefined)
+    throw refusal(`MINIO_OPTS has ${extra.split("=")[0]}, which is not a flag of deposito server: remove it`);
+  return command.opts();
+}
+
+/** The flag takes precedence over MinIO's variable, and that over the port variable of Bitnami's image. */
+function readAddress(
+  [flag, text]: readonly [string, string | undefined],
+  variables: Variables,
+  [addressName, portName]: readonly [string, string],
+  defaultPort: number,
+): BindAddress {
+  const { [addressName]: address, [portName]: port = String(defaultPort) } = variables;
+  if (text !== undefined) return parseBindAddress(text, flag);
+  return address === undefined
+    ? parseBindAddress(`:${unquote(port)}`, portName)
+    : parseBindAddress(address, addressName);
+}
+
+function readDirectories(
+  operands: readonly string[],
+  variables: Variables,
+): Pick<ServerSettings, "directories" | "warnings"> {
+  const { MINIO_VOLUMES: volumes, MINIO_DATA_DIR: bitnami } = variables;
+  const typed = operands.length === 0 && bitnami !== undefined ? [bitnami] : operands;
+  // As in MinIO, the variable overrides the arguments, which may be only an image's default.
+  const directories = unquote(volumes ?? "").match(/\S+/g) ?? typed;
   if (directories.length === 0 || directories.includes(""))
     throw refusal("name the directory for the data, as in: deposito server /data");
   const url = directories.find((text) => /^["']?https?:\/\//i.test(text));
@@ -82,23 +126,35 @@ function readDirectories(operands: readonly string[], variables: Variables): rea
       `${url} is a URL, and MinIO's distributed mode is not supported: start the first machine with deposito server DIR, ` +
         "and run deposito invite there to get the command for each further machine",
     );
-  return directories;
+  const used = directories.join(" ");
+  const warnings = [
+    ...(operands.length > 0 && operands.join(" ") !== used
+      ? [`MINIO_VOLUMES overrides the arguments: the data is in ${used}`]
+      : []),
+    ...(bitnami !== undefined && bitnami !== used ? [`MINIO_DATA_DIR has no effect: the data is in ${used}`] : []),
+  ];
+  return { directories: [...directories], warnings };
 }
 
 /** MinIO serves plain HTTP if the files are missing. Here, asking for TLS yields TLS or an error. */
-function readTls({ certsDir, configDir }: ServerFlags): CertificateFiles | undefined {
-  const filesIn = (folder: string) => ({
-    certificate: resolve(folder, "public.crt"),
-    key: resolve(folder, "private.key"),
-  });
-  // The certificates are all that MinIO still reads from --config-dir, and they are optional there.
-  const implied = configDir === undefined ? undefined : filesIn(join(unquote(configDir), "certs"));
-  const files = certsDir === undefined ? implied : filesIn(unquote(certsDir));
-  if (files === undefined || (files === implied && !existsSync(files.certificate))) return undefined;
-  const missing = [files.certificate, files.key].find((path) => !existsSync(path));
-  if (missing !== undefined)
+function readTls(
+  { certsDir, configDir }: ServerFlags,
+  variables: Variables,
+  home: string | undefined,
+): CertificateFiles | undefined {
+  const { MINIO_SCHEME: scheme = "http", MINIO_CERTS_DIR: bitnamiDir } = variables;
+  if (!/^https?$/i.test(scheme)) throw refusal(`MINIO_SCHEME is ${scheme}: it must be http or https`);
+  const required = certsDir ?? (/^https$/i.test(scheme) ? (bitnamiDir ?? "/certs") : undefined);
+  // MinIO finds certificates in its configuration directory without being asked.
+  const minioDir = configDir ?? (home ? join(home, ".minio") : undefined);
+  const folder = required ?? bitnamiDir ?? (minioDir && join(unquote(minioDir), "certs"));
+  if (folder === undefined) return undefined;
+  const files = { certificate: resolve(unquote(folder), "public.crt"), key: resolve(unquote(folder), "private.key") };
+  const missing = [files.certificate, files.key].filter((path) => !existsSync(path));
+  if (required === undefined && missing.length === 2) return undefined;
+  if (missing.length > 0)
     throw refusal(
-      `${missing} does not exist: TLS needs public.crt and private.key. To serve plain HTTP, omit --certs-dir`,
+      `${missing[0]} is missing or cannot be reached: TLS needs public.crt and private.key in that directory`,
     );
   readCertificate(files);
   return files;

@@ -53,6 +53,13 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   });
   const noRoute = () => new DepositoError("no-such-route", "there is no such route");
   const protocol = httpProtocol({ ...options, app, authenticator, problems, noRoute });
-  const server = createApiServer({ ...options, app, protocol, admission, httpMetrics: metrics });
+  const server = createApiServer({
+    ...options,
+    app,
+    protocol,
+    admission,
+    httpMetrics: metrics,
+    divert: options.shareLinks?.serve,
+  });
   return { app, routes, server, closeStreams: () => streams.closeAll() };
 }

@@ -1,11 +1,12 @@
 /** Works out the S3 endpoint URL that the HTTP API advertises to clients. */
 
+import type { Request } from "express";
 import { baseUrlOf, isWildcardAddress } from "../../base/addresses.ts";
 import type { ApiOptions } from "../options.ts";
 
 /** The optional fields are absent while the node is starting. */
 export type S3UrlOptions = Pick<ApiOptions, "self"> &
-  Partial<Pick<ApiOptions, "config" | "s3" | "endpoints" | "certificate">>;
+  Partial<Pick<ApiOptions, "config" | "s3" | "endpoints" | "certificate" | "shareLinks">>;
 
 /**
  * Returns the configured S3 URL, if there is one. Otherwise builds a URL from the S3 port and the client's `Host`
@@ -25,4 +26,13 @@ export function s3Url(
     { host: hasOwnName ? s3.host : (requestedHost ?? s3.host), port: s3.port },
     { isSecure: certificate !== undefined },
   );
+}
+
+/** Returns the origin by which the request arrived if share links should use it, and undefined if they use `s3Url`. */
+export function shareUrl(
+  { config, shareLinks }: S3UrlOptions,
+  { protocol, host = "" }: Partial<Pick<Request, "protocol" | "host">>,
+): string | undefined {
+  if (shareLinks === undefined || config?.s3?.url !== undefined) return undefined;
+  return URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;
 }

@@ -47,13 +47,14 @@ const presignedHeaderPattern =
 export function createS3Server(options: S3Options): Server {
   const admission = options.admission ?? createAdmissionControl(options);
   const protocol = new S3Protocol(options, admission);
-  return createApiServer({ ...options, app: express(), protocol, admission });
+  const server = createApiServer({ ...options, app: express(), protocol, admission });
+  options.shareLinks?.attach(server);
+  return server;
 }
 
 class S3Protocol implements Protocol {
   readonly formatRawError = formatS3ParserError;
   readonly refusesExpectations = false;
-  readonly setCorsHeaders = setCorsHeaders;
   readonly #options: S3Options;
   readonly #admission: AdmissionControl;
   readonly #access: ClientAccess;
@@ -71,6 +72,10 @@ class S3Protocol implements Protocol {
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
     const perMinute = options.limits.failedAuthenticationsPerMinute;
     this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });
+  }
+
+  setCorsHeaders(request: Exchange["request"], response: ApiResponse): void {
+    setCorsHeaders(request, response, this.#options.settings.corsOrigins);
   }
 
   checkHeaders(): undefined {

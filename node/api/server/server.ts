@@ -31,6 +31,8 @@ export interface ServerOptions extends Pick<ApiOptions, "clock" | "logger"> {
   readonly audit?: AuditLog | undefined;
   /** If omitted, the port serves plain HTTP. */
   readonly certificate?: ServerCertificate | undefined;
+  /** Sees each request first, and returns true if another server responds to it. */
+  readonly divert?: ((request: IncomingMessage, response: ServerResponse) => boolean) | undefined;
 }
 
 /** Returns a server that is not listening yet. */
@@ -61,6 +63,7 @@ export function createApiServer(options: ServerOptions): Server {
   handleParserErrors(server, options.protocol.formatRawError);
   const pipeline = new RequestPipeline(options);
   const admit = (request: IncomingMessage, response: ServerResponse): void => {
+    if (options.divert?.(request, response) === true) return;
     closeIfAbandoned(response);
     pipeline.admit(request as Request, response as ApiResponse);
   };

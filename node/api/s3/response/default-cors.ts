@@ -1,17 +1,25 @@
 /** The default CORS headers of the S3 API, which apply unless a bucket has its own CORS rules. */
 
 import type { IncomingMessage } from "node:http";
+import { matchesWildcard } from "../../../base/wildcard.ts";
 import type { ApiResponse } from "../../exchange.ts";
 import { varyBy } from "../../response.ts";
 
 /**
- * Allows every origin. This is safe because access requires a signature, which browsers never add automatically, so a
+ * Allows the origins in `allowed`, by default all. That is safe because access requires a signature, which browsers never add automatically, so a
  * foreign page cannot act on a user's behalf.
  */
-export function setCorsHeaders({ headers }: IncomingMessage, response: ApiResponse): void {
+export function setCorsHeaders(
+  { headers }: IncomingMessage,
+  response: ApiResponse,
+  allowed: readonly string[] = ["*"],
+): void {
   // Without Vary, a response cached for an <img> would lack the CORS headers when a script requests the URL later.
-  if (headers.origin === undefined) return varyBy(response, "Origin");
-  response.setHeader("Access-Control-Allow-Origin", "*");
+  const { origin } = headers;
+  const allowsAll = allowed.includes("*");
+  if (origin === undefined || !allowsAll) varyBy(response, "Origin");
+  if (origin === undefined || !allowed.some((pattern) => matchesWildcard(pattern, origin))) return;
+  response.setHeader("Access-Control-Allow-Origin", allowsAll ? "*" : origin);
   response.setHeader("Access-Control-Expose-Headers", "*, ETag, x-amz-request-id, x-amz-version-id");
 }
 

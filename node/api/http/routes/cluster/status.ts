@@ -27,7 +27,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { sendCompressedJson, sendJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
-import { s3Url } from "../../s3-url.ts";
+import { s3Url, shareUrl } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
 
 /** `GET /v1/cluster`: the members, the leader and the health of the files. */
@@ -45,6 +45,7 @@ export function clusterStatusRoute(options: ApiOptions): Route {
       const status = {
         ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? []),
         s3: s3Url(options, exchange.request.headers.host),
+        shareUrl: shareUrl(options, exchange.request),
       };
       sendJson(exchange, 200, grant === undefined ? status : { ...status, nodes: status.nodes.map(roundForClients) });
     },

@@ -12,10 +12,11 @@ import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts"
 import type { PageFile, PageOptions } from "../../pages/page-files.ts";
 import { plainPage, sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
-import { type S3UrlOptions, s3Url } from "../../s3-url.ts";
+import { type S3UrlOptions, s3Url, shareUrl } from "../../s3-url.ts";
 
-/** `GET /`, `GET /console` and `GET /console/{file}`. */
+/** `GET /`, `GET /console` and `GET /console/{file}`; none if the console is turned off. */
 export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
+  if (options.config?.console === false) return [];
   const { consolePage } = options;
   const page = { "text/html": { schema: z.string() } };
   return [
@@ -46,7 +47,7 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
         const { host } = exchange.request.headers;
         const origins = {
           nodeOrigins: clusterOrigins(options, host),
-          s3Origin: URL.parse(s3Url(options, host) ?? "")?.origin,
+          s3Origin: shareUrl(options, exchange.request) ?? URL.parse(s3Url(options, host) ?? "")?.origin,
         };
         if (file !== undefined)
           return sendPageFile(exchange, file, { ...pageHeaders(file, origins), "Cache-Control": "no-cache" });

@@ -12,10 +12,10 @@ import { clientUploads, readUploads, removeUpload } from "../../multipart/upload
 import { ownerOf } from "../../object/info.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { decodeContinuationToken, encodeContinuationToken, parseNumberParam } from "../../request/pagination.ts";
-import { sendEmpty, sendXml } from "../../response/send.ts";
-import type { XmlFields } from "../../xml/writer.ts";
+import { sendEmpty, sendXml, sendXmlBytes } from "../../response/send.ts";
+import { escapeXml, type XmlFields, xmlBegin, xmlEnd } from "../../xml/writer.ts";
 
-const region = "us-east-1";
+const defaultRegion = "us-east-1";
 const bucketName = /^(?!\d+\.\d+\.\d+\.\d+$)(?!.*(?:\.\.|-\.|\.-))[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/;
 const listPageSize = 1000;
 const maxBucketsPerPage = 10_000;
@@ -90,7 +90,7 @@ function toIsoTime(ms: number): string {
 /** HeadBucket */
 export async function headBucket(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  sendEmpty(exchange, 200, { "x-amz-bucket-region": region });
+  sendEmpty(exchange, 200, { "x-amz-bucket-region": options.settings.region ?? defaultRegion });
 }
 
 /** DeleteBucket. The bucket must be empty. */
@@ -108,8 +108,13 @@ export async function deleteBucket(options: S3Options, exchange: S3Exchange): Pr
   sendEmpty(exchange, 204);
 }
 
-/** GetBucketLocation. The cluster accepts any region and reports us-east-1, which S3 writes as an empty element. */
+/** GetBucketLocation. The cluster accepts any region and reports the configured one. S3 leaves out us-east-1. */
 export async function getLocation(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  sendXml(exchange, "LocationConstraint", {});
+  const { region = defaultRegion } = options.settings;
+  const text = region === defaultRegion ? "" : escapeXml(region);
+  sendXmlBytes(
+    exchange,
+    Buffer.from(`${xmlBegin("LocationConstraint", {})}${text}${xmlEnd("LocationConstraint", {})}`),
+  );
 }
