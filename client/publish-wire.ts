@@ -21,7 +21,22 @@ export const publicFolder = z
       description:
         "Which files anyone can read. `some`: those that the S3 bucket policy or their own ACL makes public; `none`: neither makes any file public",
     }),
-    list: z.boolean().meta({ description: "Whether anyone can list the file names" }),
+    list: z.boolean().meta({ description: "Whether anyone can list all file names" }),
+    patterns: z
+      .array(z.string())
+      .optional()
+      .meta({
+        description:
+          "Unless `files` is `all`: the names that the bucket policy lets anyone read, relative to the folder. `*` stands for any characters, and `?` for one",
+        example: ["*/pictures/*"],
+      }),
+    hasAcls: z
+      .boolean()
+      .optional()
+      .meta({ description: "Unless `files` is `all`: whether a file's ACL can make it public" }),
+    listedPrefixes: z.array(z.string()).optional().meta({
+      description: "The prefixes that anyone can list, relative to the folder, if only some names can be listed",
+    }),
     indexPage: indexPage.nullable(),
     errorPage: errorPage.nullable(),
   })

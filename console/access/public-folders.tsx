@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { describePublicParts } from "../../client/display/public-parts.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
 import { PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
@@ -22,7 +23,7 @@ export function PublicFolders() {
       {folders?.length === 0 && <p class="dim">{strings.none}</p>}
       {folders !== undefined && folders.length > 0 && (
         <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
-          {folders.map(({ folder, name, url, files, list }) => (
+          {folders.map(({ folder, name, url, ...access }) => (
             <tr key={folder}>
               <th scope="row">
                 <a href={filesLink(folder)}>{escapeUnprintable(folder)}</a>
@@ -37,7 +38,9 @@ export function PublicFolders() {
                 )}
               </td>
               <td data-title={strings.everyone}>
-                {[strings.reads[files], ...(list ? [strings.lists] : [])].join(", ")}
+                {escapeUnprintable(
+                  describePublicParts({ folder, ...access }, { ...strings.reads, list: strings.lists }),
+                )}
               </td>
               <td class="act">
                 <button

@@ -271,8 +271,8 @@ export class Comparison {
     const locks = [lock && "Enabled", retain?.mode, retain?.days.toString()];
     assertSame("object lock", bucket, await read("object-lock", "ObjectLockEnabled", "Mode", "Days"), locks);
     const publication = this.#model.state.published[`${bucket}/`];
-    const resource = /arn:aws:s3:::[^/"]*\/([^"]*)\*/.exec((await this.#s3(`${bucket}?policy`)).text)?.[1];
-    assertSame("policy", bucket, resource, publication?.prefix);
+    const resource = /arn:aws:s3:::[^/"]*\/([^"]*)"/.exec((await this.#s3(`${bucket}?policy`)).text)?.[1];
+    assertSame("policy", bucket, resource, publication?.pattern);
     if (!this.#server.isS3Only)
       assertSame("ownership", bucket, await read("ownershipControls", "ObjectOwnership"), [ownership]);
   }

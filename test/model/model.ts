@@ -87,7 +87,7 @@ export class Model extends Store {
         : ["revertFile", "s3Delete"].includes(step.operation) && "name" in step && !canAccess(by, step.name);
     refuseIf(isIdle, "idle");
     if (step.operation === "policy")
-      refuseIf((step.prefix ?? this.state.published[`${step.bucket}/`]) === undefined, "idle");
+      refuseIf((step.pattern ?? this.state.published[`${step.bucket}/`]) === undefined, "idle");
     if (step.operation === "createBucket" && by === "adder") return refuseIf(step.lock, "rights");
     const isFileOperation = "name" in step || step.operation === "revertFolder" || step.operation === "purgeFolder";
     refuseIf(by === "anonymous" || !isFileOperation, "rights");
@@ -187,9 +187,9 @@ export class Model extends Store {
         this.#existing(step.bucket).ownership = step.enforced ? "BucketOwnerEnforced" : "ObjectWriter";
         return;
       case "policy": {
-        const { bucket, prefix } = step;
+        const { bucket, pattern } = step;
         this.#existing(bucket);
-        state.published[`${bucket}/`] = prefix === undefined ? undefined : { prefix, list: false };
+        state.published[`${bucket}/`] = pattern === undefined ? undefined : { pattern, list: false };
         return;
       }
       case "put":
@@ -234,7 +234,7 @@ export class Model extends Store {
         for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name);
         return;
       case "publish":
-        state.published[step.folder] = { prefix: "", list: step.list === true };
+        state.published[step.folder] = { pattern: "*", list: step.list === true };
         return;
       case "unpublish":
         return this.#unpublish(step.folder);
@@ -367,7 +367,9 @@ export class Model extends Store {
       const { epoch } = this.bucket(folder);
       const hasAcl =
         epoch !== undefined && names.some((name) => name.startsWith(folder) && this.current(name)?.publicIn === epoch);
-      refuseIf(published[top] !== undefined || hasAcl, "public through the bucket");
+      // Of the patterns that steps use, only these cannot match a name in a subfolder.
+      const isExposed = !["?", "a", undefined].includes(published[top]?.pattern);
+      refuseIf(isExposed || hasAcl, "public through the bucket");
     }
     for (const each of Object.keys(published) as PublicFolder[])
       if (each.startsWith(folder)) published[each] = undefined;

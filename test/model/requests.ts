@@ -101,8 +101,8 @@ export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Mo
       return s3("PUT", `${step.bucket}?ownershipControls`, {}, body);
     }
     case "policy": {
-      if (step.prefix === undefined) return s3("DELETE", `${step.bucket}?policy`);
-      const Resource = `arn:aws:s3:::${step.bucket}/${step.prefix}*`;
+      if (step.pattern === undefined) return s3("DELETE", `${step.bucket}?policy`);
+      const Resource = `arn:aws:s3:::${step.bucket}/${step.pattern}`;
       const Statement = [{ Effect: "Allow", Principal: "*", Action: "s3:GetObject", Resource }];
       return s3("PUT", `${step.bucket}?policy`, {}, JSON.stringify({ Version: "2012-10-17", Statement }));
     }

@@ -8,6 +8,7 @@ export const names = ["alpha/a", "alpha/d/b", "alpha/d/c", "beta/a"] as const;
 export const folders = ["", "alpha/", "alpha/d/", "beta/"] as const;
 /** The folders that can be published, and their public names. */
 export const publicNames = { "alpha/": "alpha", "alpha/d/": "gamma", "beta/": "beta" } as const;
+const patterns = ["*", "d/*", "*/b", "?", "?/*c*", "a"] as const;
 /** The folder in which the `folder` key may write. */
 export const keyFolder = "alpha/d/";
 
@@ -57,8 +58,8 @@ interface Operations {
   versioning: { bucket: BucketName; status: "Enabled" | "Suspended" };
   lockBucket: { bucket: BucketName; retain?: Period };
   ownership: { bucket: BucketName; enforced?: true };
-  /** Without `prefix` the policy is deleted. */
-  policy: { bucket: BucketName; prefix?: "" | "d/" };
+  /** `pattern` follows the bucket's name and `/` in the resource. Without it the policy is deleted. */
+  policy: { bucket: BucketName; pattern?: (typeof patterns)[number] };
   put: Upload;
   copy: { name: Name; to: Name };
   move: { name: Name; to: Name };
@@ -136,7 +137,7 @@ function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
     versioning: [4, "versions", { bucket, status: one("Enabled", "Suspended") }],
     lockBucket: [2, "locks", { bucket, retain: fc.option(period, { nil: undefined }) }],
     ownership: [1, "public", { bucket, enforced: flag(2) }],
-    policy: [1, "public", { bucket, prefix: one(undefined, "", "d/") }],
+    policy: [2, "public", { bucket, pattern: one(undefined, ...patterns) }],
     put: [8, "files", upload],
     copy: [2, "files", { name, to: name }],
     move: [6, "files", { name, to: name }],

@@ -91,7 +91,7 @@ export class Store {
     buckets: { alpha: {}, beta: {} } as Record<BucketName, Bucket>,
     rules: { "": {}, "alpha/": {}, "alpha/d/": {}, "beta/": {} } as Record<Folder, Rules>,
     /** Anyone may read the names in the folder that start with `prefix`. */
-    published: {} as Partial<Record<PublicFolder, { prefix: string; list: boolean } | undefined>>,
+    published: {} as Partial<Record<PublicFolder, { pattern: string; list: boolean } | undefined>>,
     quota: Number.POSITIVE_INFINITY,
     /** Names that have permanently lost a delete marker, so it is unknown when they had no file. */
     forgotten: new Set<Name>(),
@@ -193,7 +193,8 @@ export class Store {
 
   isPublished(folder: PublicFolder, name: Name): boolean {
     const publication = this.state.published[folder];
-    return publication !== undefined && name.startsWith(folder + publication.prefix);
+    const expression = publication?.pattern.replaceAll("?", ".").replaceAll("*", ".*");
+    return expression !== undefined && new RegExp(`^${folder}${expression}$`).test(name);
   }
 
   usedBytes(withUndo: boolean): number {

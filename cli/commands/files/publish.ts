@@ -1,6 +1,7 @@
 /** `deposito publish` and `deposito unpublish`: turn anonymous read access to a folder on and off. */
 
 import type { Command } from "commander";
+import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
@@ -46,7 +47,7 @@ export function addPublish(program: Command): void {
       if (folder === undefined) {
         const folders = await client.publicFolders({ signal });
         if (output.isJson) for (const entry of folders) output.result(entry, "");
-        else output.result(folders, await tableOf(folders.filter(isPublic), output));
+        else output.result(folders, await tableOf(folders.filter(isAnyPartPublic), output));
         return;
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
@@ -79,8 +80,9 @@ async function unpublish(session: Session, folder: string): Promise<void> {
   const { output, signal } = session;
   const { texts } = output;
   const client = session.client();
-  const published = async () => (await client.publicFolders({ signal })).filter(isPublic);
-  const before = (await published()).map((entry) => entry.folder);
+  const published = async () => (await client.publicFolders({ signal })).filter(isAnyPartPublic);
+  const publications = await published();
+  const before = publications.map((entry) => entry.folder);
   await client.unpublish(folder, { signal }).catch((error: unknown) => {
     if (!(error instanceof DepositoProblem) || !isForbidden(error)) throw error;
     const parent = before.findLast(
@@ -95,7 +97,7 @@ async function unpublish(session: Session, folder: string): Promise<void> {
     .filter((entry) => entry.folder.startsWith(folder) || (entry.files === "all" && folder.startsWith(entry.folder)))
     .map((entry) => entry.folder);
   const ended = before.filter((entry) => entry !== folder && entry.startsWith(folder) && !remaining.includes(entry));
-  const wasPublic = before.some((entry) => entry.startsWith(folder) || folder.startsWith(entry));
+  const wasPublic = publications.some((entry) => publicPartOf(entry, folder) !== undefined);
   // A mistyped folder must not look like a success while the intended one stays public.
   const lines = wasPublic
     ? [folder, ...ended.map(texts.unpublishedSubfolder)]
@@ -116,19 +118,10 @@ function requireFolder(text: string): string {
   throw new CommandError("usage", "the root folder cannot be published", "name a folder: deposito publish photos/");
 }
 
-/** An entry may grant no access, because S3 website settings remain after the bucket policy is deleted. */
-function isPublic({ files, list }: PublicFolderJson): boolean {
-  return files !== "none" || list;
-}
-
 function tableOf(folders: readonly PublicFolderJson[], output: Output): Promise<readonly string[]> {
   const { columns, publicAccess: reads } = output.texts;
   return output.table(
     [columns.folder, columns.address, reads.title],
-    folders.map(({ folder, name, url, files, list }) => [
-      folder,
-      url ?? name,
-      [reads[files], ...(list ? [reads.list] : [])].join(", "),
-    ]),
+    folders.map((entry) => [entry.folder, entry.url ?? entry.name, describePublicParts(entry, reads)]),
   );
 }

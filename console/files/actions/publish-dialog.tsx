@@ -4,6 +4,7 @@
  */
 
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { DepositoProblem, type PublishOptions } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
@@ -30,9 +31,9 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
   const { isBusy, error, run, submit } = useAction();
   const { publish: strings, loading, close } = text.value;
   const existing = publicFolders.value?.find((publication) => publication.folder === folder);
-  const isPublic = existing !== undefined && (existing.files !== "none" || existing.list);
+  const isPublic = existing !== undefined && isAnyPartPublic(existing);
   const parent = publicFolders.value?.find(
-    (publication) => publication.folder !== folder && folder.startsWith(publication.folder),
+    (publication) => publication.folder !== folder && publicPartOf(publication, folder) === "all",
   );
   const makePrivate = async () => {
     await unpublish(folder);
@@ -48,7 +49,7 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
             <div class="fields" role="status">
               {isPublic ? <PublicUrl url={existing.url} /> : <p>{strings.detail}</p>}
               {isPublic && existing.files !== "all" && <p>{strings.some}</p>}
-              {parent?.files === "all" && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
+              {parent !== undefined && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
             </div>
             <PublishFields folder={folder} />
           </>

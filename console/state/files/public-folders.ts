@@ -1,6 +1,7 @@
 /** The console's list of the client's public folders, and the calls that publish and unpublish a folder. */
 
 import { effect, signal } from "@preact/signals";
+import { publicPartOf } from "../../../client/display/public-parts.ts";
 import type { PublicFolderJson, PublishOptions } from "../../../client/index.ts";
 import { client, owner } from "../session.ts";
 
@@ -18,12 +19,8 @@ effect(() => {
  * Returns undefined if no part is known to be public.
  */
 export function publicCoverage(folder: string): "all" | "some" | undefined {
-  const folders = publicFolders.value ?? [];
-  if (folders.some((publication) => folder.startsWith(publication.folder) && publication.files === "all")) return "all";
-  const overlaps = ({ folder: other }: PublicFolderJson) => folder.startsWith(other) || other.startsWith(folder);
-  return folders.some((publication) => overlaps(publication) && (publication.files !== "none" || publication.list))
-    ? "some"
-    : undefined;
+  const parts = (publicFolders.value ?? []).map((publication) => publicPartOf(publication, folder));
+  return parts.includes("all") ? "all" : parts.find((part) => part !== undefined);
 }
 
 export async function readPublicFolders(signal?: AbortSignal): Promise<void> {

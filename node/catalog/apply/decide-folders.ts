@@ -138,7 +138,7 @@ function unpublish(draft: Draft, clientId: ClientId, { prefix }: Folder): Decisi
   if (above !== undefined)
     return refuse(
       "forbidden",
-      `${prefix} is public because ${above.prefix} is published: unpublish that folder, or move the files out`,
+      `${prefix} is wholly or partly public because ${above.prefix} is published: unpublish that folder, narrow its policy, or move the files out`,
     );
   return published
     .filter((row) => row.prefix.startsWith(prefix))

@@ -7,7 +7,7 @@
  * bucket.
  */
 import type { ClientId, LogIndex } from "../../base/ids.ts";
-import { matchesWildcard } from "../../base/wildcard.ts";
+import { type Coverage, PatternSet } from "../../base/pattern-set.ts";
 import { originalName, type PublicName } from "../model/names.ts";
 import type { CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
 import type { PublicationSettings } from "../tables/publications.ts";
@@ -68,7 +68,13 @@ export function hasAcls({ ownership }: BucketSettings = {}): boolean {
 
 /** Whether the folder's patterns make this relative name public, regardless of any file's ACL. */
 export function matchesPublicReads({ reads }: PublicAccess, name: string): boolean {
-  return reads.some((pattern) => matchesWildcard(pattern, name));
+  return patternSetOf(reads).matches(name);
+}
+
+/** Which files of the folder everyone may read. */
+export function readableFiles({ reads, aclEpoch }: PublicAccess): Coverage {
+  const coverage = patternSetOf(reads).coverage("");
+  return coverage === "none" && aclEpoch !== undefined ? "some" : coverage;
 }
 
 export function mayRead(access: PublicAccess, file: AclFields & Pick<FileRecord, "name">): boolean {
@@ -121,9 +127,16 @@ export function exposes({ prefix: folder, publication }: Folder, prefix: string)
   const { reads = [], lists = [], isListedByAcl } = publication;
   const inner = prefix.slice(folder.length);
   const overlaps = (start: string) => inner.startsWith(start) || start.startsWith(inner);
-  const mayMatch = (pattern: string) =>
-    pattern.includes("*") ? overlaps(pattern.slice(0, pattern.indexOf("*"))) : pattern.startsWith(inner);
-  return isListedByAcl === true || lists.some(overlaps) || reads.some(mayMatch);
+  return isListedByAcl === true || lists.some(overlaps) || patternSetOf(reads).coverage(inner) !== "none";
+}
+
+/** Keyed by identity, which works because a folder's decoded row is cached. */
+const patternSets = new WeakMap<readonly string[], PatternSet>();
+
+function patternSetOf(reads: readonly string[]): PatternSet {
+  const set = patternSets.get(reads) ?? new PatternSet(reads);
+  patternSets.set(reads, set);
+  return set;
 }
 
 /** Buckets and files from before level 4 store no epoch, and share epoch 0. */

@@ -17,6 +17,8 @@ export const maxContentTypeLength = 1024;
 export const maxTagLength = 16_384;
 /** The maximum length of a string in a file's attributes, in UTF-16 units. */
 export const maxAttributeLength = 4096;
+/** The maximum size of a bucket policy, as in S3. */
+export const maxPolicyBytes = 20_480;
 /** The maximum number of parts in a multipart upload, as in S3. */
 export const maxFileParts = 10_000;
 /** The maximum size of a client's sealed (encrypted) secret. */

@@ -27,7 +27,7 @@ import {
   orNull,
   patchFolderList,
 } from "../codec/optional-fields.ts";
-import { maxAttributeLength } from "../model/limits.ts";
+import { maxAttributeLength, maxPolicyBytes } from "../model/limits.ts";
 import { maxNameBytes, type PublicName } from "../model/names.ts";
 import type { CatalogView } from "../model/types.ts";
 import { publicationsKey, publicNameKey } from "./keys.ts";
@@ -35,7 +35,7 @@ import { publicationsKey, publicNameKey } from "./keys.ts";
 /** What anonymous readers may do in a folder. File names and prefixes are relative to the folder. */
 export interface PublicationSettings {
   readonly name: PublicName;
-  /** The files that everyone may read, as patterns with at most one `*`. */
+  /** The files that everyone may read, as patterns with `*` and `?` (`base/pattern-set.ts`). */
   readonly reads?: readonly string[] | undefined;
   /** Everyone may read the files that have the `isPublic` attribute. */
   readonly readsMarked?: true | undefined;
@@ -70,14 +70,18 @@ const level = 3;
 const flag = { level, write: (value: true) => value, read: flagOf } as const;
 const prefixes = { level, ...repeated(verbatim((value) => textOf(value, maxNameBytes))) } as const;
 const text = (maxLength: number) => ({ level, ...verbatim((value) => textOf(value, maxLength)) });
+/** Level 3 knows only one `*` in a pattern, and would let the wrong files be read. */
+const levelOfReads = (reads: readonly string[] | null) =>
+  reads?.some((pattern) => pattern.includes("?") || pattern.split("*").length > 2) === true ? 4 : level;
+const levelOfPolicy = (policy: string | null) => ((policy?.length ?? 0) > maxAttributeLength ? 4 : level);
 const definitions: Definitions<PublicationSettings> = {
   name: { number: 1, level, ...verbatim(publicNameOf) },
-  reads: { number: 2, ...prefixes },
+  reads: { number: 2, ...prefixes, level: levelOfReads },
   lists: { number: 3, ...prefixes },
   isListedByAcl: { number: 4, ...flag },
   indexPage: { number: 5, ...text(maxNameBytes) },
   errorPage: { number: 6, ...text(maxNameBytes) },
-  policy: { number: 7, ...text(maxAttributeLength) },
+  policy: { number: 7, ...text(maxPolicyBytes), level: levelOfPolicy },
   readsMarked: { number: 8, ...flag },
   blocks: { number: 10, ...prefixes }, // commands use number 9 for another field
 };

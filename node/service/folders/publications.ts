@@ -4,12 +4,19 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { OptionalFields } from "../../catalog/codec/optional-fields.ts";
 import { bucketOf, type Folder } from "../../catalog/folders/folder.ts";
 import { accessTo, aclEpochAt, hasPublicAcl, type PublicAccess } from "../../catalog/folders/public-access.ts";
 import { allFolders, readFolder } from "../../catalog/folders/read-folders.ts";
+import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import type { Publication, PublicationChange } from "../../catalog/tables/publications.ts";
+import {
+  type Publication,
+  type PublicationChange,
+  publicationChangeFields,
+} from "../../catalog/tables/publications.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { list } from "../read/list.ts";
 import { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -58,6 +65,7 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       const isNew = typeof change.name === "string" && current() === undefined;
       await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
       if (change.name === null) await requireNoPublicAcl(options, grant, folder, context);
+      requireLevelFor(options, change);
       const fields = { ...withBlocks(options, grant, folder), ...change };
       try {
         await proposeSetting(replication, { type: "set-publication", clientId, folder, ...fields }, context, grant);
@@ -77,6 +85,17 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
   };
 }
 
+/** @throws {DepositoError} `forbidden` if nodes of the previous release could not apply the change */
+function requireLevelFor({ replication }: FolderOptions, change: PublicationChange): void {
+  const level = readLevel(replication.catalog);
+  if (level < 3 || changeFields.levelOf(change) <= level) return;
+  throw new DepositoError(
+    "forbidden",
+    `a policy with a ?, with several * in a resource, or of over ${maxAttributeLength} characters needs feature level 4, and the cluster is at level ${level}: finish its upgrade first`,
+  );
+}
+
+const changeFields = new OptionalFields(publicationChangeFields);
 const namesPerPage = 1000;
 
 /**

@@ -5,8 +5,10 @@
 
 /** The capacity of each of the two maps. */
 const rowsPerGeneration = 16_384;
-/** Larger values are read from LevelDB each time. */
-const maxValueBytes = 4096;
+/** A larger value counts as several rows, which bounds the cache's memory. */
+const bytesPerRow = 4096;
+/** Larger values are read from LevelDB each time. The row of a bucket with the largest policy is read for every file. */
+const maxValueBytes = 131_072;
 
 /**
  * The single writer updates the cache on each write. A read that races with a write may return the old or the new
@@ -15,6 +17,8 @@ const maxValueBytes = 4096;
 export class RowCache {
   #young = new Map<string, Uint8Array>();
   #old = new Map<string, Uint8Array>();
+  /** The further rows that the large values in the young map count as. */
+  #extraRows = 0;
 
   get(key: string): Uint8Array | undefined {
     const young = this.#young.get(key);
@@ -26,10 +30,12 @@ export class RowCache {
 
   set(key: string, value: Uint8Array): void {
     if (value.byteLength > maxValueBytes) return;
-    if (this.#young.size >= rowsPerGeneration) {
+    if (this.#young.size + this.#extraRows >= rowsPerGeneration) {
       this.#old = this.#young;
       this.#young = new Map();
+      this.#extraRows = 0;
     }
+    this.#extraRows += Math.floor(value.byteLength / bytesPerRow);
     this.#young.set(key, value);
   }
 

@@ -47,3 +47,12 @@ test("Row cache: large values are not cached", () => {
   cache.set("large", Buffer.alloc(1 << 20));
   assert.equal(cache.get("large"), undefined);
 });
+
+test("Row cache: the row of a large bucket policy is cached, and such rows evict each other sooner", () => {
+  const cache = new RowCache();
+  const value = Buffer.alloc(60_000);
+  cache.set("first", value);
+  assert.equal(cache.get("first"), value);
+  for (let row = 0; row < 3000; row += 1) cache.set(`row ${row}`, value);
+  assert.equal(cache.get("first"), undefined);
+});

@@ -5,12 +5,11 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
-import { matchesWildcard } from "../../../base/wildcard.ts";
-import { hasAcls } from "../../../catalog/folders/public-access.ts";
+import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
 import { forbidden } from "../../../service/request/permissions.ts";
 import { requireAddObject, requireChangeBucket } from "../auth/rights.ts";
 import { S3Error } from "../errors.ts";
-import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
+import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object/info.ts";
 import { editRequestedVersion, requestedRecord } from "../object/versions.ts";
 import {
@@ -121,12 +120,14 @@ export async function prepareObjectAcl(
   await requireBucket(options, target);
   fileNameOf(target);
   requirePublicAcls(options, target);
-  const { readsMarked = false, reads = [] } = publicationOf(options, target) ?? {};
+  const publication = publicationOf(options, target);
+  const access =
+    publication && options.service.publications.access(grant, { ...publication, folder: prefixOf(target.bucket) });
   // Tools send `public-read` with every object, even when their access key may not publish. That is harmless if the
   // object is public anyway.
-  if (!grant.hasFullAccess && reads.some((pattern) => matchesWildcard(pattern, key))) return;
+  if (!grant.hasFullAccess && access !== undefined && matchesPublicReads(access, key)) return;
   if (!grant.hasFullAccess) throw forbidden("not make files public: publish the folder with the client's own secret");
-  if (!readsMarked) await changePublication(options, target, { readsMarked: true });
+  if (publication?.readsMarked !== true) await changePublication(options, target, { readsMarked: true });
   headers["x-amz-acl"] = acl;
 }
 

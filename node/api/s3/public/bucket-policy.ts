@@ -4,7 +4,9 @@
  */
 
 import { z } from "zod";
+import { PatternSet } from "../../../base/pattern-set.ts";
 import { settingsErrorMap } from "../../../base/settings-errors.ts";
+import { maxPolicyBytes } from "../../../catalog/model/limits.ts";
 import { maxNameBytes } from "../../../catalog/model/names.ts";
 import type { Publication } from "../../../catalog/tables/publications.ts";
 import { S3Error } from "../errors.ts";
@@ -23,6 +25,8 @@ function oneOrMore<Value>(value: z.ZodType<Value>): z.ZodType<readonly Value[]> 
 }
 
 const texts = oneOrMore(z.string().max(maxNameBytes));
+const supportedActions = ["s3:GetObject", "s3:ListBucket", "s3:GetBucketLocation"] as const;
+type Action = (typeof supportedActions)[number];
 const conditionKeys = z.record(z.string(), texts).refine((keys) => Object.keys(keys).length > 0, "must not be empty");
 const statementSchema = z.strictObject({
   Sid: z.string().optional(),
@@ -35,7 +39,7 @@ const statementSchema = z.strictObject({
     },
   ),
   Action: texts,
-  Resource: texts,
+  Resource: oneOrMore(z.string()),
   Condition: z.record(z.string(), conditionKeys).optional(),
 });
 const policySchema = z.strictObject({
@@ -58,42 +62,58 @@ export function parseBucketPolicy(text: string, bucket: string): PolicyPermissio
     throw new S3Error("MalformedPolicy", `${issue?.path.join(".") || "the policy"}: ${issue?.message}`);
   }
   const permissions = data.Statement.map((statement) => parseStatement(statement, bucket));
-  return {
-    reads: [...new Set(permissions.flatMap(({ reads }) => reads))],
-    lists: [...new Set(permissions.flatMap(({ lists }) => lists))],
-  };
+  const reads = [...new Set(permissions.flatMap((each) => each.reads))];
+  // Only a `*` followed by many `?` in place of the bucket's name turns one resource into more than two patterns.
+  if (reads.reduce((length, pattern) => length + pattern.length, 0) > 2 * maxPolicyBytes)
+    throw new S3Error("MalformedPolicy", `The resources are too ambiguous: start each with arn:aws:s3:::${bucket}/`);
+  return { reads, lists: [...new Set(permissions.flatMap(({ lists }) => lists))] };
 }
 
 function parseStatement({ Principal, Action, Resource, Condition = {} }: Statement, bucket: string): PolicyPermissions {
   const unsupported = Principal.find((name) => name !== "*");
   if (unsupported !== undefined)
     throw notSupported(`the Principal ${unsupported}`, "give others a key of their own (deposito key add)");
-  const patterns = Resource.map((resource) => patternOf(resource, bucket));
-  const objectPatterns = patterns.flatMap((pattern) => pattern ?? []);
-  const prefixes = prefixesOf(Condition, Action);
-  const permissions: { reads: string[]; lists: string[] } = { reads: [], lists: [] };
-  for (const action of Action) {
-    if (action === "s3:GetObject") permissions.reads.push(...objectPatterns);
-    else if (action === "s3:ListBucket" && patterns.includes(undefined)) permissions.lists.push(...prefixes);
-    else if (action !== "s3:GetBucketLocation" && action !== "s3:ListBucket")
-      throw notSupported(`the Action ${action}`, "a policy can allow s3:GetObject and s3:ListBucket");
-  }
-  return permissions;
+  const resources = Resource.map((resource) => parseResource(resource, bucket));
+  const actions = Action.map(parseAction);
+  const prefixes = prefixesOf(Condition, actions);
+  return {
+    reads: actions.includes("s3:GetObject") ? resources.flatMap(({ keyPatterns }) => keyPatterns) : [],
+    lists: actions.includes("s3:ListBucket") && resources.some(({ isBucket }) => isBucket) ? prefixes : [],
+  };
 }
 
-/** Returns the key pattern of a resource ARN, or undefined if the ARN names the bucket itself. */
-function patternOf(resource: string, bucket: string): string | undefined {
-  const [, path = ""] = /^arn:aws:s3:[^:]*:[^:]*:(.+)$/.exec(resource) ?? [];
-  if (path === bucket) return undefined;
-  const pattern = path.startsWith(`${bucket}/`) ? path.slice(bucket.length + 1) : path === `${bucket}*` ? "*" : "";
-  if (pattern === "") throw new S3Error("MalformedPolicy", `Policy has invalid resource: ${resource}`);
-  if (pattern.split("*").length > 2 || pattern.includes("?") || pattern.includes("${"))
-    throw notSupported(`the Resource ${resource}`, "use at most one * and no other wildcard");
-  return pattern;
+/** As at Amazon, the case of an action does not matter. */
+function parseAction(name: string): Action {
+  const action = supportedActions.find((each) => each.toLowerCase() === name.toLowerCase());
+  if (action !== undefined) return action;
+  throw notSupported(
+    `the Action ${name}`,
+    "a policy can allow s3:GetObject and s3:ListBucket. For uploads, use a key or a presigned link",
+  );
+}
+
+/**
+ * Works out what a resource covers in this bucket. Its wildcards may also stand for the bucket's name and the `/` behind
+ * it, so `photos*` covers both the bucket and all its keys.
+ */
+function parseResource(
+  resource: string,
+  bucket: string,
+): { readonly isBucket: boolean; readonly keyPatterns: readonly string[] } {
+  const [, path = ""] = /^arn:aws:s3:[^:]*:[^:]*:(.+)$/s.exec(resource) ?? [];
+  if (path.includes("${"))
+    throw notSupported(`the variable in the Resource ${resource}`, "write the name itself, or use * or ?");
+  const invalid = () => new S3Error("MalformedPolicy", `Policy has invalid resource: ${resource}`);
+  if (path.length > bucket.length + 1 + maxNameBytes) throw invalid();
+  const isBucket = new PatternSet([path]).matches(bucket);
+  const keyPatterns = PatternSet.remainders(path, `${bucket}/`).filter((pattern) => pattern !== "");
+  if ((!isBucket && keyPatterns.length === 0) || keyPatterns.some(({ length }) => length > maxNameBytes))
+    throw invalid();
+  return { isBucket, keyPatterns };
 }
 
 /** Returns the prefixes that a condition allows to be listed. `mc` uses such a condition to make a folder public. */
-function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: readonly string[]): readonly string[] {
+function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: readonly Action[]): readonly string[] {
   const conditions = Object.entries(condition).flatMap(([operator, keys]) =>
     Object.entries(keys).map(([key, values]) => ({ operator, key, values })),
   );
@@ -101,11 +121,14 @@ function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: rea
   if (only === undefined) return [""];
   const { operator, key, values } = only;
   const isPrefix = /^String(?:Equals|Like)$/.test(operator) && key === "s3:prefix" && !actions.includes("s3:GetObject");
-  const prefixes = values.map((value) => value.replace(/\*$/, ""));
-  if (conditions.length === 1 && isPrefix && !prefixes.some((prefix) => /[*?]/.test(prefix))) return prefixes;
+  // StringEquals has no wildcards: its `*` allows only the prefix "*", and must not open the whole listing.
+  const isLike = operator === "StringLike";
+  const prefixes = isLike ? values.map((value) => value.replace(/\*+$/, "")) : values;
+  const isPlain = (prefix: string) => !prefix.includes("${") && !(isLike && /[*?]/.test(prefix));
+  if (conditions.length === 1 && isPrefix && prefixes.every(isPlain)) return prefixes;
   throw unsupportedRestriction(
     `The Condition ${operator} ${key}`,
-    "The only supported condition is a single StringEquals or StringLike on s3:prefix, for listing. For limited access, use a key or a presigned link",
+    "The only supported condition is a single StringEquals or StringLike on s3:prefix, for listing, with no variable and no wildcard but a final *. For limited access, use a key or a presigned link",
   );
 }
 

@@ -45,21 +45,22 @@ export async function readDocument<S extends DocumentShape>(
 }
 
 /**
- * Reads a body that is not XML, such as a bucket policy.
- * @throws any error from `requireRights` or the body; {S3Error} `InvalidRequest` if the text is too long
+ * Reads a body that is not XML, such as a bucket policy. Stops and returns undefined once it exceeds `maxBytes`.
+ * @throws any error from `requireRights` or the body
  */
 export async function readText(
   options: S3Options,
   exchange: S3Exchange,
-  maxLength: number,
+  maxBytes: number,
   requireRights: RightsCheck,
-): Promise<string> {
+): Promise<string | undefined> {
   requireRights(exchange);
   let text = "";
+  let sizeBytes = 0;
   for await (const chunk of streamText(options, exchange)) {
     text += chunk;
-    if (text.length > maxLength)
-      throw new S3Error("InvalidRequest", `the document may have at most ${maxLength} characters`);
+    sizeBytes += Buffer.byteLength(chunk);
+    if (sizeBytes > maxBytes) return undefined;
   }
   return text;
 }

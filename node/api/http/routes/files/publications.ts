@@ -13,6 +13,7 @@ import {
 } from "../../../../../client/publish-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
+import { readableFiles } from "../../../../catalog/folders/public-access.ts";
 import type { FileName, PublicName } from "../../../../catalog/model/names.ts";
 import { type Publication, parsePublicName } from "../../../../catalog/tables/publications.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
@@ -37,11 +38,16 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
   const jsonOf = ({ request }: Exchange, grant: Grant, publication: Publication): PublicFolderJson => {
     const { folder, name, indexPage = null, errorPage = null } = publication;
-    const { reads = [], lists = [], aclEpoch } = service.publications.access(grant, publication) ?? {};
+    const access = service.publications.access(grant, publication);
+    const { reads = [], lists = [], aclEpoch } = access ?? {};
     const url = publicUrlOf(name, s3Url(options, request.headers.host), config.s3?.domains);
     const list = lists.includes("");
-    const files = reads.includes("*") ? "all" : reads.length > 0 || aclEpoch !== undefined ? "some" : "none";
-    return { folder, name, url, files, list, indexPage, errorPage };
+    const files = access === undefined ? "none" : readableFiles(access);
+    const details = {
+      ...(files !== "all" && { patterns: [...reads], hasAcls: aclEpoch !== undefined }),
+      ...(!list && lists.length > 0 && { listedPrefixes: [...lists] }),
+    };
+    return { folder, name, url, files, list, ...details, indexPage, errorPage };
   };
   return [
     {

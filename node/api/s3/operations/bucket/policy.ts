@@ -3,7 +3,7 @@
  * and is stored as part of the bucket's publication.
  */
 
-import { maxAttributeLength } from "../../../../catalog/model/limits.ts";
+import { maxPolicyBytes } from "../../../../catalog/model/limits.ts";
 import type { PublicationSettings } from "../../../../catalog/tables/publications.ts";
 import { send } from "../../../response.ts";
 import { requirePublish } from "../../auth/rights.ts";
@@ -28,7 +28,12 @@ export async function getBucketPolicy(options: S3Options, exchange: S3Exchange):
 /** PutBucketPolicy */
 export async function putBucketPolicy(options: S3Options, exchange: S3Exchange): Promise<void> {
   await requireBucket(options, exchange);
-  const policy = await readText(options, exchange, maxAttributeLength, requirePublish);
+  const policy = await readText(options, exchange, maxPolicyBytes, requirePublish);
+  if (policy === undefined)
+    throw new S3Error(
+      "MalformedPolicy",
+      `The policy document exceeds the maximum allowed size of ${maxPolicyBytes} bytes: replace single objects with a pattern`,
+    );
   const { reads, lists } = parseBucketPolicy(policy, exchange.bucket);
   requireUnblocked(options, exchange, "BlockPublicPolicy");
   await changePublicationIdempotently(options, exchange, { reads, lists, policy });

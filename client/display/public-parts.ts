@@ -1,0 +1,66 @@
+/**
+ * Describes which part of a public folder is public, for the command line and the console. The node decides what
+ * anonymous readers get; these functions only put its report into words and badges.
+ */
+
+import type { PublicFolderJson } from "../publish-wire.ts";
+
+type Report = Pick<PublicFolderJson, "folder" | "files" | "list" | "patterns" | "listedPrefixes" | "hasAcls">;
+
+const maxShown = 3;
+
+/** Whether anyone can read or list anything. Website settings alone also keep a folder's public name. */
+export function isAnyPartPublic({ files, list, listedPrefixes = [] }: Report): boolean {
+  return files !== "none" || list || listedPrefixes.length > 0;
+}
+
+/** Such as `some files (*.jpg, ACL), the list of names (docs/…)`. */
+export function describePublicParts(
+  { files, list, patterns = [], listedPrefixes = [], hasAcls }: Report,
+  words: Readonly<Record<PublicFolderJson["files"] | "list", string>>,
+): string {
+  const reads = files === "some" ? [...abridged(patterns), ...(hasAcls === true ? ["ACL"] : [])] : [];
+  const lists = list ? [] : abridged(listedPrefixes.map((prefix) => `${prefix}…`));
+  const withDetails = (text: string, details: readonly string[]) =>
+    details.length === 0 ? text : `${text} (${details.join(", ")})`;
+  const parts = [withDetails(words[files], reads)];
+  if (list || lists.length > 0) parts.push(withDetails(words.list, lists));
+  return parts.join(", ");
+}
+
+function abridged(items: readonly string[]): readonly string[] {
+  return items.length > maxShown ? [...items.slice(0, maxShown), `+${items.length - maxShown}`] : items;
+}
+
+/** Whether a publication makes all or some of `folder` public, counting files that are not there yet. */
+export function publicPartOf(publication: Report, folder: string): "all" | "some" | undefined {
+  const { files, list, patterns, listedPrefixes = [], hasAcls } = publication;
+  if (!isAnyPartPublic(publication)) return undefined;
+  if (!folder.startsWith(publication.folder)) return publication.folder.startsWith(folder) ? "some" : undefined;
+  if (files === "all") return "all";
+  // A node of an earlier release does not report the patterns.
+  if (patterns === undefined) return "some";
+  const inner = folder.slice(publication.folder.length);
+  const name = Array.from(inner);
+  if (patterns.some((pattern) => pattern.endsWith("*") && matches(Array.from(pattern), name))) return "all";
+  const isListed = list || listedPrefixes.some((prefix) => prefix.startsWith(inner) || inner.startsWith(prefix));
+  return isListed || hasAcls === true || patterns.some((pattern) => mayContinue(pattern, name)) ? "some" : undefined;
+}
+
+/** Whether the pattern matches some name that starts with `prefix`. Its first star can absorb any difference. */
+function mayContinue(pattern: string, prefix: readonly string[]): boolean {
+  const head = Array.from(pattern.split("*")[0] ?? "");
+  const agrees = head.slice(0, prefix.length).every((token, at) => token === "?" || token === prefix[at]);
+  return agrees && (pattern.includes("*") || head.length >= prefix.length);
+}
+
+function matches(pattern: readonly string[], name: readonly string[]): boolean {
+  let [at, star, absorbedTo] = [0, -1, 0];
+  for (let read = 0; read < name.length; ) {
+    if (pattern[at] === "*") [star, at, absorbedTo] = [at, at + 1, read];
+    else if (pattern[at] === "?" || pattern[at] === name[read]) [at, read] = [at + 1, read + 1];
+    else if (star < 0) return false;
+    else [at, read] = [star + 1, ++absorbedTo];
+  }
+  return pattern.slice(at).every((token) => token === "*");
+}

@@ -1,0 +1,96 @@
+/**
+ * Matches a text against many wildcard patterns at once. In a pattern, `*` stands for any characters, including `/` and
+ * none, and `?` for exactly one.
+ *
+ * The patterns form one automaton with a bit for each position (the Shift-And algorithm), so nothing backtracks: a
+ * character of the text costs one step for each 32 characters of the patterns, whatever they contain.
+ */
+
+/** Which of the texts that start with a prefix match. */
+export type Coverage = "all" | "some" | "none";
+
+export class PatternSet {
+  /** The characters of all patterns, each pattern followed by undefined. Bit i of a state means that token i is next. */
+  readonly #tokens: readonly (string | undefined)[];
+  readonly #starts: Int32Array;
+  readonly #stars: Int32Array;
+  readonly #questionMarks: Int32Array;
+  readonly #ends: Int32Array;
+  /** The stars that end a pattern. */
+  readonly #openEnds: Int32Array;
+  /** For each literal character, the words that contain it and its bits there. Sparse, as there may be thousands. */
+  readonly #literals = new Map<string, Map<number, number>>();
+
+  constructor(patterns: readonly string[]) {
+    const tokens = patterns.flatMap((pattern) => [...Array.from(pattern.replaceAll(/\*+/g, "*")), undefined]);
+    const bitsWhere = (isSet: (token: string | undefined, at: number) => boolean) => {
+      const words = new Int32Array(Math.ceil(tokens.length / 32));
+      for (const [at, token] of tokens.entries())
+        if (isSet(token, at)) words[at >> 5] = word(words, at >> 5) | (1 << at);
+      return words;
+    };
+    const isStart = (at: number) => tokens[at - 1] === undefined;
+    this.#tokens = tokens;
+    this.#starts = bitsWhere((_, at) => isStart(at) || (tokens[at - 1] === "*" && isStart(at - 1)));
+    this.#stars = bitsWhere((token) => token === "*");
+    this.#questionMarks = bitsWhere((token) => token === "?");
+    this.#ends = bitsWhere((token) => token === undefined);
+    this.#openEnds = bitsWhere((token, at) => token === "*" && tokens[at + 1] === undefined);
+    for (const [at, token] of tokens.entries()) {
+      if (token === undefined || token === "*" || token === "?") continue;
+      const words = this.#literals.get(token) ?? new Map<number, number>();
+      this.#literals.set(token, words.set(at >> 5, (words.get(at >> 5) ?? 0) | (1 << at)));
+    }
+  }
+
+  /** Whether any pattern matches the whole text. */
+  matches(text: string): boolean {
+    return intersects(this.#stateAfter(text), this.#ends);
+  }
+
+  coverage(prefix: string): Coverage {
+    const state = this.#stateAfter(prefix);
+    if (intersects(state, this.#openEnds)) return "all";
+    return intersects(state, state) ? "some" : "none";
+  }
+
+  /** Patterns that match a text exactly if `pattern` matches `prefix` followed by that text. */
+  static remainders(pattern: string, prefix: string): readonly string[] {
+    const set = new PatternSet([pattern]);
+    const state = set.#stateAfter(prefix);
+    const live = [...set.#tokens.keys()].filter((at) => (word(state, at >> 5) & (1 << at)) !== 0);
+    // A star can absorb whatever an earlier position would match first, and includes the position behind it.
+    const star = live.findLast((at) => set.#tokens[at] === "*");
+    const needed = star === undefined ? live : live.filter((at) => at === star || at > star + 1);
+    return needed.map((at) => set.#tokens.slice(at).join(""));
+  }
+
+  #stateAfter(text: string): Int32Array {
+    const state = this.#starts.slice();
+    const accepting = new Int32Array(state.length);
+    for (const character of text) {
+      accepting.set(this.#questionMarks);
+      this.#literals.get(character)?.forEach((bits, at) => {
+        accepting[at] = word(accepting, at) | bits;
+      });
+      let carry = 0;
+      for (let at = 0; at < state.length; at += 1) {
+        const stars = word(this.#stars, at);
+        const moved = word(state, at) & word(accepting, at);
+        const reached = (moved << 1) | carry | (word(state, at) & stars);
+        const skipped = reached & stars; // a star may match nothing
+        state[at] = reached | (skipped << 1);
+        carry = (moved | skipped) >>> 31;
+      }
+    }
+    return state;
+  }
+}
+
+function word(words: Int32Array, at: number): number {
+  return words[at] ?? 0;
+}
+
+function intersects(one: Int32Array, other: Int32Array): boolean {
+  return one.some((bits, at) => (bits & word(other, at)) !== 0);
+}
