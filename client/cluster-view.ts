@@ -40,8 +40,8 @@ export class ClusterView {
   }
 
   /**
-   * Reports which files would be unreachable, at risk or lost if these nodes were switched off. A client gets its own
-   * files. An operator gets counts across all clients.
+   * Reports which files would be unreachable, at risk or lost if these nodes or machines were switched off. A client
+   * gets its own files. An operator gets counts across all clients.
    */
   whatIf(nodes: readonly string[], options: Abortable = {}): Promise<WhatIfJson> {
     const path = `/v1/cluster/what-if?nodes=${encodeURIComponent(nodes.join(","))}`;

@@ -33,6 +33,7 @@ export {
 export type { ArchiveOptions } from "./download/archive.ts";
 export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
 export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
+export type { DomainCostJson, FailureCostJson } from "./failure-cost-wire.ts";
 export type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 export type { ClusterEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";

@@ -5,8 +5,7 @@ import { z } from "zod";
 const count = z.int().nonnegative();
 const counts = {
   short: count.meta({
-    description:
-      "Files that would have fewer replicas on running nodes than their replica count. Includes `atRisk`, `unreachable` and `lost`",
+    description: "Files that would not be safe. Includes `atRisk`, `unreachable` and `lost`",
   }),
   atRisk: count.meta({ description: "Files with a replica count above 1 that would have only one replica left" }),
   unreachable: count.meta({
@@ -19,14 +18,18 @@ const counts = {
 export const whatIfQuery = z.strictObject({
   nodes: z
     .string()
-    .regex(/^[a-z0-9-]+(,[a-z0-9-]+)*$/, "must be a comma-separated list of node ids")
-    .meta({ description: "The nodes that would be switched off", example: "n2,n3" }),
+    .regex(/^[^,\p{Cc}]{1,300}(,[^,\p{Cc}]{1,300})*$/u, "must be a comma-separated list of node ids and machines")
+    .meta({
+      description:
+        "The nodes and machines that would be switched off. Write `machine:NAME` for a machine whose name is also a node's id",
+      example: "n2,n3",
+    }),
 });
 
 /** The response to `GET /v1/cluster/what-if`. */
 export const whatIf = z
   .object({
-    nodes: z.array(z.string()),
+    nodes: z.array(z.string()).meta({ description: "The given nodes, and all nodes of the given machines" }),
     majority: z.boolean().meta({
       description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
     }),

@@ -5,6 +5,7 @@
  */
 
 import { z } from "zod";
+import { failureCost } from "./failure-cost-wire.ts";
 
 const time = z.iso
   .datetime()
@@ -108,7 +109,10 @@ const placedReplica = z.object({
 const unsafeStates = ["short", "at-risk", "unreachable", "lost"] as const;
 const fileState = z.enum(["safe", ...unsafeStates]).meta({
   description:
-    "The file's health. `safe`: the requested number of replicas is readable; `short`: fewer are readable, but more than one; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica",
+    "The file's health. `safe`: the requested number of replicas is readable, on as many machines as possible; `short`: more than one is readable, but too few or on too few machines; `at-risk`: only one of several is readable; `unreachable`: none is readable until a node that holds one returns; `lost`: no node holds a replica",
+});
+const colocated = z.boolean().optional().meta({
+  description: "True if the file is `short` only because replicas share a machine while another machine has none",
 });
 const remedy = z.enum(["wait", "add-node", "return-node", "deposit"]).meta({
   description:
@@ -185,6 +189,7 @@ const recordFields = {
   }),
   lockedUntil: lockedUntil.optional(),
   state: fileState,
+  colocated,
   remedy: remedy.optional(),
   placement: z.array(placedReplica),
 };
@@ -445,6 +450,7 @@ const unsafeFile = z.object({
   size: recordFields.size,
   replicas: recordFields.replicas,
   state: fileState,
+  colocated,
   remedy: remedy.optional(),
   placement: recordFields.placement,
 });
@@ -524,11 +530,16 @@ const clusterNode = z.object({
   role: z.enum(["voter", "storage"]).meta({
     description: "The configured role: a `voter` votes and stores replicas, a `storage` node only stores them",
   }),
+  automaticRole: z.boolean().optional().meta({ description: "Whether the cluster chooses `role` by itself" }),
   membership: membership.meta({
     description:
       "The current membership. A `learner` follows the log and stores replicas but does not vote, either permanently or until it has nearly caught up",
   }),
   zone: z.string(),
+  machine: z.string().optional().meta({
+    description:
+      "The machine that runs the node. A client may see a number in place of its name. Omitted by older nodes",
+  }),
   api: z.object({ host: z.string(), port: z.int() }),
   url: z.url().optional().meta({
     description: "The URL at which clients reach the node, as last reported by the node. Omitted by older nodes",
@@ -604,16 +615,20 @@ export const clusterStatus = z
       total: nonNegativeInt.meta({
         description: "The number of current files. Unlike the other counts, it excludes noncurrent versions",
       }),
-      short: nonNegativeInt.meta({ description: "Files with fewer readable replicas than their replica count" }),
+      short: nonNegativeInt.meta({
+        description: "Files that are not safe: they have too few readable replicas, or on too few machines",
+      }),
+      colocated: nonNegativeInt.optional().meta({ description: "The subset of `short` that only lacks machines" }),
       atRisk: nonNegativeInt.meta({ description: "Files with a replica count above 1 and only one readable replica" }),
       unreadable: nonNegativeInt.meta({ description: "Files with no readable replica" }),
       lost: nonNegativeInt.meta({
         description: "The subset of `unreadable` that has no replica on any node",
       }),
       isExact: z.boolean().meta({
-        description: "False while a node is unreachable and the first count of its files has not finished",
+        description: "False while these counts need this node's first count of the files, and it has not finished",
       }),
     }),
+    failureCost: failureCost.optional(),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
     }),

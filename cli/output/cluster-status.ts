@@ -1,7 +1,9 @@
 /**
- * Formats the output of `deposito status`: leader, quorum, replica health, certificate expiry and a table of the nodes.
+ * Formats the output of `deposito status`: leader, quorum, replica health, the cost of a failure, certificate expiry
+ * and a table of the nodes.
  */
 
+import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
@@ -11,22 +13,26 @@ import type { Output } from "./output.ts";
 /** Returns the lines of the status: the most important facts first, then one row for each node. */
 export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { texts } = output;
-  const { cluster, leader, term, nodes } = status;
+  const { cluster, leader, term, nodes, failureCost } = status;
   const lines = [
     output.styled(
       "bold",
       leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.withLeader(cluster, leader, term),
     ),
-    quorumText(nodes, output),
+    quorumText(status, output),
     replicasText(status, output),
   ];
+  if (failureCost !== undefined) {
+    const text = failureCostText(failureCost, nodes, texts.failureCost, (bytes) => sizeText(bytes, texts.locale));
+    lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
+  }
   if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
   const outdated = outdatedNodes(status);
   if (outdated.length > 0) lines.push(output.styled("yellow", texts.cluster.upgradePending(outdated.join(", "))));
   const certificateLine = certificateText(nodes, output);
   if (certificateLine !== undefined) lines.push(certificateLine);
   const { columns } = texts;
-  const head = [columns.node, columns.role, columns.zone, columns.state, columns.lag];
+  const head = [columns.node, columns.role, columns.zone, columns.machine, columns.state, columns.lag];
   const more = [columns.replicas, columns.used, columns.free, columns.address];
   const table = await output.table(
     [...head, ...more],
@@ -35,12 +41,19 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   return [...lines, "", ...table];
 }
 
-function quorumText(nodes: readonly ClusterNodeJson[], output: Output): string {
+function quorumText({ nodes, failureCost }: ClusterStatusJson, output: Output): string {
   const { cluster } = output.texts;
   const voters = nodes.filter(({ membership }) => membership === "voter");
   const up = voters.filter(({ state }) => state === "up").length;
   const needed = Math.floor(voters.length / 2) + 1;
   if (up < needed) return output.styled("red", cluster.noQuorum(up, voters.length, needed));
+  const machines = new Set(voters.map(({ machine }) => machine)).size;
+  if (failureCost !== undefined && machines < voters.length) {
+    const critical = failureCost.machines.filter(({ stopsCluster }) => stopsCluster).map(({ name }) => name);
+    const head = cluster.votersOnMachines(up, voters.length, machines);
+    if (critical.length > 0) return output.styled("yellow", `${head}; ${cluster.quorumDependsOn(critical)}`);
+    return `${head}; ${cluster.spareMachines(failureCost.spareMachines)}`;
+  }
   const text = cluster.quorum(up, voters.length, up - needed);
   return up === needed && voters.length > 1 ? output.styled("yellow", text) : text;
 }
@@ -48,7 +61,10 @@ function quorumText(nodes: readonly ClusterNodeJson[], output: Output): string {
 function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, output: Output): string {
   const { cluster, locale } = output.texts;
   const text = cluster.replicas(files.total, replicas.present, replicas.wanted);
-  const parts = [files.short === 0 ? text : `${text}, ${output.styled("yellow", cluster.short(files.short))}`];
+  const { short, colocated = 0 } = files;
+  const parts = [text];
+  if (short > colocated) parts.push(output.styled("yellow", cluster.short(short - colocated)));
+  if (colocated > 0) parts.push(output.styled("yellow", cluster.colocated(colocated)));
   if (files.atRisk > 0) parts.push(output.styled("red", cluster.atRisk(files.atRisk)));
   const unreachable = files.unreadable - files.lost;
   if (unreachable > 0) parts.push(output.styled("red", cluster.unreadable(unreachable)));
@@ -74,7 +90,7 @@ function certificateText(nodes: readonly ClusterNodeJson[], output: Output): str
 
 function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): (string | number)[] {
   const { conditions, roles, locale } = output.texts;
-  const { id, role, membership, zone, condition, progress, replicas, bytes, freeBytes, api } = node;
+  const { id, role, membership, zone, machine = "-", condition, progress, replicas, bytes, freeBytes, api } = node;
   const roleText =
     id === leader
       ? roles.leader
@@ -89,6 +105,7 @@ function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): 
     id,
     roleText,
     zone,
+    machine,
     output.styled(colour, conditions[condition]),
     id === leader ? 0 : (progress?.lag ?? "-"),
     replicas.present,

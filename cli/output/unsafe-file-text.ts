@@ -1,5 +1,6 @@
 /** Formats a file that is lost or lacks replicas, as listed by `deposito status --files`. */
 
+import { fileLabelKey } from "../../client/display/state-labels.ts";
 import type { UnsafeFileJson } from "../../client/index.ts";
 import { presentReplicas } from "../remote/replica-status.ts";
 import { sizeText } from "./format.ts";
@@ -13,7 +14,7 @@ export function unsafeFileText(file: UnsafeFileJson, output: Output): string {
   const { texts } = output;
   const { state, size, replicas, client, blob, unfinished } = file;
   const { name = `${client} ${blob}${unfinished ? ` (${texts.unfinishedUpload})` : ""}` } = file;
-  const text = texts.fileStates[state];
+  const text = texts.fileStates[fileLabelKey(file)];
   const styledState = state === "safe" ? text : output.styled(state === "lost" ? "red" : "yellow", text);
   return `${styledState}  ${presentReplicas(file)}/${replicas}  ${sizeText(size, texts.locale)}  ${name}`;
 }

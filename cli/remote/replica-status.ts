@@ -1,6 +1,7 @@
 /** Describes a file's replica health for CLI output, and implements `--wait` by polling until all replicas exist. */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { fileLabelKey } from "../../client/display/state-labels.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { WaitOptions } from "../options/common-options.ts";
@@ -18,8 +19,9 @@ export function presentReplicas({ placement }: Pick<FileRecordJson, "placement">
 export type Remedy = NonNullable<FileRecordJson["remedy"]>;
 
 /** Returns the file's health, followed by the remedy if there is one. */
-export function stateText({ state, remedy }: Pick<FileRecordJson, "state" | "remedy">, texts: Texts): string {
-  return remedy === undefined ? texts.fileStates[state] : `${texts.fileStates[state]}: ${texts.remedies[remedy]}`;
+export function stateText(file: Pick<FileRecordJson, "state" | "colocated" | "remedy">, texts: Texts): string {
+  const label = texts.fileStates[fileLabelKey(file)];
+  return file.remedy === undefined ? label : `${label}: ${texts.remedies[file.remedy]}`;
 }
 
 /**
@@ -52,8 +54,13 @@ export async function waitForReplicas<T extends FileRecordJson>(
   while (presentReplicas(current) < current.replicas && performance.now() < deadlineMs) {
     transfer.phase(session.output.texts.progress.replicating(presentReplicas(current), current.replicas));
     await delay(pollMs, undefined, { signal: session.signal });
-    // The record of a safe file has no `remedy` field, so clear the previous value.
-    current = { ...current, remedy: undefined, ...(await client.stat(record.name, { signal: session.signal })) };
+    // The record of a safe file lacks these fields, so clear their previous values.
+    current = {
+      ...current,
+      colocated: undefined,
+      remedy: undefined,
+      ...(await client.stat(record.name, { signal: session.signal })),
+    };
   }
   return current;
 }

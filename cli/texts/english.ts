@@ -106,6 +106,7 @@ export const english = {
     verified: "verified",
     role: "role",
     zone: "zone",
+    machine: "machine",
     state: "state",
     lag: "lag",
     replicas: "replicas",
@@ -245,6 +246,12 @@ export const english = {
     leaderless: (name: string) => `${name}: no leader`,
     quorum: (up: number, voters: number, spare: number) =>
       `${up} of ${voters} voters up; ${spare === 0 ? "no more may fail" : `${spare} more may fail`}`,
+    votersOnMachines: (up: number, voters: number, machines: number) =>
+      `${up} of ${voters} voters up, on ${machines === 1 ? "1 machine" : `${machines} machines`}`,
+    quorumDependsOn: (machines: readonly string[]) =>
+      `the quorum depends on the ${machines.length === 1 ? "machine" : "machines"} ${machines.join(", ")}`,
+    spareMachines: (count: number) => `${count === 1 ? "1 more machine" : `${count} more machines`} may fail`,
+    colocated: (count: number) => `${count} with replicas on the same machine`,
     noQuorum: (up: number, voters: number, needed: number) =>
       `${up} of ${voters} voters up, but ${needed} are needed: no file can be deposited or retrieved`,
     replicas: (files: number, present: number, wanted: number) =>
@@ -255,7 +262,7 @@ export const english = {
     atRisk: (count: number) => `${count} at risk with one replica left`,
     unreadable: (count: number) => `${count} currently unreadable`,
     lost: (count: number) => `${count} lost`,
-    counting: "files are still being counted after a node went down or came up",
+    counting: "files are still being counted",
     certificate: (day: string, node: string) => `the next node certificate to expire is that of ${node}, on ${day}`,
     upgradePending: (nodes: string) => `upgrade in progress: the new feature level is not yet supported by ${nodes}`,
   },

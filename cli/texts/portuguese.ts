@@ -105,6 +105,7 @@ export const portuguese: Texts = {
     verified: "verificada",
     role: "papel",
     zone: "zona",
+    machine: "máquina",
     state: "estado",
     lag: "atraso",
     replicas: "réplicas",
@@ -248,6 +249,12 @@ export const portuguese: Texts = {
     leaderless: (name) => `${name}: sem líder`,
     quorum: (up, voters, spare) =>
       `${up} de ${voters} votantes ativos; ${spare === 0 ? "nenhum outro pode falhar" : `mais ${spare} ${spare === 1 ? "pode" : "podem"} falhar`}`,
+    votersOnMachines: (up, voters, machines) =>
+      `${up} de ${voters} votantes ativos, em ${machines === 1 ? "1 máquina" : `${machines} máquinas`}`,
+    quorumDependsOn: (machines) =>
+      `o quórum depende ${machines.length === 1 ? "da máquina" : "das máquinas"} ${machines.join(", ")}`,
+    spareMachines: (count) => (count === 1 ? "mais 1 máquina pode falhar" : `mais ${count} máquinas podem falhar`),
+    colocated: (count) => `${count} com réplicas na mesma máquina`,
     noQuorum: (up, voters, needed) =>
       `${up} de ${voters} votantes ativos, mas são necessários ${needed}: nenhum arquivo pode ser depositado ou recuperado`,
     replicas: (files, present, wanted) =>
@@ -258,7 +265,7 @@ export const portuguese: Texts = {
     atRisk: (count) => `${count} em risco, com apenas uma réplica`,
     unreadable: (count) => `${count} sem acesso no momento`,
     lost: (count) => (count === 1 ? "1 perdido" : `${count} perdidos`),
-    counting: "os arquivos ainda estão sendo contados após a queda ou a volta de um nó",
+    counting: "os arquivos ainda estão sendo contados",
     certificate: (day, node) => `o próximo certificado a expirar é o do nó ${node}, em ${day}`,
     upgradePending: (nodes) => `atualização em andamento: ainda não há suporte ao novo nível de recursos em ${nodes}`,
   },

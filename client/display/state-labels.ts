@@ -2,10 +2,21 @@
  * English and Portuguese labels for the states of files, replicas and nodes, shared by the console and the command
  * line.
  */
+
+import type { FileRecordJson } from "../wire.ts";
+import { failureCostLabels } from "./failure-cost.ts";
+
+/** The key of a file's label in `fileStates`. */
+export function fileLabelKey({ state, colocated }: Pick<FileRecordJson, "state" | "colocated">) {
+  return colocated === true ? "colocated" : state;
+}
+
 export const stateLabels = {
   en: {
+    failureCost: failureCostLabels.en,
     fileStates: {
       safe: "safe",
+      colocated: "replicas on the same machine",
       short: "short of replicas",
       "at-risk": "at risk with one replica",
       unreachable: "unreachable",
@@ -30,8 +41,10 @@ export const stateLabels = {
     },
   },
   pt: {
+    failureCost: failureCostLabels.pt,
     fileStates: {
       safe: "seguro",
+      colocated: "com réplicas na mesma máquina",
       short: "com réplicas a menos",
       "at-risk": "em risco, com uma só réplica",
       unreachable: "inacessível",

@@ -131,6 +131,21 @@ tests:
             exp_annotations:
               summary: 7 files are at-risk.
               description: "`deposito status --files` lists the files and a remedy for each."
+  - name: a quorum that depends on one machine raises an alert only if there are three machines
+    interval: 5m
+    input_series:
+      - { series: 'deposito_cluster_spare_machines{job="depot", instance="n1"}', values: "0x30" }
+      - { series: 'deposito_cluster_machines{job="depot", instance="n1"}', values: "3x30" }
+      - { series: 'deposito_cluster_spare_machines{job="single", instance="n1"}', values: "0x30" }
+      - { series: 'deposito_cluster_machines{job="single", instance="n1"}', values: "1x30" }
+    alert_rule_test:
+      - eval_time: 2h
+        alertname: DepositoQuorumOnOneMachine
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot }
+            exp_annotations:
+              summary: The loss of one machine would stop the cluster.
+              description: "`deposito status` names the machine. Start the voters that are down, or put the voters on different machines."
   - name: one repair finishes after two hours, and another never finishes
     interval: 5m
     input_series:
@@ -142,7 +157,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot }
             exp_annotations:
-              summary: 2 files have been under-replicated for hours.
+              summary: 2 files have lacked replicas or machines for hours.
               description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
   - name: the file system that all folders of a node share raises one alert, and so does the fullest of several
     interval: 1m

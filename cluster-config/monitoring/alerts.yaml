@@ -22,6 +22,14 @@ groups:
         annotations:
           summary: "Node {{ $labels.node }} is unreachable."
           description: Start the node, or replace it if it has failed permanently.
+      - alert: DepositoQuorumOnOneMachine
+        # With fewer than three machines, no choice of voters survives the loss of each.
+        expr: max by (job) (deposito_cluster_spare_machines) == 0 and max by (job) (deposito_cluster_machines) >= 3
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The loss of one machine would stop the cluster.
+          description: "`deposito status` names the machine. Start the voters that are down, or put the voters on different machines."
       - alert: DepositoFilesAtRisk
         expr: max by (job, state) (deposito_cluster_files{state=~"at-risk|unreadable"}) > 0
         for: 10m
@@ -34,7 +42,7 @@ groups:
         for: 6h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} files have been under-replicated for hours."
+          summary: "{{ $value }} files have lacked replicas or machines for hours."
           description: "`deposito status --files` lists the files. A node may be out of space, or the cluster may have too few nodes."
       - alert: DepositoNodeFull
         expr: min by (job, node) (deposito_node_takes_bytes) == 0

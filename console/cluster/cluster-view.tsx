@@ -4,6 +4,7 @@
 
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { bytes, count, list } from "../format.ts";
@@ -64,7 +65,8 @@ export interface Health {
 /** Summarizes the cluster status in sentences, most severe first. */
 export function healthOf(status: ClusterStatusJson, text: Text): Health {
   const { health: strings } = text;
-  const { leader, term, nodes, files, replicas, trouble } = status;
+  const { leader, term, nodes, files, replicas, failureCost, trouble } = status;
+  const { short, colocated = 0 } = files;
   const findings: (readonly [Tone, string])[] = [];
   if (leader === null) findings.push(["bad", strings.noLeader]);
   if (trouble !== null) findings.push(["bad", trouble]);
@@ -74,7 +76,8 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
-  if (files.short > 0) findings.push(["warn", strings.short(files.short)]); // after its likely cause
+  if (short > colocated) findings.push(["warn", strings.short(short - colocated)]); // after its likely cause
+  if (colocated > 0) findings.push(["warn", strings.colocated(colocated)]);
   if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
   if (findings.length === 0)
     findings.push(["good", files.total === 0 ? strings.empty : strings.fullyReplicated(files.total)]);
@@ -87,6 +90,7 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
     details: [
       ...others.map(([, finding]) => finding),
       ...(replicas.unplaced > 0 ? [strings.unplaced(replicas.unplaced)] : []),
+      ...(failureCost === undefined ? [] : [failureCostText(failureCost, nodes, text.failureCost, bytes)]),
       leader === null ? strings.noLeaderDetail : strings.leads(leader, term),
       strings.nodesUp(up, nodes.length),
       ...(older.length > 0 ? [strings.upgradePending(list(older))] : []),

@@ -15,9 +15,11 @@ interface NodeRowProps {
 
 export function NodeRow({ node, isLeader }: NodeRowProps) {
   const { nodes: strings } = text.value;
-  const { id, role, zone, condition, membership, state, api, url, version } = node;
+  const { id, role, zone, machine, condition, membership, state, api, url, version } = node;
   const isCatchingUp = role === "voter" && membership === "learner";
-  const details = [strings.roles[role], strings.zone(zone), ...(localNode.value?.id === id ? [strings.thisNode] : [])];
+  const details = [strings.roles[role], strings.zone(zone)];
+  if (machine !== undefined) details.push(strings.machine(machine));
+  if (localNode.value?.id === id) details.push(strings.thisNode);
   if (version !== null) details.push(version);
   return (
     <tr class={`node ${state} ${condition}`} data-node={id}>

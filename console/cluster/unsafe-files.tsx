@@ -5,6 +5,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { fileLabelKey } from "../../client/display/state-labels.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -124,7 +125,7 @@ function FileTable({ title, files, error }: FileTableProps) {
                   <a href={filesLink(file.name)}>{escapeUnprintable(file.name)}</a>
                 )}
               </th>
-              <td>{fileStates[file.state]}</td>
+              <td>{fileStates[fileLabelKey(file)]}</td>
               <td>{bytes(file.size)}</td>
               <td>
                 <ReplicaMap record={file} />

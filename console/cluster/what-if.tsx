@@ -1,6 +1,6 @@
 /**
- * The "what if" panel on the Cluster page. The user selects nodes and sees which files would become unreachable or at
- * risk if those nodes went offline.
+ * The "what if" panel on the Cluster page. The user selects nodes or whole machines, and sees which files would become
+ * unreachable or at risk if they went offline.
  */
 
 import { useState } from "preact/hooks";
@@ -22,19 +22,26 @@ export function WhatIf({ status: { nodes } }: { readonly status: ClusterStatusJs
   const { data, error, key } = useQuery(off.join(), async (signal) =>
     off.length === 0 ? undefined : await statusClient.value?.whatIf(off, { signal }),
   );
-  const toggle = (id: string) =>
-    setSelected((previous) =>
-      previous.includes(id) ? previous.filter((otherId) => otherId !== id) : [...previous, id],
-    );
+  const areOff = (ids: readonly string[]) => ids.every((id) => off.includes(id));
+  const toggle = (ids: readonly string[]) =>
+    setSelected(areOff(ids) ? off.filter((id) => !ids.includes(id)) : [...off, ...ids]);
+  const machines = [...new Set(nodes.flatMap(({ machine }) => machine ?? []))].map((name) => ({
+    label: text.value.nodes.machine(name),
+    ids: nodes.filter(({ machine }) => machine === name).map(({ id }) => id),
+  }));
+  const choices = [
+    ...nodes.map(({ id }) => ({ label: id, ids: [id] })),
+    ...machines.filter(({ ids }) => ids.length > 1),
+  ];
   return (
     <details class="what-if">
       <summary>{strings.title}</summary>
       <fieldset>
         <legend>{strings.choose}</legend>
-        {nodes.map(({ id }) => (
-          <label key={id} class="choice">
-            <input type="checkbox" checked={selected.includes(id)} onChange={() => toggle(id)} />
-            <span>{id}</span>
+        {choices.map(({ label, ids }) => (
+          <label key={label} class="choice">
+            <input type="checkbox" checked={areOff(ids)} onChange={() => toggle(ids)} />
+            <span>{label}</span>
           </label>
         ))}
       </fieldset>

@@ -93,7 +93,9 @@ export const en = {
     leads: (node: string, term: number) => `Leader: ${node} (term ${count(term)})`,
     nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes up`,
     upgradePending: (nodes: string) => `Upgrade in progress: waiting for ${nodes} to be upgraded`,
-    counting: "Recounting files after a node went down or came back",
+    counting: "Counting files",
+    colocated: (files: number) =>
+      `${files === 1 ? "1 file has" : `${count(files)} files have`} replicas on the same machine.`,
     unplaced: (replicas: number) =>
       `No node available for ${count(replicas)} ${replicas === 1 ? "replica" : "replicas"}`,
   },
@@ -122,6 +124,7 @@ export const en = {
     roles: { voter: "voter", storage: "storage" },
     learner: "catching up",
     zone: (zone: string) => `zone ${zone}`,
+    machine: (machine: string) => `machine ${machine}`,
     thisNode: "this node",
     disk: "Disk",
     node: "Node",

@@ -97,7 +97,9 @@ export const pt: Text = {
     leads: (node, term) => `Líder: ${node} (mandato ${count(term)})`,
     nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar`,
     upgradePending: (nodes) => `Atualização em andamento: falta atualizar ${nodes}`,
-    counting: "Recontando os arquivos após a queda ou a volta de um nó",
+    counting: "Contando os arquivos",
+    colocated: (files) =>
+      `${files === 1 ? "1 arquivo tem" : `${count(files)} arquivos têm`} réplicas na mesma máquina.`,
     unplaced: (replicas) => `Nenhum nó disponível para ${count(replicas)} ${replicas === 1 ? "réplica" : "réplicas"}`,
   },
   unsafe: {
@@ -125,6 +127,7 @@ export const pt: Text = {
     roles: { voter: "votante", storage: "armazenamento" },
     learner: "sincronizando",
     zone: (zone) => `zona ${zone}`,
+    machine: (machine) => `máquina ${machine}`,
     thisNode: "este nó",
     disk: "Disco",
     node: "Nó",

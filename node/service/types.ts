@@ -20,6 +20,7 @@ import type { FileState } from "../maintenance/health/file-state.ts";
 import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../raft/types.ts";
+import type { FailureCost } from "./health/failure-cost.ts";
 import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
 import type { RequestIdempotency } from "./request/idempotency.ts";
@@ -148,7 +149,7 @@ export interface ReplicaTotals {
 /** A change in the cluster, as this node sees it. */
 export type ClusterEvent =
   /** How many of the wanted replicas the cluster lacks. */
-  | ({ readonly type: "repair" } & Omit<ReplicaTotals, "wanted" | "present"> & FilesAtRisk)
+  | ({ readonly type: "repair" } & Omit<ReplicaTotals, "wanted" | "present"> & Omit<FilesAtRisk, "colocated">)
   /** The progress of moving replicas off a node that is being drained or is away. */
   | {
       readonly type: "emptying";
@@ -199,6 +200,7 @@ export interface ClusterStatus {
   readonly replicas: ReplicaTotals;
   /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
+  readonly failureCost: FailureCost;
   /** Describes a known problem that only an operator can fix, and how to fix it. */
   readonly trouble: string | undefined;
 }

@@ -226,7 +226,7 @@ describe("Command line", () => {
     await operate("node", "drain", "n3");
     assert.match(
       await operate("status"),
-      /^test: n1 is the leader.*\n3 of 3 voters up; 1 more may fail\n[^]*n3 .*draining/,
+      /^test: n1 is the leader.*\n3 of 3 voters up, on 1 machine; .*\n[^]*n3 .*draining/,
     );
     await operate("node", "drain", "n3", "--cancel");
 

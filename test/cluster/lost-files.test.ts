@@ -98,7 +98,7 @@ describe("A lost file", () => {
 
   test("status counts lost files, and lists them with names for their client and without names for operators", async () => {
     // While the removed node's files are being processed, some are briefly counted twice.
-    const expected = { total: 2, short: 2, atRisk: 0, unreadable: 2, lost: 2, isExact: true };
+    const expected = { total: 2, short: 2, colocated: 0, atRisk: 0, unreadable: 2, lost: 2, isExact: true };
     await cluster.eventually("both are counted as lost", async () => {
       const { files } = clusterStatus.parse(JSON.parse((await run(["status", "--json"])).stdout));
       return isDeepStrictEqual(files, expected) ? true : undefined;

@@ -30,7 +30,7 @@ export function addStatus(program: Command): void {
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
       .description(
-        "Shows the leader, the quorum, each node's role and usage, and how many files lack replicas. Exits with 6 if there is no leader.",
+        "Shows the leader, the quorum, each node's role and usage, how many files lack replicas, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
       )
       .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
       .option(

@@ -1,4 +1,4 @@
-/** `deposito what-if`: predicts how shutting down some nodes would affect the quorum and the availability of files. */
+/** `deposito what-if`: predicts how shutting down nodes or machines would affect the quorum and the files. */
 
 import type { Command } from "commander";
 import type { WhatIfJson } from "../../../client/index.ts";
@@ -13,11 +13,12 @@ export function addWhatIf(program: Command): void {
   withCommonOptions(
     program
       .command("what-if <node...>")
-      .summary("show which files would be unavailable if some nodes were shut down")
+      .summary("show which files would be unavailable if some nodes or machines were shut down")
       .description(
         "Shows whether the cluster would keep its quorum without these nodes, and which files would be unavailable or have " +
           "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if any file would be " +
-          "unreadable, so `deposito what-if n2 && ssh n2 poweroff` is safe.",
+          "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. So " +
+          "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
       ),
   ).action((nodes: string[], options: CommonOptions) =>
     inSession(options, async (session) => {

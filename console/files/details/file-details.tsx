@@ -2,6 +2,7 @@
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { fileLabelKey } from "../../../client/display/state-labels.ts";
 import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -63,7 +64,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         <h3>{strings.placement}</h3>
         {record.remedy !== undefined && (
           <p class={`file-state ${record.state}`}>
-            <strong>{fileStates[record.state]}:</strong> {strings.remedies[record.remedy]}
+            <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[record.remedy]}
           </p>
         )}
         <ReplicaCountEditor key={record.replicas} record={record} />

@@ -5,6 +5,7 @@
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
+import { machineOf } from "../../catalog/placement/machines.ts";
 import type { Exchange } from "../exchange.ts";
 import { S3Error, toS3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
@@ -25,8 +26,8 @@ export function isHealthProbe({ request: { method, headers }, target: { path, qu
 }
 
 /**
- * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this node would cost
- * the cluster its quorum.
+ * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this node's machine
+ * would cost the cluster its quorum.
  */
 export async function handleHealthProbe(
   { service, replication, self }: Pick<S3Options, "service" | "replication" | "self">,
@@ -36,13 +37,16 @@ export async function handleHealthProbe(
   if (path.endsWith("/live")) return sendEmpty(exchange, 200);
   const isReady = replication.readiness().ready;
   if (path.endsWith("/ready")) return sendEmpty(exchange, isReady ? 200 : 503);
-  const { nodes, leader } = await service.clusterStatus();
+  const { nodes, leader, failureCost } = await service.clusterStatus();
   const voters = nodes.filter(({ membership }) => membership === "voter");
   const quorum = Math.floor(voters.length / 2) + 1;
   const up = voters.filter(({ state }) => state === "up");
-  const others = up.filter(({ member }) => member.id !== self);
+  const isNeeded = failureCost.machines.some(
+    ({ name, stopsCluster }) =>
+      stopsCluster && nodes.some(({ member }) => member.id === self && machineOf(member) === name),
+  );
   const isHealthy = isReady && leader !== undefined && up.length >= quorum;
-  const status = !isHealthy ? 503 : query === maintenanceQuery && others.length < quorum ? 412 : 200;
+  const status = !isHealthy ? 503 : query === maintenanceQuery && isNeeded ? 412 : 200;
   sendEmpty(exchange, status, { "x-minio-write-quorum": quorum });
 }
 

@@ -3,7 +3,10 @@
 import { isLoopback } from "../../base/addresses.ts";
 import type { MemberInfo } from "../model/types.ts";
 
+/** The machine of the nodes that declare none and listen on a loopback address. */
+export const localMachine = "localhost";
+
 /** The declared machine, or else the host of the peer address. All loopback addresses are one machine. */
 export function machineOf({ machine, peer }: Pick<MemberInfo, "machine" | "peer">): string {
-  return machine ?? (isLoopback(peer.host) ? "localhost" : peer.host);
+  return machine ?? (isLoopback(peer.host) ? localMachine : peer.host);
 }

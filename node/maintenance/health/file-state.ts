@@ -2,19 +2,27 @@
  * Classifies a file's health by its readable replicas, and names the remedy. Everything that reports file health to a
  * person or a program uses this module.
  *
- *   replicas readable now              state          remedy
+ *   replicas readable now              condition      remedy
  *   as many as the replica count       safe
- *   fewer, but at least two            short       ┐  wait, add-node or return-node, depending on
- *   fewer, and only one                at-risk     ┘  whether enough nodes can take a replica
+ *   as many, but on too few machines   colocated   ┐  wait, add-node or return-node, depending on
+ *   fewer, but at least two            short       │  whether enough nodes and machines can take
+ *   fewer, and only one                at-risk     ┘  a replica
  *   none; an unreachable node has one  unreachable    return-node
  *   none known on any node             lost           deposit
+ *
+ * A file needs as many machines as it has replicas, or all machines that store replicas if those are fewer. A count
+ * that was capped for lack of nodes is judged as raised from the moment that nodes join (`dueReplicaCount`).
  */
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
+import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
+import { countMachines, machineLayoutOf } from "./machine-layout.ts";
 
+/** The states that the API reports. Released programs know no others, so a colocated file is `short`. */
 export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
+export type FileCondition = FileState | "colocated";
 
 /**
  * What makes a file safe again:
@@ -35,7 +43,8 @@ export interface ClusterView {
   readonly isSilent: Gossip["isSilent"];
 }
 
-type FileReplicas = Pick<FileRecord, "replicas" | "holders">;
+/** The fields of a record that its health depends on. */
+export type FileReplicas = Pick<FileRecord, "replicas" | "cappedFrom" | "holders">;
 
 export function reachabilityOf(
   { members, isSilent }: Pick<ClusterView, "members" | "isSilent">,
@@ -46,10 +55,17 @@ export function reachabilityOf(
   return member.away || isSilent(node) ? "away" : "here";
 }
 
-export function fileStateOf(
-  { replicas, holders }: FileReplicas,
+export function stateOfCondition(condition: FileCondition): FileState {
+  return condition === "colocated" ? "short" : condition;
+}
+
+export function fileConditionOf(
+  file: FileReplicas,
   reachability: (node: NodeId) => Reachability,
-): FileState {
+  members: readonly MemberRecord[],
+): FileCondition {
+  const { holders } = file;
+  const replicas = dueReplicaCount(file, members);
   let reachable = 0;
   let away = 0;
   for (const { node, state } of holders) {
@@ -58,36 +74,58 @@ export function fileStateOf(
     if (nodeState === "here") reachable += 1;
     if (nodeState === "away") away += 1;
   }
-  if (reachable >= replicas) return "safe";
+  if (reachable >= replicas) return isColocated({ replicas, holders }, reachability, members) ? "colocated" : "safe";
   if (reachable > 0) return reachable === 1 ? "at-risk" : "short";
   return away > 0 ? "unreachable" : "lost";
 }
 
-/** The remedy for a file in `state`, or undefined if the file is safe. */
-export function remedyOf(file: FileReplicas, state: FileState, nodes: ClusterView): Remedy | undefined {
-  switch (state) {
+function isColocated(
+  { replicas, holders }: FileReplicas,
+  reachability: (node: NodeId) => Reachability,
+  members: readonly MemberRecord[],
+): boolean {
+  const { allowsColocation, machineByNode, storingMachines } = machineLayoutOf(members);
+  if (!allowsColocation) return false;
+  const readable = holders.filter(({ node, state }) => state === "present" && reachability(node) === "here");
+  return new Set(readable.map(({ node }) => machineByNode.get(node))).size < Math.min(replicas, storingMachines);
+}
+
+/** The remedy for a file in `condition`, or undefined if the file is safe. */
+export function remedyOf(file: FileReplicas, condition: FileCondition, nodes: ClusterView): Remedy | undefined {
+  switch (condition) {
     case "safe":
       return undefined;
     case "lost":
       return "deposit";
     case "unreachable":
       return "return-node";
+    case "colocated":
     case "short":
-    case "at-risk":
-      return remedyForCount(file, nodes);
+    case "at-risk": {
+      const replicas = dueReplicaCount(file, nodes.members);
+      const eligible = eligibleMembers(file, nodes);
+      const machines = Math.min(replicas, machineLayoutOf(nodes.members).storingMachines);
+      return eligible.length >= replicas && countMachines(eligible) >= machines ? "wait" : remedyForShortage(nodes);
+    }
   }
 }
 
 /** What is needed for the file to reach its replica count on nodes that are eligible for placement. */
-export function remedyForCount({ replicas, holders }: FileReplicas, nodes: ClusterView): Remedy {
+export function remedyForCount(file: FileReplicas, nodes: ClusterView): Remedy {
+  return eligibleMembers(file, nodes).length >= file.replicas ? "wait" : remedyForShortage(nodes);
+}
+
+/** The reachable members that have a replica of the file or can take one. */
+function eligibleMembers({ holders }: FileReplicas, nodes: ClusterView): readonly MemberRecord[] {
   const isReachable = ({ id }: MemberRecord) => reachabilityOf(nodes, id) === "here";
   const hasReplica = (node: NodeId) =>
     holders.some((holder: Holder) => holder.node === node && holder.state === "present");
-  const storing = placementMembers(nodes.members);
-  const eligible = storing.filter(
+  return placementMembers(nodes.members).filter(
     (member) =>
       isReachable(member) && (hasReplica(member.id) || nodes.gossipOf(member.id)?.status.takesBytes !== false),
   );
-  if (eligible.length >= replicas) return "wait";
+}
+
+function remedyForShortage(nodes: ClusterView): Remedy {
   return nodes.members.some((member) => reachabilityOf(nodes, member.id) === "away") ? "return-node" : "add-node";
 }

@@ -1,11 +1,10 @@
 /**
- * Counts files by the set of nodes that hold them. `RiskCounter` uses these counts to compute the effect of a node
- * outage without scanning the files.
+ * Counts files by the set of nodes that hold them. `RiskCounter` uses these counts to compute the effect of losing
+ * nodes or machines without scanning the files.
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import type { LogIndex } from "../../base/ids.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { asListed, listedFile } from "../../catalog/tables/listed-file.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
@@ -13,14 +12,17 @@ import type { ChangedRow } from "../../catalog/tables/overlay.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
+import type { FileReplicas } from "./file-state.ts";
 
-/** The number of files that share a replica count and a set of present holders. */
-export interface Placement extends Pick<FileRecord, "replicas" | "holders"> {
+/** The number and size of the files that share a replica count and a set of present holders. */
+export interface Placement extends FileReplicas {
   readonly files: number;
+  readonly bytes: number;
 }
 
 interface PlacementCounter extends Placement {
   files: number;
+  bytes: number;
 }
 
 export interface PlacementCountsOptions {
@@ -50,8 +52,12 @@ export class PlacementCounts {
   }
 
   /** Undefined until all files are counted. */
-  get all(): Iterable<Placement> | undefined {
-    return this.#isComplete ? this.#counters.values() : undefined;
+  get all(): readonly Placement[] | undefined {
+    return this.#isComplete ? [...this.#counters.values()].filter(({ files }) => files > 0) : undefined;
+  }
+
+  get isComplete(): boolean {
+    return this.#isComplete;
   }
 
   /**
@@ -103,13 +109,14 @@ export class PlacementCounts {
       this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
     }
     counter.files += files;
+    counter.bytes += files * file.sizeBytes;
   }
 
-  #counterFor({ replicas, holders }: Pick<FileRecord, "replicas" | "holders">): PlacementCounter {
+  #counterFor({ replicas, cappedFrom, holders }: FileReplicas): PlacementCounter {
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
-    const text = `${replicas} ${nodes.join()}`;
-    const counter = this.#counters.get(text) ?? { replicas, holders: present, files: 0 };
+    const text = `${replicas} ${cappedFrom} ${nodes.join()}`;
+    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, files: 0, bytes: 0 };
     this.#counters.set(text, counter);
     return counter;
   }

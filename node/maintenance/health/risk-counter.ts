@@ -7,20 +7,31 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { NodeId } from "../../base/ids.ts";
+import type { MemberRecord } from "../../catalog/model/types.ts";
+import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { type FileState, fileStateOf, type Reachability, reachabilityOf } from "./file-state.ts";
+import { type FileCondition, fileConditionOf, type Reachability, reachabilityOf } from "./file-state.ts";
+import { machineLayoutOf } from "./machine-layout.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions } from "./placement-counts.ts";
 
 /** Numbers of unhealthy files. The categories overlap. */
 export interface FilesAtRisk {
-  /** Files with fewer reachable replicas than their replica count. */
+  /** Files that are not safe. */
   readonly short: number;
+  /** Files that have all their replicas, but on too few machines. */
+  readonly colocated: number;
   /** Files that should have several replicas and have exactly one reachable. */
   readonly atRisk: number;
   /** Files with no reachable replica. */
   readonly unreadable: number;
   /** Unreadable files of which no node is known to have a replica. */
   readonly lost: number;
+}
+
+/** Files, and the sum of their sizes. */
+export interface FilesAtStake {
+  readonly files: number;
+  readonly bytes: number;
 }
 
 export interface RiskCounterOptions extends PlacementCountsOptions {
@@ -33,11 +44,11 @@ export interface RiskCounterOptions extends PlacementCountsOptions {
 
 /** How long a request waits for the initial count, which takes longer than this with millions of files. */
 const firstCountTimeoutMs = 500;
-export const noFilesAtRisk: FilesAtRisk = { short: 0, atRisk: 0, unreadable: 0, lost: 0 };
+export const noFilesAtRisk: FilesAtRisk = { short: 0, colocated: 0, atRisk: 0, unreadable: 0, lost: 0 };
 
 /**
- * While all nodes are reachable, the catalog's totals give the result. Otherwise it comes from `PlacementCounts`, which
- * is built on first use and kept up to date from then on.
+ * The results come from `PlacementCounts`, which is built on first use and kept up to date from then on. The catalog's
+ * totals stand in for it while it is being built, and whenever they give the same result.
  */
 export class RiskCounter {
   readonly #options: RiskCounterOptions;
@@ -50,18 +61,42 @@ export class RiskCounter {
     this.#placements = new PlacementCounts(options);
   }
 
-  /**
-   * The current counts. `isExact` is true if all nodes with replicas are reachable, or the initial count has finished.
-   */
+  /** The current counts. `isExact` is true if the totals suffice, or the initial count has finished. */
   read(): FilesAtRisk & { readonly isExact: boolean } {
     this.#startCounting();
+    const { cluster } = this.#options;
+    const [members, totals] = [cluster.members(), cluster.totals()];
     const unreachable = this.#unreachableNodes();
+    const doTotalsSuffice =
+      unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && countFilesToRaise(totals, members) === 0;
+    const placements = doTotalsSuffice ? undefined : this.#placements.all;
+    if (placements !== undefined) return { ...countAtRisk(unreachable, placements, members), isExact: true };
+    const { short, single, none } = totals;
+    return { short, colocated: 0, atRisk: single, unreadable: none, lost: none, isExact: doTotalsSuffice };
+  }
+
+  /**
+   * For each failure domain, the files that have a replica in it and no readable replica outside it. Domains without
+   * such files are omitted. Undefined until the initial count has finished.
+   */
+  filesAtStake(domainOf: (node: NodeId) => string): ReadonlyMap<string, FilesAtStake> | undefined {
+    this.#startCounting();
     const placements = this.#placements.all;
-    if (unreachable.size === 0 || placements === undefined) {
-      const { short, single, none: without } = this.#options.cluster.totals();
-      return { short, atRisk: single, unreadable: without, lost: without, isExact: unreachable.size === 0 };
+    if (placements === undefined) return undefined;
+    const unreachable = this.#unreachableNodes();
+    const byDomain = new Map<string, FilesAtStake>();
+    for (const { holders, files, bytes } of placements) {
+      const readable = holders.filter(({ node }) => !unreachable.has(node));
+      const candidates =
+        readable.length > 0 ? readable : holders.filter(({ node }) => unreachable.get(node) !== "gone");
+      const domains = new Set(candidates.map(({ node }) => domainOf(node)));
+      if (readable.length > 0 && domains.size > 1) continue;
+      for (const domain of domains) {
+        const sum = byDomain.get(domain) ?? { files: 0, bytes: 0 };
+        byDomain.set(domain, { files: sum.files + files, bytes: sum.bytes + bytes });
+      }
     }
-    return { ...countAtRisk(unreachable, placements), isExact: true };
+    return byDomain;
   }
 
   /** The counts if `nodes` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
@@ -74,13 +109,14 @@ export class RiskCounter {
         "no-quorum",
         "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
       );
-    const unreachable = this.#unreachableNodes();
-    return countAtRisk(new Map([...[...nodes].map((node) => [node, "away"] as const), ...unreachable]), placements);
+    const unreachable = new Map([...[...nodes].map((node) => [node, "away"] as const), ...this.#unreachableNodes()]);
+    return countAtRisk(unreachable, placements, this.#options.cluster.members());
   }
 
-  /** Resolves once `read` is exact, or after `firstCountTimeoutMs`. */
+  /** Resolves once the initial count has finished, or after `firstCountTimeoutMs`. */
   async waitUntilExact(): Promise<void> {
-    if (this.read().isExact || this.#inFlight === undefined) return;
+    this.#startCounting();
+    if (this.#inFlight === undefined) return;
     const ended = new AbortController();
     void this.#inFlight.then(() => ended.abort());
     await sleep(this.#options.clock, firstCountTimeoutMs, ended.signal);
@@ -104,7 +140,7 @@ export class RiskCounter {
 
   #startCounting(): void {
     const { signal } = this.#closing;
-    if (signal.aborted || this.#inFlight !== undefined || this.#placements.all !== undefined) return;
+    if (signal.aborted || this.#inFlight !== undefined || this.#placements.isComplete) return;
     this.#inFlight = this.#placements
       .start(signal)
       .catch((error: unknown) => {
@@ -117,29 +153,32 @@ export class RiskCounter {
   }
 }
 
-function countAtRisk(unreachable: ReadonlyMap<NodeId, Reachability>, placements: Iterable<Placement>): FilesAtRisk {
+function countAtRisk(
+  unreachable: ReadonlyMap<NodeId, Reachability>,
+  placements: readonly Placement[],
+  members: readonly MemberRecord[],
+): FilesAtRisk {
+  const reachability = (node: NodeId) => unreachable.get(node) ?? "here";
   let total = noFilesAtRisk;
   for (const placement of placements)
-    total = addRisk(
-      total,
-      riskByState[fileStateOf(placement, (node) => unreachable.get(node) ?? "here")],
-      placement.files,
-    );
+    total = addRisk(total, riskByCondition[fileConditionOf(placement, reachability, members)], placement.files);
   return total;
 }
 
-/** What one file in each state contributes to the counts. */
-export const riskByState: Readonly<Record<FileState, FilesAtRisk>> = {
+/** What one file in each condition contributes to the counts. */
+export const riskByCondition: Readonly<Record<FileCondition, FilesAtRisk>> = {
   safe: noFilesAtRisk,
+  colocated: { ...noFilesAtRisk, short: 1, colocated: 1 },
   short: { ...noFilesAtRisk, short: 1 },
   "at-risk": { ...noFilesAtRisk, short: 1, atRisk: 1 },
   unreachable: { ...noFilesAtRisk, short: 1, unreadable: 1 },
-  lost: { short: 1, atRisk: 0, unreadable: 1, lost: 1 },
+  lost: { ...noFilesAtRisk, short: 1, unreadable: 1, lost: 1 },
 };
 
 export function addRisk(one: FilesAtRisk, other: FilesAtRisk, times: number): FilesAtRisk {
   return {
     short: one.short + times * other.short,
+    colocated: one.colocated + times * other.colocated,
     atRisk: one.atRisk + times * other.atRisk,
     unreadable: one.unreadable + times * other.unreadable,
     lost: one.lost + times * other.lost,

@@ -1,6 +1,6 @@
 /**
- * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's condition, replica totals and files at
- * risk.
+ * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's condition, replica totals, files at
+ * risk and the cost of a failure.
  */
 
 import type { NodeId } from "../../base/ids.ts";
@@ -15,12 +15,16 @@ import { type ClusterView, reachabilityOf } from "../../maintenance/health/file-
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
+import { failureCostOf } from "../health/failure-cost.ts";
 import { currentNodes } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
 
 /** Uses only local state and contacts no other node, so it also works without a majority. */
-export function clusterStatus(options: ServiceOptions, riskCounter: Pick<RiskCounter, "read">): ClusterStatus {
+export function clusterStatus(
+  options: ServiceOptions,
+  riskCounter: Pick<RiskCounter, "read" | "filesAtStake">,
+): ClusterStatus {
   const { self, replication, gossip, limits } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
@@ -31,6 +35,7 @@ export function clusterStatus(options: ServiceOptions, riskCounter: Pick<RiskCou
     const status = gossip.of(id)?.status;
     return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
   });
+  const isUp = (node: NodeId) => node === self || gossip.of(node)?.alive === true;
   return {
     cluster: readMeta(replication.catalog).clusterName,
     leader,
@@ -39,8 +44,7 @@ export function clusterStatus(options: ServiceOptions, riskCounter: Pick<RiskCou
     level: readLevel(replication.catalog),
     nodes: members.map((member) => {
       const report = gossip.of(member.id);
-      const isUp = member.id === self || report?.alive === true;
-      const state = isUp ? "up" : report === undefined ? "unknown" : "down";
+      const state = isUp(member.id) ? "up" : report === undefined ? "unknown" : "down";
       return {
         member,
         membership: membershipOf(member, configuration),
@@ -55,6 +59,7 @@ export function clusterStatus(options: ServiceOptions, riskCounter: Pick<RiskCou
     totals,
     replicas: replicaTotals(totals, currentNodes(options)),
     risk: riskCounter.read(),
+    failureCost: failureCostOf({ members, configuration, isUp }, riskCounter),
     trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
   };
 }

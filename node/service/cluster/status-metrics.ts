@@ -3,6 +3,7 @@
 import { DepositoError } from "../../base/errors.ts";
 import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
+import { countMachines } from "../../maintenance/health/machine-layout.ts";
 import type { ClusterStatus } from "../types.ts";
 
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
@@ -13,7 +14,7 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
   );
   labeledGauge(
     "deposito_cluster_files",
-    "Total files, noncurrent versions, and files that lack replicas",
+    "Total files, noncurrent versions, and files that are not safe",
     ["state"],
     () => {
       const { totals, risk } = status() ?? {};
@@ -22,6 +23,7 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
         [{ state: "total" }, currentFileTotals(totals).files],
         [{ state: "former" }, totals.noncurrent?.files ?? 0],
         [{ state: "short" }, risk.short],
+        [{ state: "colocated" }, risk.colocated],
         [{ state: "at-risk" }, risk.atRisk],
         [{ state: "unreadable" }, risk.unreadable],
         [{ state: "lost" }, risk.lost],
@@ -51,6 +53,38 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
   );
   labeledGauge("deposito_node_condition", "1 for each node's current condition", ["node", "condition"], () =>
     nodes().map(({ member, condition }) => [{ node: member.id, condition }, 1]),
+  );
+  registerMachineMetrics(metrics, status);
+}
+
+/** No label names a machine, because metrics may be readable without a token. */
+function registerMachineMetrics(metrics: Metrics | undefined, status: () => ClusterStatus | undefined): void {
+  const { labeledGauge } = meterOf(metrics);
+  const gauge = (name: string, help: string, read: (current: ClusterStatus) => number) =>
+    labeledGauge(name, help, [], () => {
+      const current = status();
+      return current === undefined ? [] : [[{}, read(current)]];
+    });
+  gauge("deposito_cluster_machines", "Machines that run the cluster's nodes", ({ nodes }) =>
+    countMachines(nodes.map(({ member }) => member)),
+  );
+  gauge(
+    "deposito_cluster_spare_machines",
+    "How many more machines may fail before the voters lack a majority",
+    ({ failureCost }) => failureCost.spareMachines,
+  );
+  labeledGauge(
+    "deposito_failure_cost_files",
+    "The most files that the loss of one disk or one machine would cost; absent until the files are counted",
+    ["domain"],
+    () => {
+      const cost = status()?.failureCost;
+      if (cost?.isExact !== true) return [];
+      return [
+        [{ domain: "disk" }, cost.disks[0]?.files ?? 0],
+        [{ domain: "machine" }, cost.machines[0]?.files ?? 0],
+      ];
+    },
   );
 }
 

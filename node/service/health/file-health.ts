@@ -7,11 +7,13 @@ import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import {
   type ClusterView,
+  type FileReplicas,
   type FileState,
-  fileStateOf,
+  fileConditionOf,
   type Reachability,
   reachabilityOf,
   remedyOf,
+  stateOfCondition,
 } from "../../maintenance/health/file-state.ts";
 import { verifiedAt } from "../../maintenance/scrub-progress.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -30,12 +32,12 @@ export function currentNodes({ replication, gossip }: HealthOptions): ClusterVie
   };
 }
 
-export function currentFileState(options: HealthOptions, file: Pick<FileRecord, "replicas" | "holders">): FileState {
+export function currentFileState(options: HealthOptions, file: FileReplicas): FileState {
   const nodes = currentNodes(options);
-  return fileStateOf(file, (node) => reachabilityOf(nodes, node));
+  return stateOfCondition(fileConditionOf(file, (node) => reachabilityOf(nodes, node), nodes.members));
 }
 
-type PlacedFile = Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">;
+type PlacedFile = FileReplicas & Pick<FileRecord, "blob" | "createdAt">;
 
 /** Returns the state of a file and of each replica, in holder order. */
 export function healthOf(options: HealthOptions, file: PlacedFile): FileHealth {
@@ -63,9 +65,10 @@ export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): Heal
 
 function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability, file: PlacedFile): FileHealth {
   // Read these fields once, because a listed file decodes them on every access.
-  const { replicas, holders, createdAt } = file;
+  const { replicas, cappedFrom, holders, createdAt } = file;
   const { blobId } = file.blob;
-  const state = fileStateOf({ replicas, holders }, reach);
+  const counted = { replicas, cappedFrom, holders };
+  const condition = fileConditionOf(counted, reach, nodes.members);
   const placement = holders.map((holder): ReplicaHealth => {
     const { node } = holder;
     if (holder.state === "missing")
@@ -75,7 +78,13 @@ function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability
     const isOlder = since !== undefined && since < createdAt;
     return { node, state: reach(node) === "here" ? "present" : "away", verifiedAt: isOlder ? undefined : since };
   });
-  return { state, remedy: remedyOf({ replicas, holders }, state, nodes), placement };
+  const remedy = remedyOf(counted, condition, nodes);
+  return {
+    state: stateOfCondition(condition),
+    ...(condition === "colocated" && { isColocated: true }),
+    remedy,
+    placement,
+  };
 }
 
 function memoizeByNode<T>(compute: (node: NodeId) => T): (node: NodeId) => T {

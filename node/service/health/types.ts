@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
-import type { FileState, Remedy } from "../../maintenance/health/file-state.ts";
+import type { FileReplicas, FileState, Remedy } from "../../maintenance/health/file-state.ts";
 
 /**
  * The current state of one replica. `damaged`: found corrupt and not replaced yet. `away`: stored on an unreachable
@@ -18,6 +18,8 @@ export interface ReplicaHealth {
 /** How safe a file is now, what makes it safer, and where its replicas are. */
 export interface FileHealth {
   readonly state: FileState;
+  /** Set if the file is `short` only because its replicas are on too few machines. */
+  readonly isColocated?: true;
   /** Undefined if no action is needed. */
   readonly remedy: Remedy | undefined;
   /** One entry per holder, in the record's order. */
@@ -26,7 +28,7 @@ export interface FileHealth {
 
 /** Computes the health of many files from one snapshot of the nodes' state. */
 export interface HealthView {
-  of(file: Pick<FileRecord, "replicas" | "holders" | "blob" | "createdAt">): FileHealth;
+  of(file: FileReplicas & Pick<FileRecord, "blob" | "createdAt">): FileHealth;
   /**
    * Returns a group number: files with the same number and the same holders have the same health. It depends on the
    * creation time and on the blob id, which starts at offset `at` in `bytes`.

@@ -1,5 +1,5 @@
 /**
- * Lists files that lack replicas, and files that prevent a node from being emptied. Each page scans a limited number of
+ * Lists files that are not safe, and files that prevent a node from being emptied. Each page scans a limited number of
  * rows, so it may be short or empty and still have a `next` cursor.
  */
 import { DepositoError } from "../../base/errors.ts";

@@ -10,13 +10,13 @@ import type { FileName } from "../../catalog/model/names.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { fileStateOf, reachabilityOf } from "../../maintenance/health/file-state.ts";
+import { fileConditionOf, reachabilityOf } from "../../maintenance/health/file-state.ts";
 import {
   addRisk,
   type FilesAtRisk,
   noFilesAtRisk,
   type RiskCounter,
-  riskByState,
+  riskByCondition,
 } from "../../maintenance/health/risk-counter.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { isQuorum } from "../../raft/quorum.ts";
@@ -82,9 +82,10 @@ async function clientFiles(
   };
   for await (const page of throttledScan(options, scan)) {
     if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
-    for (const { name, replicas, holders } of page) {
-      const counted = riskByState[fileStateOf({ replicas, holders }, (node) => reach.get(node) ?? "gone")];
+    for (const file of page) {
+      const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members)];
       if (counted.short === 0) continue;
+      const { name } = file;
       files = addRisk(files, counted, 1);
       const prefix = name.slice(0, name.indexOf("/") + 1);
       folders.set(prefix, addRisk(folders.get(prefix) ?? noFilesAtRisk, counted, 1));

@@ -1,25 +1,31 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startS3Server } from "./support/start-server.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { S3Client } from "./support/s3-client.ts";
 
-const { cluster, s3 } = await startS3Server(3);
+const clusterSecret = "the secret of the cluster";
+const cluster = await InProcessCluster.start({ nodes: 3, hosts: ["a", "b", "c"], clusterSecret });
+const s3 = await S3Client.open(cluster, 0);
 const [leader] = cluster.ids;
 assert.ok(leader);
 for (const { replication } of cluster.nodes) replication.setLeader(leader);
 
 /** Sends an unsigned health probe. */
-async function probe(name: string): Promise<number> {
-  const { status } = await fetch(`http://127.0.0.1:${s3.port}/minio/health/${name}`);
+async function probe(name: string, { port } = s3): Promise<number> {
+  const { status } = await fetch(`http://127.0.0.1:${port}/minio/health/${name}`);
   return status;
 }
 
 test("MinIO compatibility: health probes report whether the cluster is healthy and whether the node can be taken down", async () => {
-  assert.deepEqual(await Promise.all(["live", "ready", "cluster", "cluster/read"].map(probe)), [200, 200, 200, 200]);
+  assert.deepEqual(
+    await Promise.all(["live", "ready", "cluster", "cluster/read"].map((name) => probe(name))),
+    [200, 200, 200, 200],
+  );
   assert.equal(await probe("cluster?maintenance=true"), 200);
   cluster.takeDown(2);
-  assert.deepEqual(await Promise.all(["cluster", "cluster?maintenance=true"].map(probe)), [200, 412]);
+  assert.deepEqual(await Promise.all(["cluster", "cluster?maintenance=true"].map((name) => probe(name))), [200, 412]);
   cluster.takeDown(1);
-  assert.deepEqual(await Promise.all(["live", "cluster"].map(probe)), [200, 503]);
+  assert.deepEqual(await Promise.all(["live", "cluster"].map((name) => probe(name))), [200, 503]);
   cluster.bringUp(1);
   cluster.bringUp(2);
   assert.equal(await probe("another"), 403);
@@ -72,4 +78,11 @@ test("MinIO compatibility: metadata and tags are returned only on request", asyn
   const copied = await s3.request("GET", "/photos/cat", { headers: { "x-amz-tagging-directive": "ACCESS" } });
   assert.equal(copied.headers["x-amz-tagging"], "who=a%26b");
   assert.equal((await s3.request("GET", "/photos/cat")).headers["x-amz-tagging"], undefined);
+});
+
+test("MinIO compatibility: a node whose machine has a majority of the voters cannot be taken down", async (t) => {
+  const shared = await InProcessCluster.start({ nodes: 3, hosts: ["a", "a", "b"], clusterSecret }, t);
+  for (const { replication } of shared.nodes) replication.setLeader(leader);
+  const probeAt = async (at: number) => await probe("cluster?maintenance=true", await S3Client.open(shared, at));
+  assert.deepEqual([await probeAt(0), await probeAt(2)], [412, 200]);
 });

@@ -23,7 +23,7 @@ test("Status: shows noncurrent versions, and notes a recount only while it is in
     return (await describeCluster(status, output))[2];
   };
   assert.equal(await textOf(true), "1 file, 1 of 2 replicas present");
-  assert.match((await textOf(false)) ?? "", /, files are still being counted after a node went down or came up/);
+  assert.match((await textOf(false)) ?? "", /, files are still being counted/);
   const withVersions = await textOf(true, { formerVersions: { count: 3, bytes: 2048 } });
   assert.equal(withVersions, "1 file, 1 of 2 replicas present, 3 noncurrent versions (2.0 KiB)");
 });

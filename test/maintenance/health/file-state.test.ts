@@ -6,7 +6,7 @@ import { GossipTable } from "../../../node/consensus/membership/gossip-table.ts"
 import type { Gossip } from "../../../node/consensus/types.ts";
 import {
   type ClusterView,
-  fileStateOf,
+  fileConditionOf,
   reachabilityOf,
   remedyOf,
 } from "../../../node/maintenance/health/file-state.ts";
@@ -45,7 +45,7 @@ function stateAndRemedy({
     isSilent: (node) => silent.includes(node),
   };
   const file = { replicas: wanted as ReplicaCount, holders: holders.split(" ").filter(Boolean).map(holderOf) };
-  const state = fileStateOf(file, (node) => reachabilityOf(nodes, node));
+  const state = fileConditionOf(file, (node) => reachabilityOf(nodes, node), nodes.members);
   return [state, remedyOf(file, state, nodes)].filter(Boolean).join(": ");
 }
 
@@ -106,6 +106,10 @@ test("File state: a replica on a node that has been down since before this proce
   clock.advance(60_000);
   gossip.markSeen(n2, nodeStatus(n2));
   const state = (holders: string) =>
-    fileStateOf({ replicas: 1 as ReplicaCount, holders: [holderOf(holders)] }, (node) => reachabilityOf(nodes, node));
+    fileConditionOf(
+      { replicas: 1 as ReplicaCount, holders: [holderOf(holders)] },
+      (node) => reachabilityOf(nodes, node),
+      nodes.members,
+    );
   assert.deepEqual([state("n1"), state("n2"), state("n3")], ["safe", "safe", "unreachable"]);
 });

@@ -65,7 +65,7 @@ test("Risk: each file is counted once, across several pages", async () => {
   for (let file = 0; file < 400; file++) await files.deposit(`f${file}`, file % 2 === 0 ? [n1, n2] : [n2, n3], 2);
   await note(n2, true);
   await note(n3, true);
-  assert.deepEqual(await counted(), { short: 400, atRisk: 200, unreadable: 200, lost: 0, isExact: true });
+  assert.deepEqual(await counted(), { short: 400, colocated: 0, atRisk: 200, unreadable: 200, lost: 0, isExact: true });
   assert.equal(pages(), 3);
 });
 
@@ -75,7 +75,7 @@ test("Risk: a file whose holders are all reachable is not counted, and one that 
   await files.deposit("whole", [n1, n3], 2);
   await files.deposit("single", [n2], 1);
   await note(n2, true);
-  assert.deepEqual(await counted(), { short: 2, atRisk: 1, unreadable: 1, lost: 0, isExact: true });
+  assert.deepEqual(await counted(), { short: 2, colocated: 0, atRisk: 1, unreadable: 1, lost: 0, isExact: true });
 });
 
 test("Risk: changes after the scan show at once, without reading any file", async () => {
@@ -83,15 +83,15 @@ test("Risk: changes after the scan show at once, without reading any file", asyn
   await files.deposit("f", [n2], 2);
   await files.deposit("g", [n1, n2, n3], 3);
   await note(n2, true);
-  assert.deepEqual(await counted(), { short: 2, atRisk: 0, unreadable: 1, lost: 0, isExact: true });
+  assert.deepEqual(await counted(), { short: 2, colocated: 0, atRisk: 0, unreadable: 1, lost: 0, isExact: true });
   const { clientId, name } = files.record("f");
   const preconditions = { ifMatch: undefined, ifNoneMatch: undefined };
   await replication.propose({ type: "remove", clientId, name, preconditions, at: 1 });
   await files.deposit("h", [n1, n2], 2);
-  assert.deepEqual(survey.read(), { short: 2, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(survey.read(), { short: 2, colocated: 0, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
   await note(n2, false);
   await note(n3, true);
-  assert.deepEqual(survey.read(), { short: 1, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(survey.read(), { short: 1, colocated: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
   assert.equal(pages(), 1);
 });
 
@@ -129,6 +129,6 @@ test("Risk: the counts drop to zero without a new scan once an absent node's rep
   });
   for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(files.holders("f"), "n1 n3");
-  assert.deepEqual(survey.read(), { short: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(survey.read(), { short: 0, colocated: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
   assert.equal(pages(), 1);
 });

@@ -548,15 +548,36 @@ test("Risk: the totals suffice while all nodes are up, and the files of away nod
   await files.deposit("only", [n2], 1);
   await files.deposit("one of two", [n3], 2);
   await files.deposit("three", [n1, n2, n4], 3);
-  assert.deepEqual(cluster.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(cluster.riskCounter.read(), {
+    short: 1,
+    colocated: 0,
+    atRisk: 1,
+    unreadable: 0,
+    lost: 0,
+    isExact: true,
+  });
   for (const node of [n2, n3]) await cluster.note(node);
   assert.equal(cluster.riskCounter.read().isExact, false);
   for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
   // "two" is only on n1. "both away", "only" and "one of two" are unreachable, and the last was already at risk.
-  assert.deepEqual(cluster.riskCounter.read(), { short: 5, atRisk: 1, unreadable: 3, lost: 0, isExact: true });
+  assert.deepEqual(cluster.riskCounter.read(), {
+    short: 5,
+    colocated: 0,
+    atRisk: 1,
+    unreadable: 3,
+    lost: 0,
+    isExact: true,
+  });
   await cluster.note(n2, false);
   await cluster.note(n3, false);
-  assert.deepEqual(cluster.riskCounter.read(), { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true });
+  assert.deepEqual(cluster.riskCounter.read(), {
+    short: 1,
+    colocated: 0,
+    atRisk: 1,
+    unreadable: 0,
+    lost: 0,
+    isExact: true,
+  });
   await cluster.riskCounter.close();
   assert.deepEqual(cluster.fatal, []);
 });

@@ -174,6 +174,7 @@ describe("files at risk", () => {
     await cluster.deposit(0, "g", someBytes(100), { replicas: 1 });
     assert.deepEqual((await service.clusterStatus()).risk, {
       short: 0,
+      colocated: 0,
       atRisk: 0,
       unreadable: 0,
       lost: 0,

@@ -24,12 +24,12 @@ test("What if: files with no holder left are unreadable, files with one left are
 
   const own = await whatIf([single], cluster.grant);
   assert.deepEqual([own.hasMajority, own.names], [true, ["photos/single"]]);
-  assert.deepEqual(own.files, { short: 3, atRisk: 0, unreadable: 1, lost: 0 });
-  assert.deepEqual(own.folders.get("photos/"), { short: 2, atRisk: 0, unreadable: 1, lost: 0 });
+  assert.deepEqual(own.files, { short: 3, colocated: 0, atRisk: 0, unreadable: 1, lost: 0 });
+  assert.deepEqual(own.folders.get("photos/"), { short: 2, colocated: 0, atRisk: 0, unreadable: 1, lost: 0 });
 
   const two = await whatIf(others, cluster.grant);
   assert.deepEqual([two.hasMajority, two.names], [false, []]);
-  assert.deepEqual(two.files, { short: 2, atRisk: 2, unreadable: 0, lost: 0 });
+  assert.deepEqual(two.files, { short: 2, colocated: 0, atRisk: 2, unreadable: 0, lost: 0 });
   assert.deepEqual(await whatIf(others), { hasMajority: false, files: two.files, folders: new Map(), names: [] });
   assert.equal((await whatIf([n1, n2, n3])).files.unreadable, 3);
   assert.equal((await whatIf([n1, n2, n3], grantTo(client))).files.short, 0);

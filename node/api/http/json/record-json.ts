@@ -35,11 +35,13 @@ export function lockJson(record: Pick<FileRecord, "attributes">): Pick<FileRecor
 /** The health fields of a record. */
 export function healthJson({
   state,
+  isColocated,
   remedy,
   placement,
-}: FileHealth): Pick<FileRecordJson, "state" | "remedy" | "placement"> {
+}: FileHealth): Pick<FileRecordJson, "state" | "colocated" | "remedy" | "placement"> {
   return {
     state,
+    ...(isColocated && { colocated: true }),
     ...(remedy === undefined ? {} : { remedy }),
     placement: placement.map(({ node, state: replicaState, verifiedAt }) => ({
       node,

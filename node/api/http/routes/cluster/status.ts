@@ -3,6 +3,7 @@
  * and latencies. Both clients and operators may call them.
  */
 
+import type { FailureCostJson } from "../../../../../client/failure-cost-wire.ts";
 import {
   type ClusterNodeJson,
   type ClusterStatusJson,
@@ -13,12 +14,15 @@ import {
 } from "../../../../../client/wire.ts";
 import { baseUrlOf } from "../../../../base/addresses.ts";
 import { approximateBytes } from "../../../../base/approximate-bytes.ts";
-import type { MemberInfo, NoncurrentTotals } from "../../../../catalog/model/types.ts";
+import type { NoncurrentTotals } from "../../../../catalog/model/types.ts";
+import { machineOf } from "../../../../catalog/placement/machines.ts";
 import { currentFileTotals } from "../../../../catalog/tables/totals.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
+import type { DomainCost, FailureCost } from "../../../../service/health/failure-cost.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
 import type { ClusterStatus, FollowerProgress } from "../../../../service/types.ts";
 import type { ScrubProgress } from "../../../../storage/types.ts";
 import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
@@ -29,6 +33,7 @@ import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { s3Url, shareUrl } from "../../s3-url.ts";
 import { readQuery } from "../../validation.ts";
+import { endpointOf, machineNamer } from "./machine-names.ts";
 
 /** `GET /v1/cluster`: the members, the leader and the health of the files. */
 export function clusterStatusRoute(options: ApiOptions): Route {
@@ -43,30 +48,34 @@ export function clusterStatusRoute(options: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const status = {
-        ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? []),
+        ...clusterStatusJson(await service.clusterStatus(), endpoints?.() ?? [], grant),
         s3: s3Url(options, exchange.request.headers.host),
         shareUrl: shareUrl(options, exchange.request),
       };
-      sendJson(exchange, 200, grant === undefined ? status : { ...status, nodes: status.nodes.map(roundForClients) });
+      sendJson(exchange, 200, grant === undefined ? status : roundForClients(status));
     },
   };
 }
 
 function clusterStatusJson(
-  { cluster, leader, term, commitIndex, level, nodes, totals, replicas, risk, trouble }: ClusterStatus,
+  { cluster, leader, term, commitIndex, level, nodes, totals, replicas, risk, failureCost, trouble }: ClusterStatus,
   endpoints: readonly NodeEndpoint[],
+  grant: Grant | undefined,
 ): ClusterStatusJson {
-  const { short, atRisk, unreadable, lost, isExact } = risk;
+  const { short, colocated, atRisk, unreadable, lost, isExact } = risk;
+  const members = nodes.map(({ member }) => member);
+  const nameOf = machineNamer(members, endpoints, grant);
   return {
     cluster,
     leader: leader ?? null,
     term,
     commitIndex,
     level,
-    nodes: nodes.map((node) => nodeJson(node, endpointOf(node.member, endpoints))),
+    nodes: nodes.map((node) => nodeJson(node, endpointOf(node.member, endpoints), nameOf(machineOf(node.member)))),
     replicas,
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
-    files: { total: currentFileTotals(totals).files, short, atRisk, unreadable, lost, isExact },
+    files: { total: currentFileTotals(totals).files, short, colocated, atRisk, unreadable, lost, isExact },
+    failureCost: failureCostJson(failureCost, nameOf),
     trouble: trouble ?? null,
   };
 }
@@ -75,9 +84,27 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
   return { count: files, bytes };
 }
 
-/** Falls back to the member's recorded address: a member that just joined or left may be missing from `endpoints`. */
-function endpointOf({ id, api }: MemberInfo, endpoints: readonly NodeEndpoint[]): Omit<NodeEndpoint, "id"> {
-  return endpoints.find((endpoint) => endpoint.id === id) ?? { api, isSecure: false };
+function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string): FailureCostJson {
+  const { isExact, spareMachines, machines, disks } = cost;
+  return {
+    // A disk's loss is part of its machine's.
+    costsNothing: isExact && machines.length === 0,
+    isExact,
+    spareMachines,
+    machines: machines.map((machine) => ({ ...machine, name: nameOf(machine.name) })),
+    disks: [...disks],
+  };
+}
+
+/** Rounds all byte counts, because exact values would reveal the size of other clients' deposits. */
+function roundForClients(status: ClusterStatusJson): ClusterStatusJson {
+  const { nodes, failureCost: cost } = status;
+  const round = (domain: DomainCost) => ({ ...domain, bytes: approximateBytes(domain.bytes) });
+  return {
+    ...status,
+    nodes: nodes.map(roundNode),
+    failureCost: cost && { ...cost, machines: cost.machines.map(round), disks: cost.disks.map(round) },
+  };
 }
 
 function nodeJson(
@@ -92,12 +119,15 @@ function nodeJson(
     lastSeenWallMs,
   }: ClusterStatus["nodes"][number],
   { api, isSecure }: Omit<NodeEndpoint, "id">,
+  machine: string,
 ): ClusterNodeJson {
   return {
     id: member.id,
     role: member.role,
+    automaticRole: member.isAutomatic === true,
     membership,
     zone: member.zone,
+    machine,
     api: { host: api.host, port: api.port },
     url: baseUrlOf(api, { isSecure }),
     certificateEnds: status?.certificateEndsMs === undefined ? null : isoTime(status.certificateEndsMs),
@@ -117,8 +147,7 @@ function nodeJson(
   };
 }
 
-/** Rounds a node's byte counts, because exact values would reveal the size of other clients' deposits. */
-function roundForClients(node: ClusterNodeJson): ClusterNodeJson {
+function roundNode(node: ClusterNodeJson): ClusterNodeJson {
   const { bytes, freeBytes, raft } = node;
   return {
     ...node,

@@ -1,11 +1,13 @@
 /**
- * The HTTP route that predicts which files would become unreachable or be at risk if given nodes were switched off. It
- * changes nothing, and is meant for planning maintenance.
+ * The HTTP route that predicts which files would become unreachable or be at risk if given nodes or machines were
+ * switched off. It changes nothing, and is meant for planning maintenance.
  */
 
 import { type WhatIfJson, whatIf, whatIfQuery } from "../../../../../client/what-if-wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import { parseNodeId } from "../../../../base/ids.ts";
+import type { NodeId } from "../../../../base/ids.ts";
+import type { MemberInfo } from "../../../../catalog/model/types.ts";
+import { machineOf } from "../../../../catalog/placement/machines.ts";
 import type { FilesAtRisk } from "../../../../maintenance/health/risk-counter.ts";
 import { RequestQueue } from "../../../admission/request-queue.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -13,19 +15,21 @@ import { sendCompressedJson } from "../../../response.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
+import { machineNamer } from "./machine-names.ts";
 
 /** Concurrency is low because one request may scan all records of a client. */
 const queueLimits = { concurrency: 2, maxQueued: 1024 };
 
 /** `GET /v1/cluster/what-if`: a client gets details of its own files; an operator gets counts over all files. */
-export function whatIfRoute({ service }: ApiOptions): Route {
+export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
   const queue = new RequestQueue(queueLimits);
   return {
     method: "get",
     path: "/v1/cluster/what-if",
     auth: "either",
     doc: {
-      summary: "Predict which files would be unreachable, at risk or lost if the given nodes were switched off",
+      summary:
+        "Predict which files would be unreachable, at risk or lost if the given nodes or machines were switched off",
       request: { query: whatIfQuery },
       responses: {
         200: jsonResponse("The prediction for the client's own files or, for an operator, for all files", whatIf),
@@ -33,13 +37,10 @@ export function whatIfRoute({ service }: ApiOptions): Route {
       problems: ["node-not-found"],
     },
     async handle(exchange, grant) {
-      const nodes = readQuery(exchange, whatIfQuery)
-        .nodes.split(",")
-        .map((text) => {
-          const node = parseNodeId(text);
-          if (node === undefined) throw new DepositoError("node-not-found", `'${text}' is not a valid node id`);
-          return node;
-        });
+      const names = readQuery(exchange, whatIfQuery).nodes.split(",");
+      const members = (await service.clusterStatus()).nodes.map(({ member }) => member);
+      const nameOf = machineNamer(members, endpoints?.() ?? [], grant);
+      const nodes = [...new Set(names.flatMap((name) => nodesNamed(name, members, nameOf)))];
       if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);
       const forecast = await service.whatIf({ grant, nodes, isAborted: () => exchange.response.destroyed });
       const json: WhatIfJson = {
@@ -52,6 +53,19 @@ export function whatIfRoute({ service }: ApiOptions): Route {
       sendCompressedJson(exchange, json);
     },
   };
+}
+
+/** The node with this id, or else the nodes of the machine with this name. @throws {DepositoError} `node-not-found` */
+function nodesNamed(name: string, members: readonly MemberInfo[], nameOf: (machine: string) => string): NodeId[] {
+  const node = members.find(({ id }) => id === name);
+  if (node !== undefined) return [node.id];
+  const machine = name.replace(/^machine:/, "");
+  const nodes = members.filter((member) => nameOf(machineOf(member)) === machine).map(({ id }) => id);
+  if (nodes.length > 0) return nodes;
+  throw new DepositoError(
+    "node-not-found",
+    `there is no node or machine ${name} in the cluster; its status lists them`,
+  );
 }
 
 function countsJson({ short, atRisk, unreadable, lost }: FilesAtRisk): WhatIfJson["files"] {

@@ -113,7 +113,15 @@ describe("/v1/cluster", async () => {
     let status = await getStatus();
     while (!status.files.isExact) status = await getStatus();
     assert.deepEqual(status.replicas, { wanted: 12, present: 5, missing: 4, damaged: 4, away: 3, unplaced: 0 });
-    assert.deepEqual(status.files, { total: 4, short: 4, atRisk: 1, unreadable: 1, lost: 1, isExact: true });
+    assert.deepEqual(status.files, {
+      total: 4,
+      short: 4,
+      colocated: 0,
+      atRisk: 1,
+      unreadable: 1,
+      lost: 1,
+      isExact: true,
+    });
     assert.deepEqual(
       status.nodes.map(({ condition, replicas }) => ({ condition, ...replicas })),
       [

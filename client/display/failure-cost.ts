@@ -1,0 +1,55 @@
+/** Says in one line what the loss of one disk or one machine would cost, for the console and the command line. */
+
+import type { DomainCostJson, FailureCostJson } from "../failure-cost-wire.ts";
+import type { ClusterNodeJson } from "../wire.ts";
+
+const en = {
+  counting: "The files are still being counted, so the cost of losing a disk or machine is not known yet.",
+  nothing: "Losing any one disk or machine costs nothing.",
+  noDisk: "losing any one disk costs nothing",
+  machine: (name: string) => `losing the machine ${name}`,
+  disk: (node: string) => `losing the disk of ${node}`,
+  files: (count: number) => (count === 1 ? "1 file" : `${count.toLocaleString("en")} files`),
+  loses: (files: string) => `would lose ${files}`,
+  stops: "would stop the cluster",
+  losesAndStops: (files: string) => `would lose ${files} and stop the cluster`,
+};
+export type FailureCostLabels = typeof en;
+
+const pt: FailureCostLabels = {
+  counting: "Os arquivos ainda estão sendo contados; o custo da perda de um disco ou de uma máquina não é conhecido.",
+  nothing: "A perda de um disco ou de uma máquina qualquer não custa nada.",
+  noDisk: "a perda de um disco qualquer não custa nada",
+  machine: (name) => `a perda da máquina ${name}`,
+  disk: (node) => `a perda do disco de ${node}`,
+  files: (count) => (count === 1 ? "1 arquivo" : `${count.toLocaleString("pt")} arquivos`),
+  loses: (files) => `custaria ${files}`,
+  stops: "pararia o cluster",
+  losesAndStops: (files) => `custaria ${files} e pararia o cluster`,
+};
+
+export const failureCostLabels = { en, pt };
+
+/** Names the worst machine, then a machine that stops the cluster if the worst does not, then the worst disk. */
+export function failureCostText(
+  { costsNothing, isExact, machines, disks }: FailureCostJson,
+  nodes: readonly Pick<ClusterNodeJson, "machine">[],
+  labels: FailureCostLabels,
+  sizeText: (bytes: number) => string,
+): string {
+  const [worst] = machines;
+  if (!isExact || worst === undefined) return costsNothing ? labels.nothing : labels.counting;
+  const effectOf = ({ files, bytes, stopsCluster }: DomainCostJson) => {
+    if (files === 0) return labels.stops;
+    // A client sees rounded sizes, in which small ones are zero.
+    const lost = bytes === 0 ? labels.files(files) : `${labels.files(files)} (${sizeText(bytes)})`;
+    return stopsCluster ? labels.losesAndStops(lost) : labels.loses(lost);
+  };
+  const named = new Set([worst, machines.find(({ stopsCluster }) => stopsCluster) ?? worst]);
+  const clauses = [...named].map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
+  const [disk] = disks;
+  if (nodes.filter(({ machine }) => machine === worst.name).length > 1)
+    clauses.push(disk === undefined ? labels.noDisk : `${labels.disk(disk.name)} ${effectOf(disk)}`);
+  const sentence = clauses.join("; ");
+  return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
+}

@@ -1,0 +1,30 @@
+/** JSON schemas of the part of the cluster's status that says what the loss of one disk or one machine would cost. */
+
+import { z } from "zod";
+
+const count = z.int().nonnegative();
+
+const domainCost = z.object({
+  name: z.string().meta({ description: "The machine, or the id of the node that uses the disk" }),
+  files: count.meta({ description: "Files and noncurrent versions that have no readable replica elsewhere" }),
+  bytes: count.meta({ description: "The size of those files. For a client, it is rounded down" }),
+  stopsCluster: z.boolean().meta({ description: "Whether the remaining voters would lack a majority" }),
+});
+export type DomainCostJson = z.infer<typeof domainCost>;
+
+export const failureCost = z
+  .object({
+    costsNothing: z.boolean().meta({
+      description: "Whether the cluster is known to survive the loss of any one disk or machine with all its files",
+    }),
+    isExact: z.boolean().meta({
+      description: "False until this node has counted the files after its start. The lists then cover only the quorum",
+    }),
+    spareMachines: count.meta({
+      description: "How many more machines may fail, whichever they are, before the voters lack a majority",
+    }),
+    machines: z.array(domainCost).meta({ description: "The machines whose loss would cost something, worst first" }),
+    disks: z.array(domainCost).meta({ description: "The disks whose loss would cost something, worst first" }),
+  })
+  .meta({ description: "What the loss of one disk or one machine would cost. Omitted by older nodes" });
+export type FailureCostJson = z.infer<typeof failureCost>;
