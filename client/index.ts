@@ -72,6 +72,7 @@ export type {
   FolderUsage,
   Leadership,
   NewKey,
+  NodeEdit,
   NodeMembershipJson,
   NodeStateJson,
   RecordPage,

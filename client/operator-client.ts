@@ -24,6 +24,7 @@ import type {
   ClientRemoval,
   GroupLevel,
   Leadership,
+  NodeEdit,
   NodeMembershipJson,
   RotatedSecret,
   UnsafeFileJson,
@@ -52,6 +53,14 @@ export class OperatorClient extends ClusterView {
   addNode(node: AddNodeRequest, options: Abortable = {}): Promise<NodeMembershipJson> {
     return this.connection.requestJson(
       { method: "POST", path: "/v1/cluster/nodes", json: node, isChange: true, ...options },
+      membership,
+    );
+  }
+
+  /** Changes a node's role, zone or machine. Omitted settings stay unchanged. */
+  editNode(id: string, edit: NodeEdit, options: Abortable = {}): Promise<NodeMembershipJson> {
+    return this.connection.requestJson(
+      { method: "PATCH", path: nodePath(id, ""), json: edit, isChange: true, ...options },
       membership,
     );
   }

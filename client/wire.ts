@@ -696,6 +696,25 @@ export const addNodeRequest = z
   .meta({ id: "AddNodeRequest" });
 export type AddNodeRequest = z.infer<typeof addNodeRequest>;
 
+/** The body of `PATCH /v1/cluster/nodes/{id}`. Omitted settings stay unchanged. */
+export const nodeEdit = z
+  .strictObject({
+    role: z.enum(["voter", "storage", "auto"]).optional().meta({ description: "With `auto`, the cluster chooses" }),
+    zone: z
+      .string()
+      .max(64)
+      .regex(/^\P{C}+$/u, "must be one or more printable characters")
+      .optional(),
+    machine: z
+      .string()
+      .max(255)
+      .regex(/^[^\p{C},]+$/u, "must be one or more printable characters, without a comma")
+      .optional(),
+  })
+  .refine((edit) => Object.keys(edit).length > 0, "needs a role, a zone or a machine")
+  .meta({ id: "NodeEdit" });
+export type NodeEdit = z.infer<typeof nodeEdit>;
+
 /** The response to `POST /v1/cluster/nodes` and `DELETE /v1/cluster/nodes/{id}`, and the data of a `member` event. */
 export const nodeMembership = z
   .object({ id: nodeId, membership: z.enum([...membership.options, "removed"]) })

@@ -238,6 +238,7 @@ export const english = {
   clientStates: { active: "active", disabled: "disabled" },
   draining: "is moving its replicas to other nodes and stays a member",
   drained: "has no replicas left and stays a member",
+  nodeChanged: "has the new settings",
   drainBlocked: (node: string) => `${node} holds replicas that no other node can take:`,
   listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",

@@ -241,6 +241,7 @@ export const portuguese: Texts = {
   clientStates: { active: "ativo", disabled: "desativado" },
   draining: "está movendo suas réplicas para outros nós e continua no cluster",
   drained: "não tem mais réplicas e continua no cluster",
+  nodeChanged: "tem as novas configurações",
   drainBlocked: (node) => `${node} tem réplicas que nenhum outro nó pode receber:`,
   listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",

@@ -61,7 +61,7 @@ const node = z.strictObject({
   machine: z
     .string()
     .max(255)
-    .regex(/^\P{C}+$/u, "must be one or more printable characters")
+    .regex(/^[^\p{C},]+$/u, "must be one or more printable characters, without a comma")
     .optional(),
   dataDir: z.string().min(1),
   api: portSettings,

@@ -104,7 +104,7 @@ function reportOf(
       unwritten: gauges.unwritten().count,
       unapplied: gauges.unapplied().count,
     },
-    followers: [...progress].map(([node, follower]) => ({ node, ...follower })),
+    followers: [...progress].map(([node, { matchIndex, state, isActive }]) => ({ node, matchIndex, state, isActive })),
   };
 }
 

@@ -53,7 +53,8 @@ function checkChange(
   return promoted.every((node) => isCaughtUp(state, leaderState, node)) ? undefined : "learner-behind";
 }
 
-function isCaughtUp(state: RaftState, leaderState: LeaderState, node: NodeId): boolean {
+/** Whether the learner may be promoted. */
+export function isCaughtUp(state: RaftState, leaderState: LeaderState, node: NodeId): boolean {
   const progress = leaderState.progress.get(node);
   if (progress === undefined || !isActive(state, progress) || progress.state !== "replicate") return false;
   const catchUpEntries = progress.catchUp.entriesWithin(state.options.electionTimeoutMs, state.nowMs);

@@ -36,7 +36,7 @@ import {
 import { onHeartbeatTick } from "./heartbeats.ts";
 import { finishLeaderStep, onReadIndexRequest, propose, registerRead } from "./leader.ts";
 import { capLostAck, clearLostAckIfRestored } from "./lost-acks.ts";
-import { changeMembership } from "./membership.ts";
+import { changeMembership, isCaughtUp } from "./membership.ts";
 import { readExpiryMs } from "./read-index.ts";
 import { onAppendResponse, onEntriesLoaded, onHeartbeatResponse } from "./replicate.ts";
 import { becomeFollower, isFromLeader, refuseRead } from "./roles.ts";
@@ -113,6 +113,7 @@ export class Raft implements ConsensusCore {
         matchIndex: follower.matchIndex,
         state: follower.state,
         isActive: isActive(this.#state, follower),
+        isCaughtUp: isCaughtUp(this.#state, leaderState, node),
       });
     });
     return {

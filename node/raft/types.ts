@@ -295,6 +295,8 @@ export interface ProgressStatus {
   readonly state: "probe" | "replicate" | "snapshot";
   /** Whether the follower has been silent for less than an election timeout. */
   readonly isActive: boolean;
+  /** Whether it is active and close enough to the end of the log to become a voter. */
+  readonly isCaughtUp: boolean;
 }
 
 /** The pure consensus core, as its driver sees it. */

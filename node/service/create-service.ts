@@ -30,7 +30,7 @@ import { batchOperations } from "./batch/batch-operations.ts";
 import { ClusterEvents } from "./cluster/cluster-events.ts";
 import { clusterStatus } from "./cluster/cluster-status.ts";
 import { moveLeadership } from "./cluster/leadership.ts";
-import { addMember, drainMember, raiseLevel, removeMember } from "./cluster/members.ts";
+import { addMember, drainMember, raiseLevel, removeMember, setMember } from "./cluster/members.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
@@ -150,6 +150,7 @@ export function createService(node: ServiceOptions): RunningService {
     whenReplicated: (record, until) => whenReplicated(options, record, until),
     addMember: (id, peer, context) => addMember(options, id, peer, context),
     removeMember: (id, how) => removeMember(options, id, how),
+    setMember: (id, settings, context) => setMember(options, id, settings, context),
     drainMember: (id, how) => drainMember(options, id, how),
     moveLeadership: (to) => moveLeadership(options, to),
     raiseLevel: () => raiseLevel(options),

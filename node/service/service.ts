@@ -6,6 +6,7 @@
 import type { BlobId, ClientId, NodeId } from "../base/ids.ts";
 import type { FileName } from "../catalog/model/names.ts";
 import type { Address, ClientRecord, FileRecord } from "../catalog/model/types.ts";
+import type { MemberSettings } from "../catalog/placement/members.ts";
 import type { Requester } from "../consensus/types.ts";
 import type { ReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import type { LocalHolder, LostReplica } from "../storage/local-holder.ts";
@@ -146,6 +147,7 @@ export interface Service extends KeyOperations, BatchOperations {
   addMember(id: NodeId, peer: Address, context?: MembershipContext): Promise<NodeMembership>;
   removeMember(id: NodeId, options: MembershipContext & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
   drainMember(id: NodeId, options: MembershipContext & { readonly cancel: boolean }): Promise<NodeMembership>;
+  setMember(id: NodeId, settings: MemberSettings, context?: MembershipContext): Promise<NodeMembership>;
   moveLeadership(to: NodeId): Promise<{ readonly term: number }>;
   raiseLevel(): Promise<{ readonly level: number }>;
 }

@@ -173,7 +173,7 @@ export interface FileEvent {
 }
 
 /** A follower's replication progress, as its leader sees it. */
-export interface FollowerProgress extends ProgressStatus {
+export interface FollowerProgress extends Omit<ProgressStatus, "isCaughtUp"> {
   /** Entries of the leader's log that the follower has not acknowledged. */
   readonly lagEntries: number;
 }

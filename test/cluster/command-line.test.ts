@@ -235,6 +235,9 @@ describe("Command line", () => {
     await waitForJoinHint(cluster, n4);
     const { host, port } = n4.node.peer;
     assert.equal(await operate("node", "add", "n4", `${host}:${port}`, "--wait"), "n4  is a voter\n");
+    const changed = await operate("node", "set", "n4", "--role", "storage", "--zone", "cellar", "--wait");
+    assert.equal(changed, "n4  has the new settings\n");
+    assert.match(await operate("status"), /3 of 3 voters up[^]*n4 .*storage .*cellar/);
     const drained = await operate("node", "drain", "n4", "--wait");
     assert.equal(drained, "n4  has no replicas left and stays a member\n");
     n4.expectExit();

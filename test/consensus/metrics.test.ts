@@ -19,8 +19,8 @@ const status: RaftStatus = {
   configuration: { voters: [n1, n2, n3], outgoing: [], learners: [], learnersNext: [] },
   lostAcks: false,
   progress: new Map([
-    [n2, { matchIndex: logIndex(95), state: "replicate" as const, isActive: true }],
-    [n3, { matchIndex: logIndex(7), state: "snapshot" as const, isActive: true }],
+    [n2, { matchIndex: logIndex(95), state: "replicate" as const, isActive: true, isCaughtUp: true }],
+    [n3, { matchIndex: logIndex(7), state: "snapshot" as const, isActive: true, isCaughtUp: false }],
   ]),
 };
 

@@ -1,14 +1,15 @@
 /**
- * `deposito node add|drain|remove|raise-level`: lets an operator change a running cluster's membership, and finish an
- * upgrade.
+ * `deposito node add|set|drain|remove|raise-level`: lets an operator change a running cluster's membership, and finish
+ * an upgrade.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import {
   type AddNodeRequest,
   type ClusterNodeJson,
   DepositoProblem,
+  type NodeEdit,
   type NodeMembershipJson,
   type UnsafeFileJson,
 } from "../../../client/index.ts";
@@ -30,7 +31,7 @@ const maxListedFiles = 10;
 export function addNode(program: Command): void {
   const node = program
     .command("node")
-    .summary("add, drain and remove nodes")
+    .summary("add, change, drain and remove nodes")
     .description("Changes the membership of a running cluster without downtime. Requires the admin token.");
   withCommonOptions(
     withWait(
@@ -50,6 +51,7 @@ export function addNode(program: Command): void {
       await printOrWait(session, result, options, (node) => node !== undefined && hasCaughtUp(node));
     }),
   );
+  addSet(node);
   withCommonOptions(
     withWait(
       node
@@ -98,6 +100,39 @@ export function addNode(program: Command): void {
     }),
   );
   addRaiseLevel(node);
+}
+
+function addSet(node: Command): void {
+  withCommonOptions(
+    withWait(
+      node
+        .command("set <id>")
+        .summary("change a node's role, zone or machine")
+        .description("Changes a node's role, zone or machine while it runs. Votes and replicas then move as needed.")
+        .addOption(
+          new Option("--role <role>", "whether the node votes; with auto, the cluster chooses").choices([
+            "voter",
+            "storage",
+            "auto",
+          ]),
+        )
+        .option("--zone <name>", "the node's zone")
+        .option("--machine <name>", "the machine that the node runs on; nodes on one machine fail together"),
+      "wait until the node votes as a voter, or has stopped voting as a storage node",
+    ),
+  ).action((id: string, options: NodeOptions & NodeEdit) =>
+    inSession(options, async (session) => {
+      const { role, zone, machine } = options;
+      if ((role ?? zone ?? machine) === undefined)
+        throw new CommandError("usage", `nothing to change for ${id}`, "give --role, --zone or --machine");
+      const result = await session.operator().editNode(id, { role, zone, machine }, { signal: session.signal });
+      const wanted = { voter: "voter", storage: "learner", auto: undefined }[role ?? "auto"];
+      const isDone = (node: ClusterNodeJson | undefined) => wanted === undefined || node?.membership === wanted;
+      const text = `${id}  ${session.output.texts.nodeChanged}`;
+      if (options.wait !== true) return session.output.result(result, text);
+      await printOrWait(session, result, options, isDone, session.output.texts.nodeChanged);
+    }),
+  );
 }
 
 function addRaiseLevel(node: Command): void {

@@ -20,6 +20,7 @@ import { inviteRoute } from "./routes/cluster/invitations.ts";
 import {
   addNodeRoute,
   drainNodeRoutes,
+  editNodeRoute,
   moveLeadershipRoute,
   raiseLevelRoute,
   removeNodeRoute,
@@ -95,6 +96,7 @@ export function apiRoutes(
     whatIfRoute(options),
     inviteRoute(options),
     addNodeRoute(options),
+    editNodeRoute(options),
     removeNodeRoute(options),
     ...drainNodeRoutes(options),
     heldFilesRoute(options),

@@ -25,6 +25,7 @@ import type { ChangedRow } from "../tables/overlay.ts";
 import { readClient, readMembers } from "../tables/read-rows.ts";
 import { addFileTotals, addNodeTotals, addToClient, cappedAfter, noncurrentAfter } from "../tables/totals.ts";
 import { decideEncoded, decodeCommitted, type EncodedProposal } from "./decide-encoded.ts";
+import { recordAutomaticRoles } from "./decide-members.ts";
 
 export { isRecentCommand } from "../journal/recent-commands.ts";
 export { type CatalogMeta, readMeta } from "../tables/meta.ts";
@@ -104,6 +105,7 @@ class ApplyBatch {
     if (kind === "configuration") {
       this.#configuration = decodeConfiguration(data);
       this.#configured = true;
+      recordAutomaticRoles(this.#draft, this.#configuration);
     }
     if (kind === "command") {
       const proposal = decodeCommitted(index, data);

@@ -1,15 +1,25 @@
 /**
- * Decides the commands that change the catalog's list of cluster members: adding, draining and removing a node, and
- * marking a node as away. The Raft configuration is only read here, to detect changes that are still in progress.
+ * Decides the commands that change the catalog's list of cluster members: adding, changing, draining and removing a
+ * node, and marking a node as away. The Raft configuration is only read here: to detect changes that are still in
+ * progress, and to record the roles of automatic members.
  */
 
 import { type NodeId, staged } from "../../base/ids.ts";
 import { isVoter } from "../../raft/configuration.ts";
+import type { Configuration } from "../../raft/types.ts";
 import type { Command } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
-import { isStaying, memberInEpoch, nodesInTransition, stayingMembers, storingMembers } from "../placement/members.ts";
+import {
+  isStaying,
+  mayVote,
+  memberInEpoch,
+  nodesInTransition,
+  stayingMembers,
+  storingMembers,
+  withSettings,
+} from "../placement/members.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
 
@@ -26,9 +36,10 @@ export function decideAddMember(
   const known = members.find(({ id }) => id === info.id);
   if (known !== undefined && isStaying(known))
     return refuse("already-a-member", alreadyMemberMessage(known, info.incarnation));
-  // A removal in progress may be waiting for the free space that the new node brings.
+  // A removal in progress may be waiting for the free space that the new node brings. An automatic node does not change
+  // the voters by joining, and may be the one that another change needs.
   const isBlocking = (node: NodeId) =>
-    !hasFeature(level, "addDuringRemoval") || node === info.id || isStayingNode(members, node);
+    !hasFeature(level, "addDuringRemoval") || node === info.id || (isStayingNode(members, node) && !info.isAutomatic);
   const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
   if (busy !== undefined) return busy;
   const added: MemberRecord = { ...info, state: "member", away: false, life: index, collectionFence: staged(0) };
@@ -54,8 +65,7 @@ export function decideRemoveMember(
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   const state = acceptLoss || member.state === "lost" ? "lost" : "leaving";
   if (member.state === state) return { type: "done" };
-  const isLastVoter = !stayingMembers(members).some(({ id, role }) => role === "voter" && id !== node);
-  if (isLastVoter) return refuse("last-voter", `node ${node} is the last voter: add another one first`);
+  if (!hasOtherPossibleVoter(members, node)) return refuseLastVoter(node);
   if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
   const inTransition = nodesInTransition(members, configuration);
   // A node that never finishes joining must not block the next membership change.
@@ -64,6 +74,29 @@ export function decideRemoveMember(
   if (busy !== undefined) return busy;
   draft.changeMember(members, member, { state });
   return { type: "done" };
+}
+
+/** Changes a member's role, zone or machine. The leader changes the Raft configuration once that is safe. */
+export function decideSetMember(
+  draft: Draft,
+  { configuration }: DecisionContext,
+  { node, life, ...settings }: Extract<Command, { type: "set-member" }>,
+): Outcome {
+  const members = readMembers(draft);
+  const member = memberInEpoch(members, node, life);
+  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
+  if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
+  const changed = withSettings(member, settings, configuration);
+  if (!mayVote(changed) && !hasOtherPossibleVoter(members, node)) return refuseLastVoter(node);
+  draft.changeMember(members, member, changed);
+  return { type: "done" };
+}
+
+/** Records the roles that a new Raft configuration gives to automatic members. There are none below level 4. */
+export function recordAutomaticRoles(draft: Draft, configuration: Configuration): void {
+  const members = readMembers(draft);
+  const next = members.map((member) => (member.isAutomatic ? withSettings(member, {}, configuration) : member));
+  if (next.some(({ role }, index) => role !== members[index]?.role)) draft.putMembers(next);
 }
 
 /**
@@ -91,6 +124,14 @@ export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Comma
   return { type: "done" };
 }
 
+function hasOtherPossibleVoter(members: readonly MemberRecord[], node: NodeId): boolean {
+  return stayingMembers(members).some((member) => member.id !== node && mayVote(member));
+}
+
+function refuseLastVoter(node: NodeId): Outcome {
+  return refuse("last-voter", `node ${node} is the last voter: add another one first`);
+}
+
 /** Whether a member other than `node` accepts replicas. Every file needs at least one such member. */
 function hasOtherStoringMember(members: readonly MemberRecord[], node: NodeId): boolean {
   return storingMembers(members).some(({ id }) => id !== node);
@@ -100,10 +141,17 @@ function refuseLastStoring(node: NodeId): Outcome {
   return refuse("node-busy", `no node other than ${node} accepts replicas: first add a node, or cancel a drain`);
 }
 
-/** Refuses a membership change while any of `others` is being added or removed. */
-function refuseWhileBusy(members: readonly MemberRecord[], others: readonly NodeId[]): Outcome | undefined {
+/**
+ * Refuses a membership change while any of `inTransition` is being added, removed or given another role. The role of an
+ * automatic member may change at any time, so nothing waits for it.
+ */
+function refuseWhileBusy(members: readonly MemberRecord[], inTransition: readonly NodeId[]): Outcome | undefined {
+  const automatic = stayingMembers(members).filter(({ isAutomatic }) => isAutomatic);
+  const others = inTransition.filter((node) => automatic.every(({ id }) => id !== node));
   if (others.length === 0) return undefined;
-  const reasons = others.map((node) => `node ${node} is being ${isStayingNode(members, node) ? "added" : "removed"}`);
+  const reasons = others.map(
+    (node) => `node ${node} is being ${isStayingNode(members, node) ? "added or given another role" : "removed"}`,
+  );
   return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that the change is complete`);
 }
 

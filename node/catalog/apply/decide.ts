@@ -35,6 +35,7 @@ import {
   decideForgetReplicas,
   decideNoteAway,
   decideRemoveMember,
+  decideSetMember,
 } from "./decide-members.ts";
 import { decideRaiseCounts } from "./decide-raise-counts.ts";
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
@@ -109,6 +110,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideUseInvitation(draft, command);
     case "remove-member":
       return decideRemoveMember(draft, context, command);
+    case "set-member":
+      return decideSetMember(draft, context, command);
     case "drain-member":
       return decideDrainMember(draft, command);
     case "note-away":

@@ -18,6 +18,7 @@ import { encodeMembers } from "../tables/member-codec.ts";
 import { readMembers } from "../tables/read-rows.ts";
 import { encodeLevel } from "../tables/row-codec.ts";
 import { decide } from "./decide.ts";
+import { recordAutomaticRoles } from "./decide-members.ts";
 
 /** The cluster's state at one log index. */
 export interface ClusterAtIndex extends Pick<ClusterState, "members"> {
@@ -45,7 +46,10 @@ export function pendingMembers(
   const seen = new Set<CommandId>();
   let { configuration } = from;
   for (const { index, kind, data } of entries) {
-    if (kind === "configuration") configuration = decodeConfiguration(data);
+    if (kind === "configuration") {
+      configuration = decodeConfiguration(data);
+      recordAutomaticRoles(draft, configuration);
+    }
     if (kind !== "command") continue;
     const proposal = decodeProposal(data);
     const { id, command } = proposal;

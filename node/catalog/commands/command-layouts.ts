@@ -375,6 +375,16 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: { assumedDefault: { number: 1, level: 4, ...replicaCount } },
   },
   "use-invitation": { level: 4, fields: { ...invitationUseFields, at } },
+  "set-member": {
+    level: 4,
+    fields: { node, life },
+    extras: {
+      ...operatorExtras,
+      role: { number: 2, level: 4, ...choice(["voter", "storage", "auto"]) },
+      zone: { number: 3, level: 4, ...text(255) },
+      machine: { number: 4, level: 4, ...text(255) },
+    },
+  },
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

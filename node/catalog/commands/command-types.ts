@@ -17,6 +17,7 @@ import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { FileName, PublicName } from "../model/names.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { BlobInfo, FileAttributes, MemberInfo, WallMs } from "../model/types.ts";
+import type { MemberSettings } from "../placement/members.ts";
 import type { AccessKey, KeyId } from "../tables/access-keys.ts";
 import type { InvitationUse } from "../tables/invitations.ts";
 import type { PublicationChange } from "../tables/publications.ts";
@@ -388,6 +389,13 @@ export type Command =
       readonly cancel: boolean;
       readonly storesResponse?: true | undefined;
     }
+  | ({
+      /** Changes a member's role, zone or machine. */
+      readonly type: "set-member";
+      readonly node: NodeId;
+      readonly life: LogIndex;
+      readonly storesResponse?: true | undefined;
+    } & MemberSettings)
   /** Records that the leader has received nothing from this node for a long time, or that the node is back. */
   | { readonly type: "note-away"; readonly node: NodeId; readonly life: LogIndex; readonly away: boolean }
   /** Assigns additional holders to files, when a node must be replaced or there were too few nodes before. */

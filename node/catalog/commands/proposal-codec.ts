@@ -9,11 +9,12 @@ import { maxProposalBytes } from "../model/limits.ts";
 import { commandFields, commandOf, commandTypes } from "./command-layouts.ts";
 import type { Command, Proposal } from "./command-types.ts";
 
-// `drain-member` is included because a node may be removed only if other nodes accept replicas. `raise-level` is
-// included because this build may be unable to decode the entries that follow it.
-const membershipTypes = (["add-member", "remove-member", "forget-member", "drain-member", "raise-level"] as const).map(
-  (type) => commandTypes.indexOf(type),
-);
+// `drain-member` is included because a node may be removed only if other nodes accept replicas, and `set-member`
+// because it may be removed only if others can vote. `raise-level` is included because this build may be unable to
+// decode the entries that follow it.
+const membershipTypes = (
+  ["add-member", "remove-member", "forget-member", "drain-member", "set-member", "raise-level"] as const
+).map((type) => commandTypes.indexOf(type));
 /** The 16 bytes of the id plus their two-byte msgpack header. */
 const idBytes = 18;
 /** The msgpack tag of an array with more than 15 elements. A two-byte length follows it. */

@@ -4,6 +4,7 @@
  *
  *   command          new state   replicas              role in Raft
  *   add-member       member      gets new ones         learner, then voter; a `storage` node remains a learner
+ *   set-member       unchanged   unchanged             follows the new role
  *   drain-member     draining    move to other nodes   unchanged
  *   remove-member    leaving     move to other nodes   learner
  *   forget-member    (no row)    none                  none
@@ -11,7 +12,8 @@
  * Cancelling a drain returns the node to `member`. If a removal accepts data loss, the state is `lost`, not `leaving`.
  *
  * A member that is unreachable for a long time is also marked `away` until it returns. The catalog is the source of
- * truth, and the leader changes the Raft configuration to match it.
+ * truth, and the leader changes the Raft configuration to match it. Automatic members are the exception: the leader
+ * chooses their role in Raft, and the catalog records it.
  */
 import type { LogIndex, NodeId } from "../../base/ids.ts";
 import { membersOf } from "../../raft/configuration.ts";
@@ -28,6 +30,25 @@ export function roleSettingOf({ role, isAutomatic }: Pick<MemberInfo, "role" | "
 /** The role with which a node enters a cluster. */
 export function initialRole(setting: RoleSetting): Pick<MemberInfo, "role" | "isAutomatic"> {
   return setting === "auto" ? { role: "storage", isAutomatic: true } : { role: setting };
+}
+
+/** Whether the member is meant to vote, or may be chosen to. */
+export function mayVote({ role, isAutomatic }: Pick<MemberInfo, "role" | "isAutomatic">): boolean {
+  return role === "voter" || isAutomatic === true;
+}
+
+/** The settings of a member that an operator can change. Those left out stay as they are. */
+export interface MemberSettings {
+  readonly role?: RoleSetting | undefined;
+  readonly zone?: string | undefined;
+  readonly machine?: string | undefined;
+}
+
+/** The member with `settings` applied. With the role `auto`, it has the role that `configuration` gives it. */
+export function withSettings(member: MemberRecord, settings: MemberSettings, { voters }: Configuration): MemberRecord {
+  const { role = roleSettingOf(member), zone = member.zone, machine = member.machine } = settings;
+  if (role !== "auto") return { ...member, zone, machine, role, isAutomatic: undefined };
+  return { ...member, zone, machine, role: voters.includes(member.id) ? "voter" : "storage", isAutomatic: true };
 }
 
 /** The members that get new replicas. */
@@ -91,6 +112,6 @@ export function nodesInTransition(members: readonly MemberRecord[], configuratio
 }
 
 /** The Raft role that a staying member should have. */
-export function wantedSeat({ role }: Pick<MemberRecord, "role">): RaftSeat {
+function wantedSeat({ role }: Pick<MemberRecord, "role">): RaftSeat {
   return role === "voter" ? "voter" : "learner";
 }

@@ -38,7 +38,7 @@ export class MemberList {
   }
 }
 
-/** A warning if the configured role, zone or machine is ignored. The cluster keeps the values that the node joined with. */
+/** A warning if the configured role, zone or machine is ignored. After a node has joined, the catalog's values apply. */
 export function ignoredSettingsWarning(self: MemberInfo, members: readonly MemberInfo[]): string | undefined {
   const settingsOf = (member: MemberInfo) => ({ ...member, role: roleSettingOf(member) });
   const configured = settingsOf(self);
@@ -50,7 +50,7 @@ export function ignoredSettingsWarning(self: MemberInfo, members: readonly Membe
   const settings = changed.map(
     (setting) => `${setting} ${configured[setting]} (the cluster has ${known[setting] ?? "none"})`,
   );
-  return `ignoring the configured ${settings.join(", and ")}; to apply the change, remove the node and add it with an empty directory`;
+  return `ignoring the configured ${settings.join(", and ")}; to apply the change, use deposito node set ${self.id}`;
 }
 
 /** The error with which a removed node exits, at this and every later start. */

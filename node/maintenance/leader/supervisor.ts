@@ -2,7 +2,7 @@
  * The control loop for cluster-wide maintenance. It runs on every node, but acts only while the node is the Raft
  * leader:
  *
- *   the member list changes            ──► planMembershipChange            ──► Raft configuration change
+ *   members change, fail or catch up   ──► planMembershipChange            ──► Raft configuration change
  *   all nodes support a higher level   ──► LevelWatch                      ──► raise-level
  *   a node is silent for too long      ──► AwayDetector                    ──► note-away
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
@@ -175,10 +175,15 @@ export class Supervisor {
   /** Moves the Raft configuration one step towards the catalog's member list. */
   #syncRaftMembership(): void {
     const { self, cluster, logger } = this.#options;
-    if (nodesInTransition(cluster.members(), cluster.configuration()).length === 0) return;
+    const members = cluster.members();
+    const hasAutomatic = members.some(({ isAutomatic }) => isAutomatic);
+    if (!hasAutomatic && nodesInTransition(members, cluster.configuration()).length === 0) return;
     const { configuration, progress } = cluster.raft();
-    const isActive = (node: NodeId) => node === self || progress.get(node)?.isActive === true;
-    const wanted = planMembershipChange(cluster.members(), configuration, isActive);
+    const wanted = planMembershipChange(members, configuration, {
+      leader: self,
+      isActive: (node) => node === self || progress.get(node)?.isActive === true,
+      isCaughtUp: (node) => progress.get(node)?.isCaughtUp === true,
+    });
     if (wanted === undefined) return;
     const refusal = cluster.changeMembership(wanted);
     if (refusal === undefined) logger.info(wanted, "changing the Raft membership");

@@ -1,20 +1,30 @@
 /**
- * Operator actions that change the cluster: add, remove or drain a node, and raise the cluster level. Each returns once
- * the change is committed to the log. The leader then carries it out, and `clusterStatus` shows the progress.
+ * Operator actions that change the cluster: add, change, remove or drain a node, and raise the cluster level. Each
+ * returns once the change is committed to the log. The leader then carries it out, and `clusterStatus` shows the
+ * progress.
  */
 import { formatAddress, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { allFolders } from "../../catalog/folders/read-folders.ts";
 import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
-import type { Address, CatalogReader } from "../../catalog/model/types.ts";
-import { stayingMembers } from "../../catalog/placement/members.ts";
+import type { Address, CatalogReader, MemberRecord } from "../../catalog/model/types.ts";
+import {
+  isStaying,
+  type MemberSettings,
+  mayVote,
+  roleSettingOf,
+  stayingMembers,
+  withSettings,
+} from "../../catalog/placement/members.ts";
 import { clientRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { levelOfMember } from "../../catalog/tables/member-codec.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
+import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
 import type { Hello } from "../../peers/calls/hello.ts";
 import type { ServiceOptions } from "../options.ts";
 import {
@@ -92,7 +102,8 @@ export function removeMember(
 }
 
 async function buildRemoveCommand(options: ServiceOptions, id: NodeId, acceptLoss: boolean): Promise<MemberCommand> {
-  requireVotersWithout(options, id);
+  const others = options.replication.members().filter((member) => member.id !== id);
+  requireReachableVoters(options, others, `without ${id}`);
   if (acceptLoss && options.gossip.of(id)?.alive === true && (await hasLocks(options.replication.catalog)))
     throw new DepositoError(
       "node-busy",
@@ -126,10 +137,45 @@ export function drainMember(
   { cancel, ...context }: MembershipContext & { readonly cancel: boolean },
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["drain", cancel] }, async () => {
-    const member = options.replication.members().find((each) => each.id === id);
-    if (member === undefined) throw new DepositoError("node-not-found", `there is no node ${id} in the cluster`);
-    return { type: "drain-member", node: id, life: member.life, cancel };
+    return { type: "drain-member", node: id, life: requireMember(options, id).life, cancel };
   });
+}
+
+/**
+ * Changes a node's role, zone or machine. The leader then moves votes and replicas as needed.
+ * @throws {DepositoError} `node-not-found`, `last-voter`; `node-busy` if the node is being removed; `node-unreachable`
+ * if a new voter is down or too few reachable voters would remain; `node-mismatch` below level 4; `no-quorum`
+ */
+export function setMember(
+  options: ServiceOptions,
+  id: NodeId,
+  { role, zone, machine }: MemberSettings,
+  context: MembershipContext = {},
+): Promise<NodeMembership> {
+  return changeMembership(options, id, { ...context, fingerprint: ["set", role, zone, machine] }, async () => {
+    const { replication } = options;
+    await replication.barrier();
+    const member = requireMember(options, id);
+    const command = { type: "set-member", node: id, life: member.life, role, zone, machine } as const;
+    if (levelOfCommand(command) > readLevel(replication.catalog))
+      throw new DepositoError(
+        "node-mismatch",
+        `the cluster can change a node from level ${levelOfCommand(command)}: upgrade all nodes and raise the level first`,
+      );
+    if (role === undefined || role === roleSettingOf(member) || !isStaying(member)) return command;
+    if (role === "voter" && member.role !== "voter" && !isReachable(options, id))
+      throw new DepositoError("node-unreachable", `node ${id} is down: start it before you make it a voter`);
+    const changed = withSettings(member, command, replication.configuration());
+    const members = replication.members().map((each) => (each.id === id ? changed : each));
+    requireReachableVoters(options, members, `with ${id} as ${role}`);
+    return command;
+  });
+}
+
+function requireMember({ replication }: ServiceOptions, id: NodeId): MemberRecord {
+  const member = replication.members().find((each) => each.id === id);
+  if (member === undefined) throw new DepositoError("node-not-found", `there is no node ${id} in the cluster`);
+  return member;
 }
 
 /**
@@ -156,8 +202,8 @@ export async function raiseLevel({ replication, gossip }: ServiceOptions): Promi
 
 /**
  * Proposes the command that `prepare` builds. A retry of a completed request proposes nothing, because another operator
- * may have changed the cluster in the meantime. The `fingerprint` values ("add", "remove", "drain") are hashed to
- * recognize retries and must never change.
+ * may have changed the cluster in the meantime. The `fingerprint` values ("add", "remove", "drain", "set") are
+ * hashed to recognize retries and must never change.
  */
 async function changeMembership(
   { replication }: ServiceOptions,
@@ -189,14 +235,26 @@ async function hello({ peers }: ServiceOptions, peer: Address): Promise<Hello> {
   }
 }
 
-/** Refuses a removal that would leave no reachable majority of voters, because the cluster would become unavailable. */
-function requireVotersWithout({ self, replication, gossip }: ServiceOptions, id: NodeId): void {
-  const voters = stayingMembers(replication.members()).filter((member) => member.role === "voter" && member.id !== id);
-  const silent = voters.filter((voter) => voter.id !== self && gossip.of(voter.id)?.alive !== true);
-  if (voters.length === 0 || 2 * (voters.length - silent.length) > voters.length) return;
-  const names = silent.map((voter) => voter.id).join(", ");
+/**
+ * Refuses a change to `members` that would leave no reachable majority of voters, because the cluster would become
+ * unavailable. If no member could vote at all, the catalog refuses the change instead.
+ */
+function requireReachableVoters(options: ServiceOptions, members: readonly MemberRecord[], change: string): void {
+  const possible = stayingMembers(members).filter(mayVote);
+  const isActive = (node: NodeId) => isReachable(options, node);
+  // A fixed voter counts even before it has caught up.
+  const isCaughtUp = (node: NodeId) => isActive(node) || possible.some((each) => each.id === node && !each.isAutomatic);
+  const present = options.replication.configuration().voters;
+  const voters = chooseVoters(members, { voters: present, leader: undefined, isActive, isCaughtUp });
+  if (possible.length === 0 || 2 * voters.filter(isActive).length > voters.length) return;
+  const silent = possible.map(({ id }) => id).filter((node) => !isActive(node));
+  const names = (silent.length > 0 ? silent : possible.map(({ id }) => id)).join(", ");
   throw new DepositoError(
     "node-unreachable",
-    `without ${id} no majority of voters could be reached: bring ${names} back, or remove permanently lost nodes first`,
+    `${change} no majority of voters could be reached: bring ${names} back, or remove permanently lost nodes first`,
   );
+}
+
+function isReachable({ self, gossip }: ServiceOptions, node: NodeId): boolean {
+  return node === self || gossip.of(node)?.alive === true;
 }

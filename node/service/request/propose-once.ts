@@ -7,7 +7,7 @@ import { hash } from "node:crypto";
 import type { CommandId } from "../../base/ids.ts";
 import type { FolderCommand } from "../../catalog/apply/decide-folders.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
-import type { Command, CommandOf } from "../../catalog/commands/command-types.ts";
+import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import { wasDone } from "../../catalog/journal/stored-responses.ts";
@@ -23,7 +23,7 @@ import { proposeAs } from "./propose.ts";
 /** A change to a client's settings or keys. */
 type SettingCommand = FolderCommand | CommandOf<"replace-rules" | "remove-key">;
 export type SettingContext = Partial<Pick<RequestContext, "isAborted" | "idempotency">>;
-export type MemberCommand = Extract<Command, { readonly type: "add-member" | "remove-member" | "drain-member" }>;
+export type MemberCommand = CommandOf<"add-member" | "remove-member" | "drain-member" | "set-member">;
 
 /** Provides the stored response of a retried request, and the id for its next command. */
 type Idempotency = Pick<RequestIdempotency, "storedResponse" | "next">;

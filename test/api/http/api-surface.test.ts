@@ -56,6 +56,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/cluster/what-if", "either"],
   ["post", "/v1/cluster/invitations", "operator"],
   ["post", "/v1/cluster/nodes", "operator"],
+  ["patch", "/v1/cluster/nodes/{id}", "operator"],
   ["delete", "/v1/cluster/nodes/{id}", "operator"],
   ["post", "/v1/cluster/nodes/{id}/drain", "operator"],
   ["delete", "/v1/cluster/nodes/{id}/drain", "operator"],

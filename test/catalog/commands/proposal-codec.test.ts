@@ -39,7 +39,7 @@ test("Codec: the random proposals of these tests cover every command type", () =
   assert.deepEqual(types, new Set(commandTypes));
 });
 
-const changing = ["add-member", "remove-member", "forget-member", "drain-member", "raise-level"];
+const changing = ["add-member", "remove-member", "forget-member", "drain-member", "set-member", "raise-level"];
 
 test("Codec: membership changes are recognized from a proposal's first bytes, exactly if this codec encoded it", () => {
   const seen = new Set<boolean>();

@@ -584,6 +584,10 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
     { type: fc.constant("drain-member" as const), node: anyNode, life: anyEpoch, cancel: fc.boolean() },
     operatorFields,
   ),
+  withOptional(
+    { type: fc.constant("set-member" as const), node: anyNode, life: anyEpoch },
+    { ...operatorFields, role: fc.constantFrom("voter", "storage", "auto"), zone: fc.string(), machine: fc.string() },
+  ),
   record({ type: fc.constant("note-away" as const), node: anyNode, life: anyEpoch, away: fc.boolean() }),
   record({ type: fc.constant("raise-level" as const), level: fc.constantFrom(1, 2) }),
   record({ type: fc.constant("move-replicas" as const), files: fc.array(anyMove, { maxLength: 4 }) }),

@@ -33,7 +33,7 @@ describe("member list", () => {
     const { role, zone } = n1;
     assert.match(
       ignoredSettingsWarning({ ...n1, zone: "cellar" }, members) ?? "",
-      new RegExp(`^ignoring the configured zone cellar \\(the cluster has ${zone}\\); .*remove`),
+      new RegExp(`^ignoring the configured zone cellar \\(the cluster has ${zone}\\); .*node set n1$`),
     );
     assert.match(
       ignoredSettingsWarning({ ...n1, role: "storage", zone: "cellar" }, members) ?? "",

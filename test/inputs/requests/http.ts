@@ -287,6 +287,11 @@ const cluster = [
     ...operator,
     refusal: "node-unreachable",
   }),
+  route(
+    "PATCH /v1/cluster/nodes/{id}",
+    () => ({ ...nodeParams(), ...withJson({ role: "voter", zone: "a", machine: "m" }) }),
+    operator,
+  ),
   route("DELETE /v1/cluster/nodes/{id}", nodeParams, { ...operator, refusal: "last-voter" }),
   route("POST /v1/cluster/nodes/{id}/drain", nodeParams, { ...operator, refusal: "node-busy" }),
   route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),

@@ -12,7 +12,8 @@ import type { Configuration } from "../../../node/raft/types.ts";
 
 const all = ["n1", "n2", "n3", "n4", "n5"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
-const everybody = () => true;
+const where = (isUp: (node: NodeId) => boolean) => ({ leader: n1, isActive: isUp, isCaughtUp: isUp });
+const everybody = where(() => true);
 
 function record(id: NodeId, changes: Partial<MemberRecord> = {}): MemberRecord {
   const address = { host: "h", port: 1 };
@@ -59,7 +60,7 @@ test("Membership plan: no change is planned while the configuration is joint", (
 });
 
 test("Membership plan: no change is planned if too few of the new voters are reachable", () => {
-  const without = (dead: NodeId) => (node: NodeId) => node !== dead;
+  const without = (dead: NodeId) => where((node) => node !== dead);
   const members = [record(n1), leaving(n2), record(n3)];
   assert.equal(planMembershipChange(members, configuration([n1, n2, n3]), without(n3)), undefined);
   assert.deepEqual(planMembershipChange(members, configuration([n1, n2, n3]), without(n2))?.voters, [n1, n3]);
@@ -67,7 +68,27 @@ test("Membership plan: no change is planned if too few of the new voters are rea
   assert.equal(planMembershipChange(grown, configuration([n1], [n2]), without(n2)), undefined);
 });
 
-test("Membership plan: any Raft configuration converges on the member list, promoting one voter at a time", () => {
+const automatic = (id: NodeId, changes: Partial<MemberRecord> = {}) =>
+  record(id, { role: "storage", isAutomatic: true, machine: id, ...changes });
+
+test("Membership plan: one automatic voter becomes three in one change, and never two", () => {
+  const members = [n1, n2, n3].map((id) => automatic(id));
+  const current = configuration([n1], [n2, n3]);
+  const withoutThird = where((node) => node !== n3);
+  assert.equal(planMembershipChange(members, current, withoutThird), undefined);
+  assert.deepEqual(planMembershipChange(members, current, everybody), { voters: [n1, n2, n3], learners: [] });
+});
+
+test("Membership plan: a leaving voter keeps its vote while its successor catches up, unless that one is away", () => {
+  const members = [automatic(n1), automatic(n2), automatic(n3, { state: "leaving" })];
+  const current = configuration([n1, n2, n3], [n4]);
+  const behind = { ...everybody, isCaughtUp: (node: NodeId) => node !== n4 };
+  assert.equal(planMembershipChange([...members, automatic(n4)], current, behind), undefined);
+  assert.deepEqual(planMembershipChange([...members, automatic(n4)], current, everybody)?.voters, [n1, n2, n4]);
+  assert.deepEqual(planMembershipChange([...members, automatic(n4, { away: true })], current, behind)?.voters, [n1]);
+});
+
+test("Membership plan: any Raft configuration converges on the member list", () => {
   const anyMember = fc
     .record({
       id: fc.constantFrom(...all),
@@ -87,7 +108,6 @@ test("Membership plan: any Raft configuration converges on the member list, prom
         if (wanted === undefined) break;
         const next = beginChange(current, wanted);
         const promoted = next.voters.filter((node) => !current.voters.includes(node));
-        assert.ok(promoted.length <= 1, "one at a time");
         assert.ok(
           promoted.every((node) => current.learners.includes(node)),
           "a learner first",

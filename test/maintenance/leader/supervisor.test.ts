@@ -80,8 +80,11 @@ class SupervisorHarness {
     });
     // The in-process log tracks no follower progress, so no node would count as active.
     const raft = this.replication.raft.bind(this.replication);
-    const isActive = { matchIndex: logIndex(1), state: "replicate", isActive: true } as const;
-    this.replication.raft = () => ({ ...raft(), progress: new Map([n2, n3].map((node) => [node, isActive])) });
+    const isActive = { matchIndex: logIndex(1), state: "replicate", isActive: true, isCaughtUp: true } as const;
+    this.replication.raft = () => ({
+      ...raft(),
+      progress: new Map([n2, n3, "n4" as NodeId].map((node) => [node, isActive])),
+    });
   }
 
   async deposit(on: NodeId, name = "f"): Promise<BlobId> {

@@ -50,6 +50,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/cluster/unsafe-files": "listUnsafeFiles",
   "get /v1/cluster/what-if": "foreseeOutage",
   "post /v1/cluster/nodes": "addNode",
+  "patch /v1/cluster/nodes/{id}": "editNode",
   "delete /v1/cluster/nodes/{id}": "removeNode",
   "post /v1/cluster/nodes/{id}/drain": "drainNode",
   "delete /v1/cluster/nodes/{id}/drain": "cancelDrain",

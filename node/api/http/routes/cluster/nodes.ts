@@ -1,6 +1,6 @@
 /**
- * HTTP routes with which operators change the cluster: add, drain and remove nodes, transfer leadership, and raise the
- * feature level after an upgrade.
+ * HTTP routes with which operators change the cluster: add, change, drain and remove nodes, transfer leadership, and
+ * raise the feature level after an upgrade.
  */
 
 import { z } from "zod";
@@ -10,6 +10,7 @@ import {
   type Leadership,
   leadership,
   moveLeadershipRequest,
+  nodeEdit,
   nodeMembership,
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
@@ -52,6 +53,26 @@ export function addNodeRoute({ service, config }: ApiOptions): Route {
       const id = parseNodeId(text);
       invariant(id !== undefined, () => `the schema accepted the invalid node id ${text}`);
       sendJson(exchange, 202, nodeMembershipJson(await service.addMember(id, peer, membershipContextOf(exchange))));
+    },
+  };
+}
+
+/** `PATCH /v1/cluster/nodes/{id}`: changes a node's role, zone or machine. */
+export function editNodeRoute({ service, config }: ApiOptions): Route {
+  return {
+    method: "patch",
+    path: nodePath(),
+    auth: "operator",
+    doc: {
+      summary: "Change a node's role, zone or machine. Votes and replicas then move as needed",
+      request: { params: nodeIdParameter, headers: randomIdempotencyHeader, body: jsonBody(nodeEdit) },
+      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
+      problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header"],
+    },
+    async handle(exchange) {
+      const id = nodeIdOf(exchange);
+      const edit = await readJson(exchange, nodeEdit, config.limits);
+      sendJson(exchange, 202, nodeMembershipJson(await service.setMember(id, edit, membershipContextOf(exchange))));
     },
   };
 }
@@ -103,7 +124,8 @@ export function removeNodeRoute({ service }: ApiOptions): Route {
     path: nodePath(),
     auth: "operator",
     doc: {
-      summary: "Remove a node. It stops voting immediately, and leaves the cluster once other nodes hold its replicas",
+      summary:
+        "Remove a node. Its vote ends or moves first, and it leaves the cluster once other nodes hold its replicas",
       request: { params: nodeIdParameter, query, headers: randomIdempotencyHeader },
       responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", nodeMembership) },
       problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "invalid-header"],
