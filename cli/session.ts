@@ -106,12 +106,17 @@ export class Session {
     return this.#batch;
   }
 
-  /** @throws {CommandError} `refused` if no admin token is configured */
+  /**
+   * Uses the admin token or else the client's credentials, which the cluster accepts only if they are the root key.
+   * @throws {CommandError} `refused` if neither is configured
+   */
   operator(): OperatorClient {
-    const { adminToken } = this.#resolveProfile();
+    const { adminToken, clientId, secret } = this.#resolveProfile();
     const { needsOperator, needsOperatorHint } = this.output.texts;
-    if (adminToken === undefined) throw new CommandError("refused", needsOperator, needsOperatorHint);
-    this.#operator ??= new OperatorClient({ ...this.#connection(), adminToken });
+    const key = clientId === undefined || secret === undefined ? undefined : { clientId, secret };
+    const credentials = adminToken === undefined ? key : { adminToken };
+    if (credentials === undefined) throw new CommandError("refused", needsOperator, needsOperatorHint);
+    this.#operator ??= new OperatorClient({ ...this.#connection(), ...credentials });
     return this.#operator;
   }
 
@@ -179,7 +184,7 @@ export class Session {
     const isSet = (name: string) => Boolean(this.#environment[name]?.trim());
     const isFromEnvironment = this.#options.profile === undefined;
     // A command that uses both clients sends the operator's requests last, so the admin token was rejected.
-    if (this.#operator !== undefined)
+    if (this.#operator !== undefined && this.#profile?.adminToken !== undefined)
       return isFromEnvironment && isSet("DEPOSITO_ADMIN_TOKEN")
         ? texts.wrongVariableHint("DEPOSITO_ADMIN_TOKEN")
         : texts.renewTokenHint;

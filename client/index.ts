@@ -47,7 +47,7 @@ export type {
   PurgeSums,
   Versions,
 } from "./operations/versions.ts";
-export { OperatorClient, type OperatorOptions } from "./operator-client.ts";
+export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./operator-client.ts";
 export type { PublicFolderJson } from "./publish-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";

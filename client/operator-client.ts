@@ -1,9 +1,9 @@
 /**
- * `OperatorClient`, the library's admin API. It uses the admin token to add, drain and remove nodes, and to manage
+ * `OperatorClient`, the library's admin API. It uses the admin token or the root key to add, drain and remove nodes, and to manage
  * clients (accounts).
  */
 
-import { bearer } from "./base/headers.ts";
+import { basic, bearer } from "./base/headers.ts";
 import { ClusterView, paginateFiles } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import {
@@ -35,10 +35,18 @@ export interface OperatorOptions extends ConnectionOptions {
   readonly adminToken: string;
 }
 
+/** The root key of a cluster that `deposito server` started. */
+export interface RootKeyOptions extends ConnectionOptions {
+  readonly clientId: string;
+  readonly secret: string;
+}
+
 /** A client for operators. A call resolves once its change has started; `cluster()` shows the progress. */
 export class OperatorClient extends ClusterView {
-  constructor(options: OperatorOptions) {
-    super(new Connection(options, bearer(options.adminToken)));
+  constructor(options: OperatorOptions | RootKeyOptions) {
+    const authorization =
+      "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
+    super(new Connection(options, authorization));
   }
 
   /** Issues a token with which one machine can join, by `deposito server DIR --join TOKEN`. */

@@ -6,6 +6,7 @@
 
 import { z } from "zod";
 import { failureCost } from "./failure-cost-wire.ts";
+import { chosenKeyFields, keyDetailFields, rootFlag } from "./keys-wire.ts";
 
 const time = z.iso
   .datetime()
@@ -86,6 +87,7 @@ export const clientAccount = z
         "The maximum total size of the client's files, regardless of their replica counts; null for no quota",
     }),
     createdAt: time,
+    root: rootFlag,
   })
   .meta({ id: "ClientAccount" });
 export type ClientAccount = z.infer<typeof clientAccount>;
@@ -343,7 +345,7 @@ const keySettings = {
 };
 
 /** The body of `POST /v1/keys`. */
-export const newKey = z.strictObject(keySettings).meta({ id: "NewKey" });
+export const newKey = z.strictObject({ ...keySettings, ...chosenKeyFields }).meta({ id: "NewKey" });
 export type NewKey = z.input<typeof newKey>;
 
 const keyId = z
@@ -356,7 +358,7 @@ export const clientKey = z
     keyId,
     label: z.string().nullable(),
     can: keySettings.can,
-    folder: z.string(),
+    ...keyDetailFields,
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,

@@ -3,15 +3,17 @@
 import { isIPv6 } from "node:net";
 import type { ClientOptions } from "../../client/index.ts";
 import { DepositoClient } from "../../client/index.ts";
+import { parseClientId } from "../../node/base/ids.ts";
+import { parseKeyName } from "../../node/catalog/model/key-names.ts";
 import { loadCaCertificates, trustCaCertificates } from "../profile/certificate-authority.ts";
 import { discoverNodes, shortRetry } from "../profile/node-discovery.ts";
 import { parseEndpoints } from "../profile/parse-endpoints.ts";
+import { isSameLogin } from "../profile/profiles.ts";
 import { register } from "../profile/register.ts";
 import { findSavedSecret } from "../profile/saved-secret.ts";
 import { Session } from "../session.ts";
 import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 
-const clientIdPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/;
 /** Typed to register a new client when the prompt defaults to an existing id. */
 const newClient = "-";
 
@@ -70,7 +72,11 @@ async function promptLogin({ output, profiles, signal }: Session): Promise<Sessi
   const typed = await input({
     message: defaultClientId === "" ? menu.clientId : menu.clientIdWithDefault,
     default: defaultClientId,
-    validate: (text) => text === "" || text === newClient || clientIdPattern.test(text) || menu.invalidClientId,
+    validate: (text) =>
+      text === "" ||
+      text === newClient ||
+      (parseClientId(text) ?? parseKeyName(text)) !== undefined ||
+      menu.invalidClientId,
   });
   const clientId = typed === newClient ? "" : typed;
   const clientOptions: ClientOptions =
@@ -94,7 +100,7 @@ async function promptLogin({ output, profiles, signal }: Session): Promise<Sessi
   await new DepositoClient(clientOptions).account({ signal }); // verified last, as in `deposito login`
   const { secret } = clientOptions;
   const previous = profiles.find(profile);
-  const adminToken = previous?.clientId === clientOptions.clientId ? previous.adminToken : undefined;
+  const adminToken = previous !== undefined && isSameLogin(previous, clientOptions) ? previous.adminToken : undefined;
   profiles.save(profile, { ...nodes, clientId: clientOptions.clientId, secret, ca, adminToken }, false);
   output.result(
     clientOptions.clientId,

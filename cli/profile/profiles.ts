@@ -5,6 +5,7 @@
 
 import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { parseKeyName } from "../../node/catalog/model/key-names.ts";
 import { readJsonFile } from "../../node/config/settings-file.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -24,6 +25,8 @@ export interface Profile {
   readonly ca?: string | undefined;
   /** For operators. */
   readonly adminToken?: string | undefined;
+  /** Whether `clientId` and `secret` were the root key at the login. */
+  readonly isRoot?: boolean | undefined;
   /** The idempotency key of an unconfirmed secret rotation, which may already have replaced `secret`. */
   readonly rotationKey?: string | undefined;
 }
@@ -71,8 +74,10 @@ export class Profiles {
   }
 
   /** Returns the secrets that any profile holds for a client. */
-  secretsOf(clientId: string): readonly string[] {
-    const matching = Object.values(this.#read().profiles).filter((profile) => profile.clientId === clientId);
+  secretsOf(clientId: string, endpoints: readonly string[] = []): readonly string[] {
+    const matching = Object.values(this.#read().profiles).filter((profile) =>
+      isSameLogin(profile, { clientId, endpoints }),
+    );
     return [...new Set(matching.flatMap(({ secret }) => secret ?? []))];
   }
 
@@ -85,9 +90,9 @@ export class Profiles {
     let renamed: { readonly clientId: string; readonly name: string } | undefined;
     this.#update(({ current, profiles }) => {
       const previous = Object.hasOwn(profiles, name) ? profiles[name] : undefined;
-      const { clientId = profile.clientId } = previous ?? {};
+      const clientId = previous?.clientId;
       const saved: Record<string, Profile> = { ...profiles, [name]: profile };
-      if (previous !== undefined && clientId !== undefined && clientId !== profile.clientId) {
+      if (previous !== undefined && clientId !== undefined && !isSameLogin(previous, profile)) {
         renamed = { clientId, name: freeName(saved, clientId, previous) };
         saved[renamed.name] = { ...saved[renamed.name], ...previous };
       }
@@ -151,6 +156,16 @@ export class Profiles {
       rmSync(lock, { recursive: true, force: true });
     }
   }
+}
+
+/**
+ * Whether two profiles sign in with the same id at the same cluster. A generated id is unique everywhere, but many
+ * clusters have a key called `admin`, and none of them may be sent the secrets of another.
+ */
+export function isSameLogin(one: Pick<Profile, "clientId" | "endpoints">, other: typeof one): boolean {
+  if (one.clientId !== other.clientId) return false;
+  const isChosen = parseKeyName(one.clientId ?? "") !== undefined;
+  return !isChosen || one.endpoints.some((endpoint) => other.endpoints.includes(endpoint));
 }
 
 /**

@@ -9,5 +9,5 @@ export function recoveryCommand({
   clientId,
   secret,
 }: Required<Pick<Profile, "endpoints" | "clientId" | "secret">>) {
-  return `DEPOSITO_CLIENT_SECRET=${shellQuote(`${secret}`)} deposito login ${endpoints.map(shellQuote).join(" ")} --client-id ${clientId}`;
+  return `DEPOSITO_CLIENT_SECRET=${shellQuote(`${secret}`)} deposito login ${endpoints.map(shellQuote).join(" ")} --client-id ${shellQuote(`${clientId}`)}`;
 }

@@ -12,7 +12,7 @@ export async function findSavedSecret(
   connection: ConnectionOptions,
   clientId: string,
 ): Promise<string | undefined> {
-  for (const secret of profiles.secretsOf(clientId)) {
+  for (const secret of profiles.secretsOf(clientId, connection.endpoints)) {
     try {
       await new DepositoClient({ ...connection, clientId, secret }).account({ signal });
       return secret;

@@ -285,7 +285,7 @@ export const english = {
     `deposito profile recovery ${profile} prints a command that restores access; --force removes the profile without asking`,
   registrationClosed: "only operators can register clients in this cluster",
   registrationClosedHint:
-    "deposito login URL --operator prompts for the admin token; or ask an operator for a client and add --client-id",
+    "add --client-id with the root user, or with a client from an operator; deposito login URL --operator prompts for the admin token",
   wrongToken: "the cluster rejected this admin token; the saved profile is unchanged",
   wrongTokenHint: "the token is adminToken in each node's configuration, or DEPOSITO_ADMIN_TOKEN in its secrets",
   renewTokenHint: "run deposito login --operator to save the new admin token",
@@ -295,7 +295,12 @@ export const english = {
   profileOverridden: (profile: string) => `DEPOSITO_PROFILE still selects ${profile} in this shell; unset it`,
   previousProfileRenamed: (clientId: string, profile: string) =>
     `The previous client ${clientId} is still available with --profile ${profile}`,
-  questions: { secret: "Client secret", adminToken: "Admin token" },
+  questions: {
+    secret: "Client secret",
+    adminToken: "Admin token",
+    keyId: "Root user, or client or key id",
+    keySecret: "Secret of the new key",
+  },
   benchStarted: (parallel: number, size: string, seconds: number) =>
     `${parallel} concurrent requests, ${size} per file, ${seconds} s per operation`,
 
@@ -351,7 +356,7 @@ export const english = {
   plaintextLinkHint: "an operator can set s3.url in the configuration file to the proxy's S3 address",
   notLoggedIn: "not logged in to a cluster",
   notLoggedInHint: "run deposito login http://127.0.0.1:4001, or deposito dev to start a local cluster",
-  needsOperator: "this command requires the cluster's admin token",
+  needsOperator: "this command requires the cluster's admin token or root key",
   needsOperatorHint: "set DEPOSITO_ADMIN_TOKEN, or save the token with deposito login --operator",
   noProfile: (name: string) => `the profile ${name} does not exist`,
   noProfileHint: (names: readonly string[]) =>
@@ -367,7 +372,7 @@ export const english = {
     unauthenticated:
       "run deposito login again, with --client-id if you know the secret; an operator can issue a new secret",
     forbidden:
-      "use the client's own secret if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN",
+      "use the client's own secret if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN or the root key",
     "file-not-found": "deposito ls lists your files",
     "invalid-name": "deposito ls lists the existing names; deposito put --name stores a file under a different name",
     "no-such-route": "the node is older than this program, or the server is not a deposito node",

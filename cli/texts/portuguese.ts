@@ -288,7 +288,7 @@ export const portuguese: Texts = {
     `deposito profile recovery ${profile} mostra um comando que restaura o acesso; --force remove o perfil sem pedir confirmação`,
   registrationClosed: "só operadores podem registrar clientes neste cluster",
   registrationClosedHint:
-    "deposito login URL --operator solicita o token de administração; ou peça um cliente a um operador e use --client-id",
+    "use --client-id com o usuário root, ou com um cliente criado por um operador; deposito login URL --operator solicita o token de administração",
   wrongToken: "o cluster rejeitou este token de administração; o perfil salvo não foi alterado",
   wrongTokenHint:
     "o token é o valor de adminToken na configuração de cada nó, ou de DEPOSITO_ADMIN_TOKEN nos segredos do nó",
@@ -299,7 +299,12 @@ export const portuguese: Texts = {
   profileOverridden: (profile) => `DEPOSITO_PROFILE ainda seleciona ${profile} neste shell; remova a variável`,
   previousProfileRenamed: (clientId, profile) =>
     `O cliente anterior ${clientId} continua disponível com --profile ${profile}`,
-  questions: { secret: "Segredo do cliente", adminToken: "Token de administração" },
+  questions: {
+    secret: "Segredo do cliente",
+    adminToken: "Token de administração",
+    keyId: "Usuário root, ou id do cliente ou da chave",
+    keySecret: "Segredo da nova chave",
+  },
   benchStarted: (parallel, size, seconds) =>
     `${parallel} requisições simultâneas, ${size} por arquivo, ${seconds} s por operação`,
 
@@ -351,7 +356,7 @@ export const portuguese: Texts = {
   plaintextLinkHint: "um operador pode definir s3.url no arquivo de configuração com o endereço S3 do proxy",
   notLoggedIn: "você não fez login em nenhum cluster",
   notLoggedInHint: "execute deposito login http://127.0.0.1:4001, ou deposito dev para iniciar um cluster local",
-  needsOperator: "este comando exige o token de administração do cluster",
+  needsOperator: "este comando exige o token de administração ou a chave root do cluster",
   needsOperatorHint: "defina DEPOSITO_ADMIN_TOKEN ou salve o token com deposito login --operator",
   noProfile: (name) => `o perfil ${name} não existe`,
   noProfileHint: (names) => (names.length === 0 ? "deposito login cria um" : `perfis disponíveis: ${names.join(", ")}`),
@@ -365,7 +370,7 @@ export const portuguese: Texts = {
     unauthenticated:
       "execute deposito login novamente, com --client-id se você souber o segredo; um operador pode gerar um novo segredo",
     forbidden:
-      "use o segredo do próprio cliente se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN",
+      "use o segredo do próprio cliente se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN ou a chave root",
     "file-not-found": "deposito ls lista seus arquivos",
     "invalid-name": "deposito ls lista os nomes existentes; deposito put --name salva o arquivo com outro nome",
     "no-such-route": "o nó é mais antigo que este programa, ou o servidor não é um nó do deposito",

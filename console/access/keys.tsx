@@ -42,7 +42,11 @@ export function Keys({ client }: { readonly client: DepositoClient }) {
           titles={[strings.name, strings.can, strings.folder, strings.expires, strings.lastUsed]}
         >
           {keys.map((key) => (
-            <KeyRow key={key.keyId} accessKey={key} onRemove={isLimited ? undefined : () => setToRemove(key)} />
+            <KeyRow
+              key={key.keyId}
+              accessKey={key}
+              onRemove={isLimited || key.root ? undefined : () => setToRemove(key)}
+            />
           ))}
         </ActionTable>
       )}

@@ -12,7 +12,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { ReplicaMap } from "../components/replica-map.tsx";
 import { bytes } from "../format.ts";
 import { filesLink } from "../state/route.ts";
-import { client, operator, owner } from "../state/session.ts";
+import { account, client, operator, owner, session } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
 const maxShown = 100;
@@ -36,9 +36,10 @@ export function UnsafeFiles({ status }: { readonly status: ClusterStatusJson }) 
 
 /** A user who is signed in as both client and operator gets the client's own files first, with their names. */
 async function* unsafeFiles(signal: AbortSignal): AsyncGenerator<UnsafeFileJson> {
-  const clientId = owner.value;
+  const clientId = account.value?.clientId ?? owner.value;
   if (client.value !== undefined) yield* client.value.unsafeFiles({ signal });
-  if (operator.value === undefined) return;
+  // The root key has listed the files of all clients already.
+  if (operator.value === undefined || session.value.isRoot === true) return;
   for await (const file of operator.value.unsafeFiles({ signal })) if (file.client !== clientId) yield file;
 }
 

@@ -5,7 +5,7 @@
 
 import { signal } from "@preact/signals";
 import type { ClusterEvent } from "../../client/index.ts";
-import { client, operator, signOutIfUnauthenticated } from "./session.ts";
+import { client, operator, session, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event with its arrival time. */
 export interface EventLogEntry {
@@ -62,7 +62,8 @@ export function followEvents(onChange: () => void): () => void {
     eventLog.value = prependEvent(event).slice(0, maxLogEntries);
     onChange();
   };
-  for (const source of [operator.value, client.value])
+  // The root key's stream carries both kinds of event.
+  for (const source of [session.peek().isRoot === true ? undefined : operator.value, client.value])
     if (source !== undefined) void follow((signal) => source.events({ signal }), onEvent, controller.signal);
   return () => controller.abort();
 }

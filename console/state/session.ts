@@ -19,6 +19,8 @@ export interface ClientCredentials {
 
 export interface Session {
   readonly client?: ClientCredentials;
+  /** Whether `client` is the root key, which also signs in as operator. */
+  readonly isRoot?: boolean;
   readonly adminToken?: string;
 }
 
@@ -59,8 +61,9 @@ export function newTransferClient(retryOptions: RetryOptions): DepositoClient | 
 }
 
 export const operator = computed(() => {
-  const { adminToken } = session.value;
-  return adminToken === undefined ? undefined : new OperatorClient({ endpoints: endpoints.value, adminToken, retry });
+  const { adminToken, client: key, isRoot = false } = session.value;
+  const credentials = adminToken === undefined ? isRoot && key : { adminToken };
+  return credentials ? new OperatorClient({ endpoints: endpoints.value, ...credentials, retry }) : undefined;
 });
 
 /** The client that polls the cluster status. It uses the admin token if an operator is signed in. */
@@ -78,7 +81,7 @@ export const account = signal<ClientAccount | undefined>(undefined);
 export async function signInClient(credentials: ClientCredentials): Promise<void> {
   account.value = await new DepositoClient({ endpoints: endpoints.value, ...credentials, retry }).account();
   hasExpired.value = false;
-  session.value = { ...session.value, client: credentials };
+  session.value = { ...session.value, client: credentials, isRoot: account.value.root === true };
 }
 
 /** @throws {DepositoProblem} `unauthenticated` */

@@ -46,7 +46,7 @@ export const en = {
     secret: "Secret",
     adminToken: "Admin token",
     submit: "Sign in",
-    clientHelp: "Manage your files.",
+    clientHelp: "Manage your files. The root user and password also sign you in as operator.",
     operatorHelp: "Manage the cluster. Use the adminToken from the cluster configuration.",
     register: "Create client",
     registerHelp: "No client ID yet?",

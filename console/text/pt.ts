@@ -44,7 +44,7 @@ export const pt: Text = {
     secret: "Segredo",
     adminToken: "Token de administrador",
     submit: "Entrar",
-    clientHelp: "Gerencie seus arquivos.",
+    clientHelp: "Gerencie seus arquivos. Com o usuário root e sua senha, você também entra como operador.",
     operatorHelp: "Gerencie o cluster. Use o adminToken da configuração do cluster.",
     register: "Criar cliente",
     registerHelp: "Ainda não tem um ID de cliente?",

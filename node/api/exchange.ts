@@ -28,7 +28,9 @@ export interface CredentialGuard {
 }
 
 /** The authenticated sender of a request. */
-export type Requester = { readonly client: ClientId; readonly key?: string } | { readonly operator: true };
+export type Requester =
+  | { readonly client: ClientId; readonly key?: string }
+  | { readonly operator: true; readonly key?: string };
 
 /** `broken-off`: no complete response was sent, and a change may or may not have been made. */
 export type AuditOutcome = "done" | "refused" | "failed" | "broken-off";

@@ -142,7 +142,8 @@ export async function startNodes(): Promise<Server> {
     return (request.api === "s3" ? s3 : http).send({ ...request, headers }, keys.get(by), wallMs);
   };
   for (const [actor, key] of [
-    ["folder", { can: "write", folder: keyFolder }],
+    // Further folders on both sides of its own must give the key nothing more.
+    ["folder", { can: "write", keyId: "folder-key", folders: ["alpha/c/", keyFolder, "alpha/e/"] }],
     ["adder", { can: "add" }],
   ] as const) {
     const headers = { "content-type": "application/json" };

@@ -8,10 +8,13 @@ import { toFolderPrefix, withCommonOptions } from "../../options/common-options.
 import { durationParser } from "../../options/duration.ts";
 import { timeText } from "../../output/format.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
+import { readChosenSecret } from "./chosen-secret.ts";
 
 interface AddOptions extends CommonOptions {
   readonly can: NewKey["can"];
-  readonly folder?: string;
+  readonly folder?: readonly string[];
+  readonly id?: string;
+  readonly secretFile?: string;
   readonly expires?: number;
 }
 
@@ -27,22 +30,47 @@ export function addKey(program: Command): void {
       .command("add [label]")
       .summary("create a key; its secret is shown only once")
       .description(
-        "Creates a key and prints its id and secret. Use them in place of the client's id and secret, also for S3.",
+        "Creates a key and prints its id and, unless you chose it, its secret. Use them in place of the client's id and secret, also for S3.",
       )
       .addOption(
         new Option("--can <right>", "read: read-only; add: create new files only; write: full access")
           .choices(["read", "add", "write"])
           .makeOptionMandatory(),
       )
-      .option("--folder <folder>", "limit the key to this folder, such as photos/", toFolderPrefix)
+      .option(
+        "--folder <folder>",
+        "limit the key to this folder, such as photos/; repeat it for several",
+        (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), toFolderPrefix(text)],
+      )
+      .option("--id <id>", "choose the key's id, 3 or more characters")
+      .option(
+        "--secret-file <file>",
+        "choose its secret, 8 or more characters: read it from this file, or with - from standard input or a prompt",
+      )
       .option("--expires <time>", "expire the key after this time, such as 12h or 30d", durationParser(maxDays)),
-    { "--can": "always", "--folder": "always", "--expires": "always" },
+    {
+      "--can": "always",
+      "--folder": "always",
+      "--id": "always",
+      "--secret-file": { needs: ["--id"] },
+      "--expires": "always",
+    },
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
-      const { can, folder = "", expires } = options;
+      const { can, folder: folders = [], id: keyId, secretFile, expires } = options;
+      const secret = secretFile === undefined ? undefined : await readChosenSecret(session, secretFile);
+      // Nodes of older releases know only `folder`.
+      const scope =
+        folders.length > 1 && !folders.includes("")
+          ? { folders: [...folders] }
+          : { folder: folders.includes("") ? "" : folders[0] };
       const endsAt = expires === undefined ? null : new Date(Date.now() + expires * 1000).toISOString();
-      const created = await session.client().addKey({ label, can, folder, endsAt }, { signal: session.signal });
-      session.output.result(created, [created.keyId, created.secret]);
+      const created = await session
+        .client()
+        .addKey({ label, can, ...scope, endsAt, keyId, secret }, { signal: session.signal });
+      // Whoever chose the secret has it, and the output may go to a log.
+      if (secret === undefined) session.output.result(created, [created.keyId, created.secret]);
+      else session.output.result({ ...created, secret: undefined }, created.keyId);
     }),
   );
   withCommonOptions(

@@ -12,7 +12,7 @@ import { shellQuote } from "../../output/shell-quote.ts";
 import { loadCaCertificates, trustCaCertificates } from "../../profile/certificate-authority.ts";
 import { discoverNodes, membersOf, shortRetry } from "../../profile/node-discovery.ts";
 import { parseEndpoints } from "../../profile/parse-endpoints.ts";
-import type { Profile } from "../../profile/profiles.ts";
+import { isSameLogin, type Profile } from "../../profile/profiles.ts";
 import { register } from "../../profile/register.ts";
 import { findSavedSecret } from "../../profile/saved-secret.ts";
 import { inSession, type Session } from "../../session.ts";
@@ -40,11 +40,12 @@ export function addLogin(program: Command): void {
       .summary("log in to a cluster and save the credentials in a profile")
       .description(
         "Registers a new client, or logs in as an existing one, and saves the secret in a profile that only you can read. That profile becomes " +
-          "the current one. Without a URL, keeps the client of the current profile; --operator adds the admin token to it. Secrets are read from " +
+          "the current one. If registration is closed, asks for an id or reads DEPOSITO_CLIENT_ID. The root key also logs in as operator. " +
+          "Without a URL, keeps the client of the current profile; --operator adds the admin token to it. Secrets are read from " +
           "DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN or from a prompt, never from the command line.",
       )
       .option("--name <profile>", "the profile name (default: DEPOSITO_PROFILE if set, otherwise default)")
-      .option("--client-id <id>", "log in as this existing client")
+      .option("--client-id <id>", "log in as this existing client or key, such as the root key")
       .option("--label <text>", "a label that identifies the new client in the cluster")
       .option("--operator", "also save the admin token")
       .option("--only", "use only the given URLs; do not discover the other nodes")
@@ -78,7 +79,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     ? await readSecret(session, "DEPOSITO_ADMIN_TOKEN", texts.questions.adminToken)
     : undefined;
   if (options.operator === true) await checkToken(session, connection, adminToken ?? "");
-  const { clientId, secret } = await obtainCredentials(
+  const { clientId, secret, isNew } = await obtainCredentials(
     session,
     connection,
     { clientId: currentProfile?.clientId, ...options },
@@ -91,15 +92,19 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
       ? { endpoints: connection.endpoints, members: [] }
       : await discoverNodes({ ...clientOptions, members }, signal);
   // Verify the secret last: a concurrent `profile rotate` may have saved a new one, which must not be overwritten.
-  await new DepositoClient(clientOptions).account({ signal });
+  const { root } = await new DepositoClient(clientOptions).account({ signal });
   const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
   const previous = currentProfile ?? profiles.find(name);
-  const savedToken = currentProfile !== undefined || previous?.clientId === clientId ? previous?.adminToken : undefined;
+  const savedToken =
+    previous !== undefined && (currentProfile !== undefined || isSameLogin(previous, { ...nodes, clientId }))
+      ? previous.adminToken
+      : undefined;
   const profile: Profile = {
     ...nodes,
     clientId,
     secret,
     ca,
+    isRoot: root,
     adminToken: options.operator === true ? adminToken : savedToken,
   };
   // A profile selected by the environment applies to this shell only, so it does not become the current one.
@@ -110,8 +115,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
     texts.loggedIn(clientId, profile.endpoints, name),
   );
   output.note(texts.secretSaved(profiles.file));
-  if (currentProfile === undefined && options.clientId === undefined)
-    output.note(texts.saveRecoveryHint(shellQuote(name)));
+  if (isNew) output.note(texts.saveRecoveryHint(shellQuote(name)));
 }
 
 /**
@@ -131,20 +135,42 @@ async function checkToken(
   }
 }
 
-/** Returns the given client with its secret, or registers a new client if no id is given. */
+/**
+ * Returns the given client with its secret, or registers a new client if no id is given. If registration is closed, the
+ * id comes from the environment or a prompt.
+ */
 async function obtainCredentials(
   session: Session,
   connection: ConnectionOptions,
   { clientId, label }: LoginOptions,
   adminToken: string | undefined,
-): Promise<{ readonly clientId: string; readonly secret: string }> {
-  if (clientId === undefined) return await register({ ...connection, label, adminToken }, session.output.texts);
+): Promise<{ readonly clientId: string; readonly secret: string; readonly isNew: boolean }> {
+  if (clientId === undefined) {
+    try {
+      return { ...(await register({ ...connection, label, adminToken }, session.output.texts)), isNew: true };
+    } catch (error) {
+      // A label or a token asks for a new client, so an existing one is no substitute.
+      const isClosed = error instanceof CommandError && label === undefined && adminToken === undefined;
+      const existing = isClosed ? await readClientId(session) : undefined;
+      if (existing === undefined) throw error;
+      return await obtainCredentials(session, connection, { clientId: existing }, undefined);
+    }
+  }
   return {
     clientId,
+    isNew: false,
     secret:
       (await findSavedSecret(session, connection, clientId)) ??
       (await readSecret(session, "DEPOSITO_CLIENT_SECRET", session.output.texts.questions.secret)),
   };
+}
+
+/** Reads the id to log in with from the environment, or prompts for it. Undefined if there is none. */
+async function readClientId({ output, signal }: Session): Promise<string | undefined> {
+  const value = process.env["DEPOSITO_CLIENT_ID"]?.trim();
+  if (value || !process.stdin.isTTY) return value || undefined;
+  const { input } = await output.texts.prompts();
+  return (await input({ message: output.texts.questions.keyId }, { signal })).trim() || undefined;
 }
 
 /** Reads a secret from the environment variable, or prompts for it. */

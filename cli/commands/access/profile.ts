@@ -182,6 +182,6 @@ function resolveProfileName(session: Session, requestedName: string | undefined)
   return name;
 }
 
-function publicFields(name: string, { endpoints, clientId, adminToken }: Profile) {
-  return { profile: name, endpoints, clientId, isOperator: adminToken !== undefined };
+function publicFields(name: string, { endpoints, clientId, adminToken, isRoot = false }: Profile) {
+  return { profile: name, endpoints, clientId, isOperator: isRoot || adminToken !== undefined };
 }

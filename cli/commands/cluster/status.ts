@@ -89,14 +89,18 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
   const { output, signal } = session;
   const remedies = new Set<Remedy>();
   const { clientId, adminToken } = resolveProfile(options, process.env, session.profiles, output.texts);
+  // The root key lists the files of all clients by itself.
+  const account =
+    clientId === undefined || adminToken === undefined ? undefined : await session.client().account({ signal });
   const printFile = (file: UnsafeFileJson) => {
     if (file.remedy !== undefined) remedies.add(file.remedy);
     output.result(file, unsafeFileText(file, output));
   };
   if (clientId !== undefined || adminToken === undefined)
     for await (const file of session.client().unsafeFiles({ signal })) printFile(file);
-  if (adminToken !== undefined)
-    for await (const file of session.operator().unsafeFiles({ signal })) if (file.client !== clientId) printFile(file);
+  if (adminToken !== undefined && account?.root !== true)
+    for await (const file of session.operator().unsafeFiles({ signal }))
+      if (file.client !== account?.clientId) printFile(file);
   if (remedies.size === 0) output.note(output.texts.allSafe);
   reportRemedies(session, remedies);
 }

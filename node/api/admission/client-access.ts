@@ -49,6 +49,12 @@ export class ClientAccess {
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
+  /** Admits an operator's request with the root key. It takes none of the client's slots, which its files may fill. */
+  admitRoot(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): void {
+    this.#options.service.recordUse(grant);
+    response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
+  }
+
   /** Returns a guard that aborts a long request when the secret it started with is replaced. */
   #credentialGuard(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): CredentialGuard {
     const { clock, service } = this.#options;

@@ -1,5 +1,6 @@
 /**
- * Authenticates HTTP API requests: clients with HTTP Basic (RFC 7617), and operators with a Bearer token (RFC 6750).
+ * Authenticates HTTP API requests: clients with HTTP Basic (RFC 7617), and operators with a Bearer token (RFC 6750) or
+ * with the root key in Basic.
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
@@ -17,13 +18,15 @@ import { hasDuplicateHeader } from "../admission/request-pipeline.ts";
 import { senderOf } from "../admission/sender.ts";
 import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
 import type { ApiOptions } from "../options.ts";
+import { isForgeable } from "./cors-policy.ts";
 import type { AuthRule } from "./route.ts";
 
 /** The sender of a request. It is identified only if the route's `AuthRule` requires that. */
 export type Caller =
   | { readonly type: "anyone" }
   | { readonly type: "client"; readonly grant: Grant }
-  | { readonly type: "operator" };
+  /** `grant` is set if the operator signed in with the root key. */
+  | { readonly type: "operator"; readonly grant?: Grant };
 
 type Authorization = ({ readonly type: "basic" } & Credentials) | { readonly type: "bearer"; readonly token: string };
 
@@ -37,6 +40,7 @@ const bearerChallenge = 'Bearer realm="deposito"';
 const challenges: Readonly<Record<AuthRule, readonly string[]>> = {
   none: [],
   client: [basicChallenge],
+  // Basic is not offered, so that no browser asks for the root key here and then stores it.
   operator: [bearerChallenge],
   either: [basicChallenge, bearerChallenge],
 };
@@ -75,18 +79,7 @@ export class Authenticator {
     if (rule === "none") return { type: "anyone" };
     try {
       const authorization = this.#authorizationOf(request);
-      const isOperator = authorization.type === "bearer";
-      if (isOperator) this.#verifyOperator(authorization.token);
-      const caller: Caller = isOperator
-        ? { type: "operator" }
-        : {
-            type: "client",
-            grant: await this.#authenticateClient(
-              authorization,
-              senderOf(request),
-              replacesSecret ? idempotencyKeyOf(request) : undefined,
-            ),
-          };
+      const caller = await this.#identify(request, authorization, rule, replacesSecret);
       if (rule !== "either" && caller.type !== rule) throw wrongCallerType(rule, caller);
       return caller;
     } catch (error) {
@@ -113,6 +106,42 @@ export class Authenticator {
     } catch (error) {
       throw await this.#handleFailure(error, request, response, "client");
     }
+  }
+
+  async #identify(
+    request: Request,
+    authorization: Authorization,
+    rule: AuthRule,
+    replacesSecret: boolean,
+  ): Promise<Caller> {
+    if (authorization.type === "bearer") {
+      this.#verifyOperator(authorization.token);
+      return { type: "operator" };
+    }
+    const sender = senderOf(request);
+    const grant =
+      rule === "either"
+        ? await this.#authenticateObserver(authorization, sender)
+        : await this.#authenticateClient(authorization, sender, replacesSecret ? idempotencyKeyOf(request) : undefined);
+    if (rule === "client" || !grant.isRoot) return { type: "client", grant };
+    // `corsOrigins` trusts a page with files, which is no reason to let it use a stored root key for the cluster.
+    if (isForgeable(request))
+      throw new DepositoError("forbidden", "a page from another origin must send X-Requested-With to use the root key");
+    return { type: "operator", grant };
+  }
+
+  /**
+   * For the routes that only report on the cluster. Operators need those most when there is no quorum, so the root key
+   * is then checked against this node's catalog alone.
+   */
+  async #authenticateObserver(credentials: Credentials, sender: Sender): Promise<Grant> {
+    const { grant, confirm } = await this.#service.authenticateOptimistically(credentials, sender);
+    try {
+      await confirm();
+    } catch (error) {
+      if (!grant.isRoot || !hasCode(error, "no-quorum")) throw error;
+    }
+    return grant;
   }
 
   /** `key` is the idempotency key of a request whose earlier attempt may already have replaced the secret. */

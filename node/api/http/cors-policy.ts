@@ -61,6 +61,11 @@ export class CorsPolicy {
   }
 }
 
+/** Whether a page from another origin may have made the browser send this write with its stored credentials. */
+export function isForgeable(request: RequestHead): boolean {
+  return isCrossOrigin(request.headers) && mayBeForged(request);
+}
+
 const safeMethods: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
 
 /**

@@ -70,14 +70,17 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
     });
   }
   const caller = await authenticator.authenticate(request, response, route.auth, "replacesSecret" in route);
-  if (caller.type === "operator") response.locals.requester = { operator: true };
+  if (caller.type === "operator")
+    response.locals.requester = { operator: true, ...(caller.grant && { key: caller.grant.publicId }) };
   await access.throttleAfterBarrier();
   // The client has disconnected, perhaps long ago if this node was paused, and may have retried on another node.
   // Applying the change now would be too late.
   if (response.destroyed) return;
   const grant = caller.type === "client" ? caller.grant : undefined;
   if (grant !== undefined) access.admit(grant, response, reauthenticate);
-  if (route.auth !== "client") return route.handle(exchange, grant);
+  const root = caller.type === "operator" ? caller.grant : undefined;
+  if (root !== undefined) access.admitRoot(root, response, reauthenticate);
+  if (route.auth !== "client") return route.handle(exchange, grant, root);
   invariant(grant !== undefined, () => `${route.path} requires a client, but admitted ${caller.type}`);
   return route.handle(exchange, grant);
 }

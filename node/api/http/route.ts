@@ -52,10 +52,10 @@ export type Route = RouteBase &
         readonly auth: "client";
         readonly handleOptimistically: (exchange: Exchange, ahead: OptimisticGrant) => Promise<void>;
       }
-    /** `grant` is undefined for an operator. */
+    /** `grant` is undefined for an operator. `root` is set for an operator with the root key, who also has files. */
     | {
         readonly auth: "either";
-        readonly handle: (exchange: Exchange, grant: Grant | undefined) => Promise<void> | void;
+        readonly handle: (exchange: Exchange, grant: Grant | undefined, root?: Grant) => Promise<void> | void;
       }
     | { readonly auth: "none" | "operator"; readonly handle: (exchange: Exchange) => Promise<void> | void }
   );

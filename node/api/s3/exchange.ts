@@ -127,8 +127,8 @@ export async function bucketExists(
   { grant, bucket }: BucketRef,
 ): Promise<boolean> {
   if (bucket === allFilesBucket) return true;
-  // The bucket that an access key is restricted to always exists, even if it is empty.
-  if (grant.folder.startsWith(prefixOf(bucket))) return true;
+  // A bucket that an access key is restricted to always exists, even if it is empty.
+  if (grant.folders.some((folder) => folder.startsWith(prefixOf(bucket)))) return true;
   const prefix = prefixOf(bucket);
   if (service.buckets.isConfigured(grant, prefix)) return true;
   const cacheKey = `${grant.clientId} ${bucket}`;

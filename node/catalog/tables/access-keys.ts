@@ -73,11 +73,10 @@ export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "f
   return can === "write" && folder === "" && endsAt === undefined;
 }
 
+export type Folders = readonly [string, ...string[]];
+
 /** The prefixes of the names that the key can access; `[""]` for all names. */
-export function foldersOf({
-  folder,
-  otherFolders = [],
-}: Pick<AccessKey, "folder" | "otherFolders">): readonly string[] {
+export function foldersOf({ folder, otherFolders = [] }: Pick<AccessKey, "folder" | "otherFolders">): Folders {
   return [folder, ...otherFolders];
 }
 

@@ -1,5 +1,5 @@
 /**
- * Service operations on access keys: additional credentials of a client (an account) that can be limited to a folder, a
+ * Service operations on access keys: additional credentials of a client (an account) that can be limited to folders, a
  * permission or a lifetime. Lists, creates and removes keys, and reports the account as a key sees it.
  */
 
@@ -22,14 +22,20 @@ import type { RequestContext } from "../types.ts";
 import { newSecret } from "./authentication.ts";
 import { type ClientOperations, clientOperations } from "./client-operations.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
-import { type ChosenCredentials, checkChosen, type KeySecretOptions, secretFields } from "./new-key.ts";
+import {
+  type ChosenCredentials,
+  checkChosen,
+  type KeySecretOptions,
+  normalizeFolders,
+  secretFields,
+} from "./new-key.ts";
 import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 const maxKeys = 1000;
 
-const keyFields = ["label", "can", "folder", "endsAt", "name"] as const;
-export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "endsAt"> & ChosenCredentials;
+const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] as const;
+export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
 export interface KeyOperations extends ClientOperations {
@@ -92,7 +98,7 @@ async function addKey(
 ): ReturnType<KeyOperations["addKey"]> {
   requireFullAccess(grant, "manage keys");
   const { replication, clock, random } = options;
-  const key = { ...settings, name: checkChosen({ id, secret: chosenSecret }) };
+  const key = { ...settings, ...normalizeFolders(settings), name: checkChosen({ id, secret: chosenSecret }) };
   if ((await listKeys(replication.catalog, grant)).length >= maxKeys)
     throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
@@ -152,11 +158,11 @@ async function account(
   grant: Grant,
   { isAborted }: Parameters<KeyOperations["account"]>[1] = {},
 ): Promise<ClientRecord> {
-  const { client, folder } = grant;
-  if (folder === "") return client;
+  const { client } = grant;
+  if (grant.coversAll) return client;
   const request = {
     grant,
-    prefix: folder,
+    prefix: "",
     delimiter: undefined,
     after: undefined,
     limit: 1,

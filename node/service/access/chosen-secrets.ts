@@ -19,12 +19,15 @@ const maxSecretBytes = 200;
 const maxCachedSecrets = 10_000;
 
 /** What `isValidSecret` accepts, for error messages. */
-export const secretRule = `must have ${minSecretBytes} to ${maxSecretBytes} bytes, without control characters`;
+export const secretRule = `must have ${minSecretBytes} to ${maxSecretBytes} bytes, no control characters, and no space at either end`;
 
-/** Whether the text can be a chosen secret. The length is counted in bytes, as MinIO does. */
+/**
+ * Whether the text can be a chosen secret. The length is counted in bytes, as MinIO does. The command line and the
+ * console trim a secret, so they could not sign in with one that has outer spaces.
+ */
 export function isValidSecret(secret: string): boolean {
   const sizeBytes = Buffer.byteLength(secret);
-  return sizeBytes >= minSecretBytes && sizeBytes <= maxSecretBytes && !/[\p{Cc}\p{Cs}]/u.test(secret);
+  return sizeBytes >= minSecretBytes && sizeBytes <= maxSecretBytes && !/[\p{Cc}\p{Cs}]|^\s|\s$/u.test(secret);
 }
 
 type StoredKey = Pick<AccessKey, "keyId" | "clientId" | "secretHash">;

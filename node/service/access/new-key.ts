@@ -1,8 +1,8 @@
-/** Checks the id and secret that a user chose for an access key, and computes what the catalog stores of them. */
+/** Checks the id, secret and folders that a user chose for an access key, and computes what the catalog stores of them. */
 
 import { DepositoError } from "../../base/errors.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
-import type { AccessKey } from "../../catalog/tables/access-keys.ts";
+import { type AccessKey, foldersOf } from "../../catalog/tables/access-keys.ts";
 import { hashSecret } from "../request/grant.ts";
 import { type ChosenSecrets, isValidSecret, secretRule } from "./chosen-secrets.ts";
 import type { Signers } from "./signers.ts";
@@ -27,6 +27,17 @@ export function checkChosen({ id, secret }: ChosenCredentials): KeyName | undefi
   if (name === undefined) throw new DepositoError("invalid-body", "a chosen secret needs a chosen id: give both");
   if (!isValidSecret(secret)) throw new DepositoError("invalid-body", `a key's secret ${secretRule}`);
   return name;
+}
+
+type KeyFolders = Pick<AccessKey, "folder" | "otherFolders">;
+
+/** Sorts the folders, and drops those that lie inside another, so that a scan meets each name once and in order. */
+export function normalizeFolders(key: KeyFolders): KeyFolders {
+  const all = [...new Set(foldersOf(key))];
+  const [folder = "", ...others] = all
+    .filter((inner) => !all.some((outer) => outer !== inner && inner.startsWith(outer)))
+    .sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other)));
+  return { folder, otherFolders: others.length === 0 ? undefined : others };
 }
 
 /** Returns the fields that stand for the secret in the key's command and row. */

@@ -62,7 +62,7 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
     async remove(grant, bucket, context = {}) {
       // The key must cover the whole bucket; otherwise it could not see everything in it.
       if (!grant.covers(bucket) || !grant.may("write"))
-        throw forbidden(`only ${grant.key?.can} files in ${grant.folder || "buckets"}`);
+        throw forbidden(`only ${grant.key?.can} files in ${grant.folders.join(", ") || "buckets"}`);
       return await deleteBucket(options, grant, bucket, context);
     },
   };

@@ -2,6 +2,7 @@
  * Lists files that are not safe, and files that prevent a node from being emptied. Each page scans a limited number of
  * rows, so it may be short or empty and still have a `next` cursor.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
@@ -19,7 +20,9 @@ import {
 import { blobOfRow, fileOfRow, readFile } from "../../catalog/tables/read-rows.ts";
 import { type ClusterView, remedyForCount } from "../../maintenance/health/file-state.ts";
 import type { FilesAtRisk, RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import type { ThrottledCatalog } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import type {
   FileCursor,
   HeldFilesRequest,
@@ -51,17 +54,20 @@ export async function unsafeFiles(
   if (total === 0) return { files: [], next: undefined };
   // The total covers the whole cluster; a single client or a later page may have fewer matches.
   const maxFiles = grant === undefined && after === undefined ? total : Number.POSITIVE_INFINITY;
+  const { catalog } = options.replication;
+  const scope = grant === undefined ? { prefix: "", catalog } : scanScope(catalog, grant, "");
+  if (scope === undefined) return { files: [], next: undefined };
   const range =
     grant === undefined
       ? allFilesRange(after && fileKey(after.clientId, after.name))
-      : fileRange(grant.clientId, grant.folder, after?.name);
+      : fileRange(grant.clientId, scope.prefix, after?.name);
   const inspect = (row: Row): UnsafeFile | undefined => {
     const record = fileOfRow(row);
     const state = currentFileState(options, record);
     if (state === "safe" || (wanted !== undefined && state !== wanted)) return undefined;
     return { record, ...healthOf(options, record) };
   };
-  return await collectPage(options, range, request, inspect, parseFileKey, maxFiles);
+  return await collectPage({ ...options, replication: scope }, range, request, inspect, parseFileKey, maxFiles);
 }
 
 function countInState(state: UnsafeFilesRequest["state"], { short, atRisk, unreadable, lost }: FilesAtRisk): number {
@@ -104,7 +110,7 @@ function nodesWithout(node: NodeId, options: UnsafeFilesOptions): ClusterView {
 type Row = Awaited<ReturnType<CatalogReader["range"]>>[number];
 
 async function collectPage<Cursor>(
-  { replication, throttle }: UnsafeFilesOptions,
+  { replication, throttle }: ThrottledCatalog,
   range: KeyRange,
   { limit, isAborted }: PageRequest<Cursor>,
   inspect: (row: Row) => UnsafeFile | undefined,

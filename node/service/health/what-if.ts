@@ -22,6 +22,7 @@ import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import { currentNodes } from "./file-health.ts";
 
 export interface WhatIfRequest {
@@ -66,7 +67,7 @@ export async function whatIf(
 async function clientFiles(
   options: Options,
   off: ReadonlySet<NodeId>,
-  { clientId, folder }: Grant,
+  grant: Grant,
   isAborted: () => boolean,
 ): Promise<Omit<WhatIf, "hasMajority">> {
   const nodes = currentNodes(options);
@@ -75,12 +76,15 @@ async function clientFiles(
   let files = noFilesAtRisk;
   const folders = new Map<string, FilesAtRisk>();
   const names: FileName[] = [];
+  const { clientId } = grant;
+  const scope = scanScope(options.replication.catalog, grant, "");
+  if (scope === undefined) return { files, folders, names };
   const scan = {
     signal: new AbortController().signal,
-    range: fileRange(clientId, folder, undefined),
+    range: fileRange(clientId, scope.prefix, undefined),
     read: (row: Row) => listedFile(clientId, row),
   };
-  for await (const page of throttledScan(options, scan)) {
+  for await (const page of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
     if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const file of page) {
       const counted = riskByCondition[fileConditionOf(file, (node) => reach.get(node) ?? "gone", nodes.members)];

@@ -11,6 +11,7 @@ import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 
@@ -66,9 +67,10 @@ async function* withBuckets(
   { grant, prefix, after, limit }: ListRequest,
   files: AsyncIterable<readonly ListEntry[]>,
 ): AsyncGenerator<readonly ListEntry[]> {
-  const allowedPrefix = grant.narrowPrefix(prefix);
-  if (allowedPrefix === undefined || readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
-  const buckets = await configuredBuckets(catalog, grant.clientId, { prefix: allowedPrefix, after, limit: limit + 1 });
+  if (readClient(catalog, grant.clientId)?.folders === undefined) return yield* files;
+  const buckets: string[] = [];
+  for (const allowed of grant.narrowPrefix(prefix))
+    buckets.push(...(await configuredBuckets(catalog, grant.clientId, { prefix: allowed, after, limit: limit + 1 })));
   const pending = buckets.map((bucket): ListEntry => ({ type: "group", prefix: bucket })).reverse();
   for await (const chunk of files) {
     const merged: ListEntry[] = [];
@@ -94,9 +96,10 @@ async function* entriesOf(
 ): AsyncGenerator<readonly ListEntry[]> {
   const { grant, prefix, after, limit } = request;
   const { clientId } = grant;
-  const allowedPrefix = request.withHidden === true && grant.covers(prefix) ? prefix : grant.narrowPrefix(prefix);
-  if (allowedPrefix === undefined) return;
-  const bounds = fileRange(clientId, allowedPrefix, after);
+  const scope =
+    request.withHidden === true && grant.covers(prefix) ? { prefix, catalog } : scanScope(catalog, grant, prefix);
+  if (scope === undefined) return;
+  const bounds = fileRange(clientId, scope.prefix, after);
   const maxRows = Math.min(limit + 1, plainRows);
   let rowsPerRead = request.delimiter === undefined ? maxRows : Math.min(maxRows, groupedRows);
   let from = bounds.from;
@@ -106,7 +109,7 @@ async function* entriesOf(
     if (Buffer.compare(afterGroup, from) > 0) from = afterGroup;
   }
   while (Buffer.compare(from, bounds.before) < 0) {
-    const rows = await catalog.range({ from, before: bounds.before, limit: rowsPerRead });
+    const rows = await scope.catalog.range({ from, before: bounds.before, limit: rowsPerRead });
     await ticks.acquire();
     if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     const entries: ListEntry[] = [];

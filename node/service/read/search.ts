@@ -8,6 +8,7 @@ import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
@@ -42,15 +43,15 @@ export async function search(
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
   const page = (next?: string): ListPage => ({ records, prefixes, next });
-  const allowedPrefix = grant.narrowPrefix(prefix);
-  if (allowedPrefix === undefined) return page();
+  const scope = scanScope(catalog, grant, prefix);
+  if (scope === undefined) return page();
   const matches = matcherFor(request.search);
-  const range = fileRange(clientId, allowedPrefix, after);
+  const range = fileRange(clientId, scope.prefix, after);
   let { from } = range;
   let group = after === undefined || matchingGroup(after, request, matches) !== after ? undefined : after;
   let last = after;
   for (let scanned = 0; scanned < rowsInPage; scanned += rowsPerRead) {
-    const rows = await catalog.range({ from, before: range.before, limit: rowsPerRead });
+    const rows = await scope.catalog.range({ from, before: range.before, limit: rowsPerRead });
     await ticks.acquire();
     if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const row of rows) {

@@ -4,7 +4,6 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
-import { isHidden } from "../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../catalog/model/record-updates.ts";
 import type { ClientTotals, FileRecord } from "../../catalog/model/types.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
@@ -13,6 +12,7 @@ import type { Row } from "../../catalog/tables/read-rows.ts";
 import { addToClient, clientTotalsOf, noClientTotals } from "../../catalog/tables/totals.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import { groupOf } from "./list.ts";
 import type { FolderUsage, ListRequest, UsagePage } from "./list-types.ts";
 
@@ -37,18 +37,18 @@ export async function usage(
   filesPerPage: number = maxFiles,
 ): Promise<UsagePage> {
   const { clientId } = request.grant;
-  const allowedPrefix = isHidden(request.prefix) ? undefined : request.grant.narrowPrefix(request.prefix);
+  const scope = scanScope(options.replication.catalog, request.grant, request.prefix);
   let sum = noClientTotals;
   const folders = new Map<string, FolderUsage>();
   const page = (next?: string): UsagePage => ({ ...sum, folders: [...folders.values()], next });
-  if (allowedPrefix === undefined) return page();
+  if (scope === undefined) return page();
   const scan = {
     signal: new AbortController().signal,
-    range: fileRange(clientId, allowedPrefix, request.after),
+    range: fileRange(clientId, scope.prefix, request.after),
     read: (row: Row) => listedFile(clientId, row),
   };
   let last: string | undefined;
-  for await (const files of throttledScan(options, scan)) {
+  for await (const files of throttledScan({ throttle: options.throttle, replication: scope }, scan)) {
     if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     for (const file of files) {
       const prefix = groupOf(file.name, request);

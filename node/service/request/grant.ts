@@ -12,6 +12,8 @@ import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/s
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
+  type Folders,
+  foldersOf,
   isFullAccess,
   type KeyId,
   publicIdOf,
@@ -30,6 +32,7 @@ const dummySecretHash = hashSecret("");
  */
 const matched = new WeakMap<Credentials, Sha256>();
 const tagLength = 10;
+const allNames: Folders = [""];
 
 /** A secret that gives access to a client's files: the client's own, or that of an additional access key. */
 export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecret"> {
@@ -144,14 +147,25 @@ export class Grant {
     return this.key === undefined || rights.indexOf(right) <= rights.indexOf(this.key.can);
   }
 
-  /** The name prefix that the grant is limited to; empty if there is no limit. */
-  get folder(): string {
-    return this.anonymous?.folder ?? this.key?.folder ?? "";
+  /** The name prefixes that the grant is limited to, in UTF-8 order; `[""]` if there is no limit. */
+  get folders(): Folders {
+    if (this.anonymous !== undefined) return [this.anonymous.folder];
+    return this.key === undefined ? allNames : foldersOf(this.key);
+  }
+
+  /** Whether the grant is not limited to folders. */
+  get coversAll(): boolean {
+    return this.covers("");
+  }
+
+  /** Whether the grant was authenticated with the root key, which also signs in as operator. */
+  get isRoot(): boolean {
+    return this.key?.isRoot === true;
   }
 
   /** Whether the grant gives access to a name or prefix. Among hidden files, a restricted key can access only its own. */
   covers(name: string): boolean {
-    if (!isHidden(name) || this.anonymous !== undefined) return name.startsWith(this.folder);
+    if (!isHidden(name) || this.anonymous !== undefined) return this.folders.some((folder) => name.startsWith(folder));
     return this.tag === "" || name.includes(`/${this.tag}`);
   }
 
@@ -166,15 +180,16 @@ export class Grant {
   }
 
   /**
-   * Narrows `prefix` to the names that the grant may list; undefined if there are none. Every listing calls this, so a
-   * client's prefix can never reach hidden names, or the suffix after the NUL in a noncurrent version's name.
+   * Narrows `prefix` to the prefixes of the names that the grant may list, in UTF-8 order. Every listing calls this,
+   * through `scanScope`, so a client's prefix can never reach hidden names, or the suffix after the NUL in a noncurrent
+   * version's name.
    */
-  narrowPrefix(prefix: string): string | undefined {
-    if (isHidden(prefix) || prefix.includes("\0")) return undefined;
-    if (this.anonymous !== undefined)
-      return this.covers(prefix) && mayList(this.anonymous, prefix.slice(this.folder.length)) ? prefix : undefined;
-    if (this.covers(prefix)) return prefix;
-    return this.folder.startsWith(prefix) ? this.folder : undefined;
+  narrowPrefix(prefix: string): readonly string[] {
+    if (isHidden(prefix) || prefix.includes("\0")) return [];
+    const { anonymous } = this;
+    if (anonymous !== undefined)
+      return this.covers(prefix) && mayList(anonymous, prefix.slice(anonymous.folder.length)) ? [prefix] : [];
+    return this.covers(prefix) ? [prefix] : this.folders.filter((folder) => folder.startsWith(prefix));
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Checks whether a grant allows a deposit, edit or removal, in the same way for both APIs. Reads use `Grant.covers`
- * (`read-record.ts`) and listings use `Grant.narrowPrefix`; a name outside the key's folder looks like a missing file.
+ * (`read-record.ts`) and listings use `scanScope`; a name outside the key's folder looks like a missing file.
  * If a key is removed while its request is in flight, the log refuses the change.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
@@ -20,7 +20,7 @@ export const addOnlyMessage = "a file with this name exists, and this key only a
 /** @throws {DepositoError} `forbidden` */
 export function requireDeposit(grant: Grant, name: FileName): void {
   if (!grant.may("add")) throw forbidden("only read");
-  if (!grant.covers(name)) throw forbidden(`deposit only in ${grant.folder}`);
+  if (!grant.covers(name)) throw forbidden(`deposit only in ${grant.folders.join(", ")}`);
 }
 
 /**
@@ -56,8 +56,8 @@ export async function withDepositPermissions<Request extends Deposit, Value>(
 }
 
 /** A quota error reveals the total size of the client's files. This hides it from a key that is limited to a folder. */
-export function redactQuotaError({ client, folder }: Grant, error: unknown): unknown {
-  if (folder === "" || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
+export function redactQuotaError({ client, coversAll }: Grant, error: unknown): unknown {
+  if (coversAll || client.quotaBytes === undefined || !hasCode(error, "not-enough-space")) return error;
   return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
 }
 
@@ -99,12 +99,13 @@ export async function removalLimits(
   return { blobId: file.blob.blobId, sparesFormer: true };
 }
 
-/** A key may not move a file into or out of its folder. An empty edit counts as a read. @throws as `requireWrite` */
+/** A key may not move a file into or out of its folders. An empty edit counts as a read. @throws as `requireWrite` */
 export function requireEdit({ grant, name, newName, metadata, isNewVersion }: EditRequest): void {
   const hasChanges = [newName, isNewVersion, ...Object.values(metadata)].some((value) => value !== undefined);
   if (!hasChanges && grant.covers(name)) return;
   requireWrite(grant, name);
-  if (newName !== undefined && !grant.covers(newName)) throw forbidden(`move files only in ${grant.folder}`);
+  if (newName !== undefined && !grant.covers(newName))
+    throw forbidden(`move files only in ${grant.folders.join(", ")}`);
 }
 
 /** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */

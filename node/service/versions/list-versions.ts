@@ -12,6 +12,7 @@ import { type HistoryEntry, type HistoryEvent, historyRetentionMs } from "../../
 import { entryOf, followMoves } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
 import { fileNotFound } from "../request/read-record.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
 
 /** The most entries read for one page: a few tens of milliseconds of work. */
@@ -78,12 +79,16 @@ export async function listVersions(source: HistorySource, request: VersionsReque
   const versions: ListedVersion[] = [];
   const events: HistoryEvent[] = [];
   const isSingleName = "name" in request.of;
-  const of = scopeOf(request);
-  if (of === undefined) return { versions, events, next: undefined };
+  const allowed = scopeOf(source, request);
+  if (allowed === undefined) return { versions, events, next: undefined };
+  const { of, catalog } = allowed;
   const entry =
     after === undefined || onlyRemoved ? undefined : ({ type: "version", position: after.version } as const);
   const scope = { clientId, of, after: after && { name: after.name, entry }, sizeHint: limit + 1 };
-  const reader = new HistoryReader(source, { ...scope, tables: isSingleName ? undefined : "noncurrent" });
+  const reader = new HistoryReader(
+    { ...source, catalog },
+    { ...scope, tables: isSingleName ? undefined : "noncurrent" },
+  );
   let last = after;
   let deleted: FileName | undefined;
   for (let read = 0; ; read++) {
@@ -109,10 +114,13 @@ export async function listVersions(source: HistorySource, request: VersionsReque
   }
 }
 
-function scopeOf({ grant, of }: VersionsRequest): VersionsRequest["of"] | undefined {
-  if ("name" in of) return grant.covers(of.name) ? of : undefined;
-  const prefix = grant.narrowPrefix(of.prefix);
-  return prefix === undefined ? undefined : { prefix };
+function scopeOf(
+  { catalog }: HistorySource,
+  { grant, of }: VersionsRequest,
+): (Pick<VersionsRequest, "of"> & Pick<HistorySource, "catalog">) | undefined {
+  if ("name" in of) return grant.covers(of.name) ? { of, catalog } : undefined;
+  const scope = scanScope(catalog, grant, of.prefix);
+  return scope && { of: { prefix: scope.prefix }, catalog: scope.catalog };
 }
 
 function toListedVersion(

@@ -1,12 +1,14 @@
 /**
  * Permanently deletes (purges) the version history of a name or a folder. Current files and locked versions are kept.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { Version } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-entries.ts";
 import { readVersionAt } from "../../catalog/versions/read-history.ts";
@@ -15,6 +17,7 @@ import { BatchProposer } from "../request/batch-proposer.ts";
 import { forbidden, requireWrite } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import { fileNotFound } from "../request/read-record.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import type { RequestContext } from "../types.ts";
 import { HistoryReader, type HistoryScope, refOf } from "./history-reader.ts";
 import { migrateName } from "./legacy-versions.ts";
@@ -83,12 +86,15 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
 export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
   const { grant, after } = request;
   if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
-  const prefix = grant.narrowPrefix(request.prefix);
+  const scope = scanScope(options.replication.catalog, grant, request.prefix);
   const purger = new Purger(options, request);
   const next =
-    prefix === undefined
-      ? undefined
-      : await purger.run({ of: { prefix }, after: after && { name: after } }, entriesPerPage);
+    scope &&
+    (await purger.run(
+      { of: { prefix: scope.prefix }, after: after && { name: after } },
+      entriesPerPage,
+      scope.catalog,
+    ));
   return { ...purger.removed, locked: purger.locked.count, next };
 }
 
@@ -123,14 +129,21 @@ class Purger {
   }
 
   /** Purges whole names until `maxEntries` is reached. Returns the last name purged if more remain. */
-  async run(scope: Pick<HistoryScope, "of" | "after">, maxEntries: number): Promise<FileName | undefined> {
+  async run(
+    scope: Pick<HistoryScope, "of" | "after">,
+    maxEntries: number,
+    catalog: CatalogReader = this.#options.replication.catalog,
+  ): Promise<FileName | undefined> {
     const { clientId } = this.#request.grant;
-    const reader = new HistoryReader(historySourceOf(this.#options), {
-      ...scope,
-      clientId,
-      sizeHint: commandsPerBatch,
-      tables: "noncurrent",
-    });
+    const reader = new HistoryReader(
+      { ...historySourceOf(this.#options), catalog },
+      {
+        ...scope,
+        clientId,
+        sizeHint: commandsPerBatch,
+        tables: "noncurrent",
+      },
+    );
     // An S3 delete marker hides the older versions, so it is removed only after all of them.
     const markers: HistoryEntry[] = [];
     let last: FileName | undefined;

@@ -5,6 +5,7 @@
  *
  * A revert loses no data and changes nothing outside the folder, so it can itself be reverted.
  */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
@@ -27,6 +28,7 @@ import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { forbidden, redactQuotaError } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import type { RequestContext } from "../types.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { historySourceOf } from "./options.ts";
@@ -108,10 +110,11 @@ async function* statesAtTime(
   options: RestoreOptions,
   { grant, folder, isExact, to, after }: RevertFolderRequest,
 ): AsyncGenerator<{ readonly name: FileName; readonly past: PointInTimeEntry }> {
-  const prefix = grant.narrowPrefix(folder);
-  if (prefix === undefined) return;
+  const allowed = scanScope(options.replication.catalog, grant, folder);
+  if (allowed === undefined) return;
+  const { prefix, catalog } = allowed;
   const scope = { clientId: grant.clientId, of: { prefix }, after: after && { name: after }, sizeHint: resultsPerPage };
-  const reader = new HistoryReader(historySourceOf(options), scope);
+  const reader = new HistoryReader({ ...historySourceOf(options), catalog }, scope);
   for (let entry = await reader.next(); entry !== undefined; ) {
     const { name } = entry;
     // A name sorts before all longer names that start with it, so no exact match can follow.
@@ -152,11 +155,9 @@ function planStep(
     };
   }
   if (countPresent(source.holders) === 0) return nothing("lost");
-  const command = restoreCommand(options, source, {
-    name,
-    within: isExact === true ? undefined : grant.narrowPrefix(folder),
-    seen,
-  });
+  const sourceName = originalName(source.name) ?? source.name;
+  const within = isExact === true ? undefined : grant.narrowPrefix(folder).find((each) => sourceName.startsWith(each));
+  const command = restoreCommand(options, source, { name, within, seen });
   const copy: CopyStep = { type: "copy", source, preconditions };
   if (command === undefined) return copy;
   return { type: "command", result: "reverted", command, ...(source.ended === undefined && { copy }) };
@@ -269,22 +270,24 @@ class RevertExecutor {
   async #completeSince(): Promise<WallMs> {
     const { replication, clock } = this.#options;
     const { grant, folder, isExact } = this.#request;
-    const prefix = grant.narrowPrefix(folder) ?? folder;
+    const allowed = grant.narrowPrefix(folder);
+    const prefixes = allowed.length === 0 ? [folder] : allowed;
     const all = await allFolders(replication.catalog, grant.clientId);
-    const below = isExact === true ? [] : all.filter((each) => each.prefix.startsWith(prefix));
+    const below =
+      isExact === true ? [] : all.filter((each) => prefixes.some((prefix) => each.prefix.startsWith(prefix)));
     const nowMs = clock.wallMs();
     const client = readClient(replication.catalog, grant.clientId);
     const ruled = below
       .filter(({ rules }) => rules?.keepFormerMs !== undefined)
       .map((each) => historyCompleteSince([each], each.prefix, nowMs));
     const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
-    const suspended = [prefix, ...buckets.map((each) => each.prefix)]
+    const suspended = [...prefixes, ...buckets.map((each) => each.prefix)]
       .map((name) => rulesOfClient(replication.catalog, client, name))
       .filter(({ s3Versions }) => s3Versions === "suspended")
       .map((rules) => nowMs - historyMs(rules));
     return [...ruled, ...suspended].reduce(
       (latest, each) => Math.max(latest, each),
-      Math.max(client?.evictedUpTo ?? 0, historyCompleteSince(all, prefix, nowMs)),
+      Math.max(client?.evictedUpTo ?? 0, ...prefixes.map((prefix) => historyCompleteSince(all, prefix, nowMs))),
     );
   }
 

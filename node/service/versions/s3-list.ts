@@ -13,6 +13,7 @@ import { readFile } from "../../catalog/tables/read-rows.ts";
 import { type EntryRef, type HistoryEntry, readMarkerPositions } from "../../catalog/versions/history-entries.ts";
 import { groupOf } from "../read/list.ts";
 import type { ListRequest } from "../read/list-types.ts";
+import { scanScope } from "../request/scan-scope.ts";
 import { compareEntries, HistoryReader, type HistorySource, isCurrent, refOf } from "./history-reader.ts";
 import { isListedByS3, predatesVersioning, type S3Entry } from "./s3-find.ts";
 
@@ -53,10 +54,14 @@ export async function listS3Versions(source: HistorySource, request: S3VersionsR
   const { grant, after, limit } = request;
   const { clientId } = grant;
   const items: S3ListItem[] = [];
-  const prefix = grant.narrowPrefix(request.prefix);
-  if (prefix === undefined || limit === 0) return { items, next: undefined };
+  const scope = scanScope(source.catalog, grant, request.prefix);
+  if (scope === undefined || limit === 0) return { items, next: undefined };
+  const { prefix, catalog } = scope;
   const tables = mayHaveVersions(source.catalog, clientId, prefix) ? undefined : "current";
-  const reader = new HistoryReader(source, { clientId, of: { prefix }, after, sizeHint: limit + 1, tables });
+  const reader = new HistoryReader(
+    { ...source, catalog },
+    { clientId, of: { prefix }, after, sizeHint: limit + 1, tables },
+  );
   // If the cursor has an entry, the previous page ended on a skipped entry and has not listed its group yet.
   const listedGroup = after === undefined || after.entry !== undefined ? undefined : groupOf(after.name, request);
   if (listedGroup !== undefined) reader.skipPrefix(listedGroup);

@@ -170,7 +170,7 @@ describe("/openapi.json", async () => {
   });
 
   test("documents the credentials that each route's authentication rule requires", () => {
-    const schemes = { none: [], client: ["client"], operator: ["operator"], either: ["client", "operator"] };
+    const schemes = { none: [], client: ["client"], operator: ["operator", "root"], either: ["client", "operator"] };
     for (const [method, path, auth] of contract) {
       const { operation } = operations.find((each) => each.method === method && each.path === path) ?? {};
       const security: readonly Record<string, unknown>[] = operation?.["security"] ?? [];

@@ -210,9 +210,9 @@ function scriptedService({ service: real, replication }: InProcessNode): Scripte
     record: failing(real.record),
     addMember: failing(real.addMember),
     removeMember: failing(real.removeMember),
-    authenticate: (credentials) => service.beforeCredentials.then(() => real.authenticate(credentials)),
-    authenticateOptimistically: (credentials) =>
-      service.beforeCredentials.then(() => real.authenticateOptimistically(credentials)),
+    authenticate: (...args) => service.beforeCredentials.then(() => real.authenticate(...args)),
+    authenticateOptimistically: (...args) =>
+      service.beforeCredentials.then(() => real.authenticateOptimistically(...args)),
     async deposit(request) {
       service.depositsInFlight++;
       try {

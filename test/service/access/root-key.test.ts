@@ -66,3 +66,13 @@ test("Root key: an id that another key has is refused, and nothing changes", asy
   await assert.rejects(service.ensureRootKey({ id: "app", secret: admin.secret }), { code: "name-taken" });
   assert.equal(readRootKey(replication.catalog)?.name, admin.id);
 });
+
+test("Root key: a start seals its secret again if the cluster secret has changed", async (t) => {
+  const { service, replication } = (await InProcessCluster.start({ nodes: 1, clusterSecret }, t)).node(0);
+  await service.ensureRootKey(admin);
+  const { keyId: clientId, secretHash } = readRootKey(replication.catalog) ?? assert.fail("no root key");
+  await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret: Buffer.alloc(40) });
+  await assert.rejects(service.signer(admin.id), { code: "unauthenticated" });
+  await service.ensureRootKey(admin);
+  assert.equal((await service.signer(admin.id))?.secret, admin.secret);
+});

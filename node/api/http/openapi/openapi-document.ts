@@ -31,7 +31,7 @@ const problemsByAuthRule: Readonly<Record<AuthRule, readonly ProblemCode[]>> = {
 const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
   none: [],
   client: [{ client: [] }],
-  operator: [{ operator: [] }],
+  operator: [{ operator: [] }, { root: [] }],
   either: [{ client: [] }, { operator: [] }],
 };
 
@@ -64,6 +64,11 @@ export function openApiDocument(routes: readonly Route[]): Document {
     type: "http",
     scheme: "bearer",
     description: "The admin token",
+  });
+  registry.registerComponent("securitySchemes", "root", {
+    type: "http",
+    scheme: "basic",
+    description: "The id and secret of the root key",
   });
   for (const route of routes) {
     const { method, path, auth, doc } = route;

@@ -70,7 +70,11 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   ),
   "key-not-found": permanent(404, "There is no such key", "GET /v1/keys lists the client's keys."),
   "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
-  "name-taken": permanent(409, "The public name is taken", "Publish the folder under another name."),
+  "name-taken": permanent(
+    409,
+    "The name is taken",
+    "Choose another public name for the folder, or another id for the key.",
+  ),
   "limit-reached": permanent(
     409,
     "The client has reached a limit",

@@ -155,13 +155,13 @@ export class PublicHandler {
 
   /** Whether the file exists, even if it is private. */
   async #exists({ grant, key }: S3Exchange): Promise<boolean> {
-    return (await this.#find({ grant: grant.ofClient() }, grant.folder + key)) !== undefined;
+    return (await this.#find({ grant: grant.ofClient() }, grant.folders[0] + key)) !== undefined;
   }
 
   /** Returns undefined if the file does not exist or the grant may not read it. */
   async #find({ grant }: Pick<S3Exchange, "grant">, key: string): Promise<Retrieval | undefined> {
     try {
-      return await this.#options.service.retrieve(grant, parseFileName(grant.folder + key));
+      return await this.#options.service.retrieve(grant, parseFileName(grant.folders[0] + key));
     } catch (error) {
       if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return undefined;
       throw error;

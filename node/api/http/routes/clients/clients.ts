@@ -154,12 +154,15 @@ export function clientAccountRoute({ service }: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const isAborted = () => exchange.response.destroyed;
-      const account = accountJson(await service.account(grant, { isAborted }));
+      const account = {
+        ...accountJson(await service.account(grant, { isAborted })),
+        ...(grant.isRoot && { root: true }),
+      };
       // Noncurrent versions are not counted per folder, so a key limited to a folder gets no version totals.
       sendJson(
         exchange,
         200,
-        grant.folder === "" ? account : { ...account, formerVersions: undefined, versionBytes: undefined },
+        grant.coversAll ? account : { ...account, formerVersions: undefined, versionBytes: undefined },
       );
     },
   };
@@ -180,7 +183,7 @@ export function accountJson(client: ClientRecord): ClientAccount {
   };
 }
 
-/** `POST /v1/clients`: registers a new client. Requires the admin token unless registration is open. */
+/** `POST /v1/clients`: registers a new client. Requires an operator unless registration is open. */
 export function registerClientRoute({ service, config }: ApiOptions, registrations: AttemptLimit): Route {
   return {
     method: "post",

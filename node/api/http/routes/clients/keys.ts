@@ -1,6 +1,6 @@
 /**
  * HTTP routes to list, create and revoke a client's access keys. An access key is an additional id and secret that can
- * be limited to a folder, to certain permissions or by an expiry time.
+ * be limited to folders, to certain permissions or by an expiry time.
  */
 
 import { z } from "zod";
@@ -14,7 +14,7 @@ import {
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
-import { type AccessKey, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
+import { type AccessKey, foldersOf, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -50,24 +50,24 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       auth: "client",
       doc: {
         summary:
-          "Create an access key, optionally limited by folder, permissions or expiry time. Its secret is returned only once",
+          "Create an access key, optionally with a chosen id and secret, and limited by folders, permissions or expiry time. Its secret is returned only once",
         request: {
           headers: secretIdempotencyHeader,
           body: jsonBody(newKey),
         },
         responses: { 201: jsonResponse("The new key", createdKey) },
-        problems: ["invalid-header", "limit-reached"],
+        problems: ["invalid-header", "limit-reached", "name-taken"],
       },
       async handle(exchange, grant) {
         const { request, response } = exchange;
-        const { label, can, folder, endsAt: end } = await readJson(exchange, newKey, config.limits);
+        const body = await readJson(exchange, newKey, config.limits);
+        const { label, can, endsAt: end } = body;
         const endsAt = end === null ? undefined : Date.parse(end);
         if (endsAt !== undefined && endsAt <= clock.wallMs())
           throw new DepositoError("invalid-body", "endsAt is in the past: give a later time");
-        if (folder !== "") parseFileName(folder);
         const { key, secret } = await service.addKey(
           grant,
-          { label: label ?? undefined, can, folder, endsAt },
+          { label: label ?? undefined, can, ...foldersIn(body), endsAt, id: body.keyId, secret: body.secret },
           {
             credentials: deriveKeyCredentials(idempotencyKeyOf(request), grant.clientId),
             isAborted: () => response.destroyed,
@@ -102,13 +102,26 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
   ];
 }
 
+/** @throws {DepositoError} `invalid-body`, `invalid-name` */
+function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "otherFolders"> {
+  if (body.folders !== undefined && body.folder !== "")
+    throw new DepositoError("invalid-body", "give either folder or folders, not both");
+  const [folder = body.folder, ...otherFolders] = body.folders ?? [];
+  for (const each of [folder, ...otherFolders]) if (each !== "") parseFileName(each);
+  return { folder, otherFolders };
+}
+
 function keyJson(key: AccessKey): ClientKey {
-  const { label, can, folder, endsAt, createdAt, usedAt } = key;
+  const { label, can, endsAt, createdAt, usedAt, isRoot } = key;
+  const folders = foldersOf(key);
   return {
     keyId: publicIdOf(key),
     label: label ?? null,
     can,
-    folder,
+    // Programs that know only this field must show neither all files nor just one of the folders.
+    folder: folders.join(", "),
+    ...(folders.length > 1 && { folders: [...folders] }),
+    ...(isRoot && { root: true }),
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),
     lastUsedAt: usedAt === undefined ? null : isoTime(usedAt),

@@ -46,17 +46,18 @@ export function clusterEventsRoute({ service }: ApiOptions, streams: EventStream
       },
       problems: ["too-many-requests"],
     },
-    handle(exchange, grant) {
+    handle(exchange, client, root) {
+      const grant = client ?? root;
       if (grant === undefined)
         return streams.serve(exchange, { client: undefined, isAuthorized: () => true }, (emit) =>
           service.clusterEvents((event) => emit(toServerSentEvent(event))),
         );
       // Credentials are checked only when the stream opens, so the stream must close when the secret is replaced.
-      streams.serve(exchange, { client: grant.clientId, isAuthorized: () => service.isValid(grant) }, (send) => {
+      streams.serve(exchange, { client: client?.clientId, isAuthorized: () => service.isValid(grant) }, (send) => {
         const emit = (event: ClusterEvent | FileEvent) => send(toServerSentEvent(event));
         const isForOperators = ({ type }: ClusterEvent) => type === "repair" || type === "emptying";
         const unsubscribers = [
-          service.clusterEvents((event) => (isForOperators(event) ? undefined : emit(event))),
+          service.clusterEvents((event) => (root === undefined && isForOperators(event) ? undefined : emit(event))),
           service.fileEvents(grant, emit),
         ];
         return () => {

@@ -41,7 +41,7 @@ export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: Ap
       request: { query: unsafeFilesQuery },
       responses: { 200: jsonResponse("One page of files, ordered by client and name", unsafeFilePage) },
     },
-    async handle(exchange, grant) {
+    async handle(exchange, grant, root) {
       const { state, after: text, limit } = readQuery(exchange, unsafeFilesQuery);
       const after = text === undefined ? undefined : await cursors.open(text);
       const isAborted = () => exchange.response.destroyed;
@@ -49,7 +49,9 @@ export function unsafeFilesRoute({ service, cursors = localSealedCursors() }: Ap
       const { files, next } = await service.unsafeFiles({ grant, state, after, limit, isAborted });
       const json: UnsafeFilePage = {
         files: files.map((file) =>
-          grant === undefined ? fileJson(file) : { name: file.record.name, ...fileJson(file) },
+          file.record.clientId === (grant ?? root)?.clientId && !isHidden(file.record.name)
+            ? { name: file.record.name, ...fileJson(file) }
+            : fileJson(file),
         ),
         next: next === undefined ? null : await cursors.seal(next),
       };

@@ -42,10 +42,11 @@ export function metricsRoute(
 }
 
 /**
- * Whether the request carries the admin token. Other credentials are ignored rather than refused, because a scraper may
+ * Whether the request was admitted as an operator's, or carries the admin token. Other credentials are ignored rather than refused, because a scraper may
  * send credentials meant for a proxy in front of the node.
  */
 async function isOperator({ request, response }: Exchange, authenticator: Pick<Authenticator, "authenticate">) {
+  if (response.locals.requester !== undefined) return "operator" in response.locals.requester;
   if (!/^bearer /i.test(request.headers.authorization ?? "")) return false;
   try {
     return (await authenticator.authenticate(request, response, "operator")).type === "operator";

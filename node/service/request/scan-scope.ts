@@ -1,0 +1,54 @@
+/** Limits a scan of a client's files or versions to the names that a grant may list. */
+
+import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
+import type { CatalogReader } from "../../catalog/model/types.ts";
+import type { KeyRange } from "../../catalog/tables/key-space.ts";
+import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import { eventRange } from "../../catalog/tables/version-keys.ts";
+import type { Grant } from "./grant.ts";
+
+/** Scan `prefix` in this `catalog`, and in no other: the prefix alone may reach beyond the grant. */
+export interface ScanScope {
+  readonly prefix: string;
+  readonly catalog: CatalogReader;
+}
+
+/**
+ * Returns where to scan for the names under `prefix`; undefined if the grant may list none. If these lie in several of
+ * a key's folders, the catalog's ranges skip the rows between them, at one seek for each folder.
+ */
+export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string): ScanScope | undefined {
+  const prefixes = grant.narrowPrefix(prefix);
+  const [first] = prefixes;
+  if (first === undefined) return undefined;
+  if (prefixes.length === 1) return { prefix: first, catalog };
+  const { clientId } = grant;
+  const ranges = prefixes
+    .flatMap((folder) => [
+      fileRange(clientId, folder, undefined),
+      fileRange(clientId, noncurrentPrefixOf(folder), undefined),
+      eventRange(clientId, folder),
+    ])
+    .sort((one, other) => Buffer.compare(one.from, other.from));
+  return {
+    prefix,
+    catalog: { get: (key) => catalog.get(key), range: (bounds) => readWithin(catalog, ranges, bounds) },
+  };
+}
+
+async function readWithin(
+  catalog: CatalogReader,
+  ranges: readonly KeyRange[],
+  bounds: KeyRange & { readonly limit: number },
+): Promise<readonly Row[]> {
+  const rows: Row[] = [];
+  for (const range of ranges) {
+    const { from } = rangeFrom(range, bounds.from);
+    const before = Buffer.compare(range.before, bounds.before) < 0 ? range.before : bounds.before;
+    if (Buffer.compare(from, before) >= 0) continue;
+    rows.push(...(await catalog.range({ from, before, limit: bounds.limit - rows.length })));
+    if (rows.length === bounds.limit) break;
+  }
+  return rows;
+}

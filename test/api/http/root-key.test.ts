@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { get, type IncomingMessage } from "node:http";
+import { test } from "node:test";
+import { DepositoClient, OperatorClient } from "../../../client/index.ts";
+import { DepositoError } from "../../../node/base/errors.ts";
+import { basicOf, startApi } from "../support/running-api.ts";
+
+const root = { clientId: "minioadmin", secret: "root password" };
+const authorization = basicOf(root.clientId, root.secret);
+const listedOrigin = "https://app.example";
+
+async function start(corsOrigins = [listedOrigin]) {
+  const api = await startApi({ registration: "admin", corsOrigins });
+  await api.service.ensureRootKey({ id: root.clientId, secret: root.secret });
+  const options = { endpoints: [`http://127.0.0.1:${api.port}`], ...root };
+  return { ...api, options, asClient: new DepositoClient(options), asOperator: new OperatorClient(options) };
+}
+
+test("Root key: it is a client and an operator, and the keys that it creates are only clients", async () => {
+  const { http, routes, options, asClient, asOperator } = await start();
+  await asClient.put("a", "text");
+  const account = await asClient.account();
+  assert.equal(account.root, true);
+  assert.equal((await asOperator.client(account.clientId)).files, 1);
+  await http.post("/v1/clients").set({ authorization }).expect(201);
+  const { keyId, secret } = await asClient.addKey({ can: "write" });
+  assert.equal((await new DepositoClient({ ...options, clientId: keyId, secret }).account()).root, undefined);
+  const ownSecret = (await asOperator.replaceSecret(account.clientId)).secret;
+  for (const { method, path } of routes.filter(({ auth }) => auth === "operator"))
+    for (const other of [basicOf(keyId, secret), basicOf(account.clientId, ownSecret)])
+      await http[method](path.replace(/\{\w+\}/, "n1"))
+        .set({ authorization: other })
+        .expect(403);
+});
+
+test("Root key: no page of another origin can use it from the browser's store, whatever corsOrigins allows", async () => {
+  for (const corsOrigins of [[], [listedOrigin], ["*"]]) {
+    const { http } = await start(corsOrigins);
+    const form = { authorization, origin: listedOrigin, "content-type": "text/plain" };
+    for (const headers of [form, { ...form, "sec-fetch-site": "same-site" }])
+      await http.post("/v1/cluster/nodes/n2/drain").set(headers).expect(403);
+    const { headers } = await http.get("/v1/clients").set(form).expect(200);
+    assert.equal(headers["access-control-allow-credentials"], undefined);
+    assert.doesNotMatch((await http.get("/v1/clients").expect(401)).headers["www-authenticate"] ?? "", /Basic/);
+  }
+});
+
+test("Root key: an allowed page that sends the key itself may use it", async () => {
+  const { http } = await start();
+  const headers = { authorization, origin: listedOrigin, "sec-fetch-site": "cross-site", "x-requested-with": "page" };
+  await http.post("/v1/clients").set(headers).expect(201);
+});
+
+test("Root key: without a quorum it can still read the status, and nothing else", async (t) => {
+  const { http, cluster, client } = await start();
+  t.mock.method(cluster.node(0).replication, "barrier", () => Promise.reject(new DepositoError("no-quorum", "none")));
+  await http.get("/v1/cluster").set({ authorization }).expect(200);
+  await http
+    .get("/v1/cluster")
+    .set({ authorization: basicOf(root.clientId, "wrong password") })
+    .expect(503);
+  await http.get("/v1/cluster").set({ authorization: client.basic }).expect(503);
+  await http.get("/v1/cluster/backup").set({ authorization }).expect(503);
+});
+
+test("Root key: its event stream ends when the password changes", async () => {
+  const { port, service } = await start();
+  const request = get({
+    host: "127.0.0.1",
+    port,
+    path: "/v1/cluster/events",
+    headers: { authorization },
+    agent: false,
+  });
+  const [stream] = (await once(request, "response")) as [IncomingMessage];
+  assert.equal(stream.statusCode, 200);
+  const ended = once(stream.resume(), "end");
+  await service.ensureRootKey({ id: root.clientId, secret: "another password" });
+  await ended;
+});
