@@ -1,0 +1,65 @@
+/**
+ * Finds the nodes that run on this machine, in Linux's /proc. The image's HEALTHCHECK is fixed when the image is built,
+ * so it cannot name the directory or configuration file that a container's command uses.
+ */
+
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { basename, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { serverLayout, stateFolder } from "./directory/server-directory.ts";
+
+export type RunningNode =
+  /** `deposito server` */
+  | { readonly type: "directory"; readonly directory: string }
+  /** `deposito serve` */
+  | { readonly type: "file"; readonly config: string; readonly node: string; readonly secrets: string | undefined };
+
+/** Returns the nodes among the processes that this user may inspect; none on a system without /proc. */
+export function findRunningNodes(): readonly RunningNode[] {
+  const pids = ifReadable(() => readdirSync("/proc"))?.filter((name) => /^\d+$/.test(name)) ?? [];
+  return pids.flatMap((pid) => ifReadable(() => nodesOf(`/proc/${pid}`)) ?? []);
+}
+
+function nodesOf(folder: string): readonly RunningNode[] {
+  const words = readFileSync(`${folder}/cmdline`, "utf8").split("\0");
+  const at = words.findIndex((word) => /^(?:deposito|main\.[jt]s)$/.test(basename(word)));
+  const args = at < 0 ? [] : words.slice(at + 1);
+  // Flags may precede `server`.
+  if (args[0] !== "serve")
+    return args.includes("server")
+      ? lockedDirectories(folder).map((directory) => ({ type: "directory", directory }))
+      : [];
+  const text = { type: "string" } as const;
+  const { values } = parseArgs({ args, options: { config: text, node: text, secrets: text }, strict: false });
+  const { config, node, secrets } = values;
+  if (typeof config !== "string" || typeof node !== "string") return [];
+  const absolute = (path: string) => resolve(readlinkSync(`${folder}/cwd`), path);
+  return [
+    {
+      type: "file",
+      config: absolute(config),
+      node,
+      secrets: typeof secrets === "string" ? absolute(secrets) : undefined,
+    },
+  ];
+}
+
+/** A server holds the lock of its directory, whether an argument or a variable named it. */
+function lockedDirectories(folder: string): readonly string[] {
+  const directories = readdirSync(`${folder}/fd`).flatMap((descriptor) => {
+    const path = ifReadable(() => readlinkSync(`${folder}/fd/${descriptor}`)) ?? "";
+    const directory = path.slice(0, path.lastIndexOf(`/${stateFolder}/`) + 1);
+    return directory !== "" && path.startsWith(serverLayout(directory).lock) ? [resolve(directory)] : [];
+  });
+  return [...new Set(directories)];
+}
+
+/** A process may exit or close a file at any time, and those of other users cannot be read. */
+function ifReadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (/^(?:ENOENT|ESRCH|EACCES|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "")) return undefined;
+    throw error;
+  }
+}
