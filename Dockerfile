@@ -1,13 +1,35 @@
-# Builds the container image from the Linux release archive:
-# npm run release -- --draft && docker build --tag deposito:0.4.0 .
-FROM debian:13-slim
+# Builds the container image from the source: docker build --tag deposito --tag deposito:0.4.0 .
+# test/image/ reads this file and runs its commands without a container engine.
+
+# This stage runs on the builder's processor, because the release script builds for any architecture. The fallback
+# values are for Docker's legacy builder, which does not set these variables.
+FROM --platform=${BUILDPLATFORM:-linux} node:26-slim AS build
 ARG TARGETARCH
-ADD release/deposito-*-linux-$TARGETARCH.tar.gz /opt/
-RUN ln -s /opt/deposito-*/deposito /usr/local/bin/ \
-  && useradd --create-home --uid 1000 deposito \
-  && install --directory --owner=deposito --group=deposito --mode=700 /data
-USER 1000
+WORKDIR /src
+COPY . .
+RUN npm run release -- --draft --architecture "${TARGETARCH:-$(dpkg --print-architecture)}" \
+  && mkdir app \
+  && tar --extract --gzip --file release/*.tar.gz --strip-components=1 --directory app
+
+FROM debian:13-slim
+RUN apt-get update \
+  && apt-get install --yes --no-install-recommends ca-certificates curl \
+  && rm -rf /var/lib/apt/lists/*
+COPY --from=build /src/app /opt/deposito
+COPY container/docker-entrypoint.sh container/mc /usr/bin/
+# With `sh -c 'mkdir /data/x && minio server /data'`, dash would stay process 1 and drop SIGTERM. bash replaces itself
+# with the last command.
+# A new volume gets the owner of the folder that it covers, so the data paths that compose files use for MinIO exist.
+RUN ln -sf bash /usr/bin/sh \
+  && chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/mc \
+  && ln -s /opt/deposito/deposito /usr/bin/deposito \
+  && ln -s deposito /usr/bin/minio \
+  && useradd --create-home --user-group --uid 1000 deposito \
+  && install --directory --owner=1000 --group=1000 --mode=700 /data /export /minio_data /mnt/data /bitnami/minio/data
+USER 1000:1000
 VOLUME /data
-EXPOSE 4001 4101 4201
-ENTRYPOINT ["deposito"]
-CMD ["--help"]
+# S3; the console and the HTTP API; other nodes.
+EXPOSE 9000 9001 19000
+HEALTHCHECK --interval=10s --timeout=10s --start-period=60s CMD ["deposito", "healthcheck"]
+ENTRYPOINT ["/usr/bin/docker-entrypoint.sh"]
+CMD ["server", "/data"]

@@ -12,7 +12,7 @@ import { withOptionRules } from "./options/option-rules.ts";
 import { declareServerCommand, type ServerFlags } from "./server/command.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
-const nodeCommands = ["server", "serve", "check-config", "backup", "restore"];
+const nodeCommands = ["server", "healthcheck", "serve", "check-config", "backup", "restore"];
 
 /**
  * Creates the program for a command line whose first argument is `first`. Node code and client code are loaded on
@@ -44,6 +44,19 @@ function addNodeCommands(program: Command): void {
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
     runOrExit(async () => (await import("./server/server.ts")).server(directories, flags)),
   );
+  program
+    .command("healthcheck [dir]")
+    .summary("check that the server on this machine is ready")
+    .description(
+      "Exits with 0 if the server on dir is ready, and otherwise prints the reason and exits with 1, within 5 seconds. " +
+        "Without dir, checks every server that this user runs on this machine or in this container (Linux only).",
+    )
+    .action((directory: string | undefined) =>
+      runOrExit(async () => {
+        const lines = await (await import("./server/healthcheck.ts")).healthcheck(directory);
+        process.stdout.write(`${lines.join("\n")}\n`);
+      }),
+    );
   withOptionRules(
     program
       .command("serve")

@@ -20,7 +20,7 @@ type Architecture = keyof typeof processors;
 export const architectures = Object.keys(processors) as readonly Architecture[];
 
 /** The start script. It finds its own folder even when run through a symlink or without a PATH. */
-const launcher = `#!/bin/sh
+export const launcher = `#!/bin/sh
 here=$(command -p dirname "$(command -p readlink -f "$0")")
 exec "$here/node/bin/node" "$here/dist/node/main.js" "$@"
 `;

@@ -1,7 +1,8 @@
 /**
  * `npm run packed`: tests the packages as users get them. It builds both npm packages, installs them into empty folders
- * on the current Node and on Node 20, and uses them; it also runs this machine's archive with an empty PATH. Needs the
- * npm registry for the Node binaries and the dependencies.
+ * on the current Node and on Node 20, and uses them. On Linux the Dockerfile's build stage builds them, and this
+ * machine's archive is run too: with an empty PATH, and as the container image. Needs the npm registry for the Node
+ * binaries and the dependencies.
  */
 
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
@@ -12,7 +13,9 @@ import { basename, delimiter, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { rolldown } from "rolldown";
 import { isPortFree } from "../cli/local/cluster-file.ts";
-import { architectures, makeArchive, processors } from "./archive.ts";
+import { version as release } from "../node/base/version.ts";
+import { architectures, processors } from "./archive.ts";
+import { runBuildStage } from "./dockerfile.ts";
 import { readOptions } from "./options.ts";
 import { packBoth } from "./packages.ts";
 
@@ -33,9 +36,12 @@ console.log(process.version + (await (await client.get(record.name)).text()).tri
 /** Runs a program in a folder and returns its output. */
 type Run = (cwd: string, program: string, ...args: string[]) => string;
 
+/** Stands for the root directory of the Dockerfile's build stage. */
+const buildStage = join(folder, "build-stage");
+
 let server: ChildProcess | undefined;
 try {
-  const { deposito, client } = packBoth(root, folder);
+  const { deposito, client, archive } = build();
   const currentNodeDir = dirname(process.execPath);
   for (const path of [installNode20(), currentNodeDir]) {
     const run = runOn(path);
@@ -64,17 +70,40 @@ try {
     assertEqual(legacyOutput.slice(-letter.length), letter, "programs can import the library from deposito, too");
     await bundle(project);
   }
-  await useArchive(deposito);
+  if (archive !== undefined) {
+    await useArchive(archive);
+    useImage();
+  }
 } finally {
   if (server !== undefined) await stopServer(server);
   rmSync(folder, { recursive: true, force: true });
 }
 
-/** Checks that the archive is self-contained, by running it with only HOME set. */
-async function useArchive(deposito: string): Promise<void> {
+/** Returns the paths of the npm packages, and of the archive if there is one for this machine. */
+function build(): { readonly deposito: string; readonly client: string; readonly archive?: string } {
   const architecture = architectures.find((each) => processors[each] === process.arch);
-  if (process.platform !== "linux" || architecture === undefined) return;
-  const archive = makeArchive(root, deposito, architecture, folder);
+  if (process.platform !== "linux" || architecture === undefined) return packBoth(root, folder);
+  const files = join(runBuildStage(root, buildStage, architecture), "release");
+  print("the Dockerfile's build stage builds the packages and the archive from the source alone");
+  return {
+    deposito: join(files, `deposito-${release}.tgz`),
+    client: join(files, `deposito-client-${release}.tgz`),
+    archive: join(files, `deposito-${release}-linux-${architecture}.tar.gz`),
+  };
+}
+
+/** Runs the image's tests on what the build stage made. Otherwise they run on the source, which needs no build. */
+function useImage(): void {
+  const env = { ...process.env, DEPOSITO_TEST_BUILD_STAGE: buildStage };
+  execFileSync(process.execPath, ["scripts/test.ts", "test/image/image.long.test.ts"], {
+    cwd: root,
+    env,
+    stdio: "inherit",
+  });
+}
+
+/** Checks that the archive is self-contained, by running it with only HOME set. */
+async function useArchive(archive: string): Promise<void> {
   const home = join(folder, "home");
   mkdirSync(home);
   runOn()(home, "tar", "-xzf", archive);

@@ -9,13 +9,18 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { version } from "../node/base/version.ts";
 import { architectures, makeArchive } from "./archive.ts";
-import { readOptions } from "./options.ts";
+import { exitWithUsage, readOptions } from "./options.ts";
 import { packBoth, run } from "./packages.ts";
 
 const usage = `npm run release: builds the release files into release/, and prints how to publish them
-  --draft  builds even with uncommitted changes or without a changelog entry, for local use
+  --draft              builds even with uncommitted changes or without a changelog entry, for local use
+  --architecture NAME  builds only the archive for ${architectures.join(" or ")}
 `;
-const { values } = readOptions(usage, { options: { draft: { type: "boolean", default: false } } });
+const { values } = readOptions(usage, {
+  options: { draft: { type: "boolean", default: false }, architecture: { type: "string" } },
+});
+const chosen = architectures.filter((each) => each === (values.architecture ?? each));
+if (chosen.length === 0) exitWithUsage(usage, `There is no archive for the architecture "${values.architecture}".`);
 const root = fileURLToPath(new URL("..", import.meta.url));
 
 const blockers = values.draft ? [] : findBlockers();
@@ -28,7 +33,7 @@ const folder = join(root, "release");
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder);
 const { deposito, client } = packBoth(root, folder);
-const archives = architectures.map((architecture) => makeArchive(root, deposito, architecture, folder));
+const archives = chosen.map((architecture) => makeArchive(root, deposito, architecture, folder));
 const sums = [deposito, client, ...archives].map((file) => {
   const bytes = readFileSync(file);
   print(`release/${basename(file)}, ${(bytes.length / 1e6).toFixed(1)} MB`);
@@ -39,12 +44,12 @@ print("release/SHA256SUMS");
 
 if (!values.draft)
   print(`
-Nothing is published yet. Run these commands, and upload the archives and SHA256SUMS to the tag's download page:
+Nothing is published yet. Run these commands. For the tag, .github/workflows/release.yml publishes the container image
+and the archives.
 
   git tag v${version} && git push origin v${version}
   npm publish ./release/${basename(client)}
-  npm publish ./release/${basename(deposito)}
-  docker buildx build --platform linux/amd64,linux/arm64 --tag REGISTRY/deposito:${version} --push .`);
+  npm publish ./release/${basename(deposito)}`);
 
 function findBlockers(): readonly string[] {
   const found: string[] = [];

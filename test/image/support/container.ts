@@ -1,0 +1,102 @@
+/** Runs the image as Docker Compose runs a service. The root file system is always read-only. */
+
+import assert from "node:assert/strict";
+import { chmodSync, chownSync, mkdtempSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { hangTimeoutMs } from "../../support/cluster-options.ts";
+import { defaultPath, type Image } from "./image.ts";
+import { type Exit, type Mount, type Sandbox, startSandbox } from "./sandbox.ts";
+
+/** The keys of a compose service that decide how its container starts. */
+export interface Service {
+  /** As in Compose, an entry point also discards the image's command. */
+  readonly entrypoint?: readonly string[] | undefined;
+  readonly command?: readonly string[] | undefined;
+  readonly environment?: Readonly<Record<string, string>>;
+  readonly user?: string;
+  /** Where the data volume is mounted. */
+  readonly volume?: string;
+  /**
+   * Set if the volume is a folder of the host, to the folder's owner. Docker creates a missing one for root. A named
+   * volume gets the owner that its path has in the image.
+   */
+  readonly hostFolderOwner?: number | undefined;
+  readonly healthcheck?: readonly string[];
+}
+
+export interface ContainerOptions {
+  /** The volumes of an earlier container. */
+  readonly volumes?: readonly Mount[];
+  readonly mounts?: readonly Mount[];
+  /** Further names of the container, besides `minio`. */
+  readonly aliases?: readonly string[];
+}
+
+export interface Container extends Pick<Sandbox, "exited" | "output"> {
+  readonly volumes: readonly Mount[];
+  /** Runs a program with the container's user and environment. */
+  exec(...argv: readonly string[]): Promise<Exit>;
+  /** Runs a script as another service would: in the same network, but with only this environment. */
+  job(script: string, environment?: Readonly<Record<string, string>>): Promise<Exit>;
+  /** Resolves to the health check's output once it passes. @throws if the container exits first. */
+  healthy(): Promise<string>;
+  /** Like `docker stop`. */
+  stop(): Promise<Exit>;
+}
+
+/** The container is killed when the test ends. */
+export async function startContainer(
+  t: TestContext,
+  image: Image,
+  service: Service,
+  { volumes = createVolumes(image, service), mounts = [], aliases = [] }: ContainerOptions = {},
+): Promise<Container> {
+  const { entrypoint, command, user = image.user } = service;
+  const argv = [...(entrypoint ?? image.entrypoint), ...(command ?? (entrypoint === undefined ? image.command : []))];
+  const program = { user, environment: { PATH: defaultPath, HOME: "/", ...service.environment } };
+  // Other services do not reach a container at 127.0.0.1, so its names have another address.
+  const hosts = join(mkdtempSync(join(image.scratch, "etc-")), "hosts");
+  writeFileSync(hosts, `127.0.0.1 localhost\n::1 localhost\n127.0.0.2 ${["minio", ...aliases].join(" ")}\n`);
+  const all = [...image.mounts, { source: hosts, target: "/etc/hosts" }, ...mounts, ...volumes];
+  const sandbox = await startSandbox({ ...program, argv, root: image.root, mounts: all });
+  t.after(async () => {
+    sandbox.signal("SIGKILL");
+    await sandbox.exited();
+  });
+  const exec = (...words: readonly string[]) => sandbox.exec({ ...program, argv: words });
+  return {
+    volumes,
+    exited: () => sandbox.exited(),
+    output: () => sandbox.output(),
+    exec,
+    job: (script, environment) =>
+      sandbox.exec({ argv: ["sh", "-c", script], user: "0:0", environment: { PATH: defaultPath, ...environment } }),
+    async healthy() {
+      const deadline = AbortSignal.timeout(hangTimeoutMs);
+      for (;;) {
+        const { code, output } = await exec(...(service.healthcheck ?? image.healthcheck));
+        if (code === 0) return output;
+        assert.ok(sandbox.isRunning() && !deadline.aborted, `not healthy: ${output}\n${sandbox.output()}`);
+        await setTimeout(200);
+      }
+    },
+    stop() {
+      sandbox.signal("SIGTERM");
+      return sandbox.exited();
+    },
+  };
+}
+
+/** The service's volume, after an anonymous one for each other VOLUME of the image. */
+function createVolumes(image: Image, { volume, hostFolderOwner }: Service): readonly Mount[] {
+  return [...new Set([...image.volumes, ...(volume === undefined ? [] : [volume])])].map((target) => {
+    const source = mkdtempSync(join(image.scratch, "volume-"));
+    const owner = target === volume ? hostFolderOwner : undefined;
+    const inImage = owner === undefined ? statSync(join(image.root, target), { throwIfNoEntry: false }) : undefined;
+    chownSync(source, inImage?.uid ?? owner ?? 0, inImage?.gid ?? owner ?? 0);
+    chmodSync(source, inImage?.mode ?? 0o755);
+    return { source, target, isWritable: true };
+  });
+}
