@@ -11,16 +11,29 @@ import type { ServerSettings } from "./settings/server-settings.ts";
 
 type Server = ServerConfig & { readonly settings: ServerSettings; readonly directory: ServerDirectory };
 
-/** The lines that announce a server whose ports are open. They contain no secret. */
-export function readyLines({ settings, config, self, directory }: Server): readonly string[] {
+/** The lines that announce a server whose ports are open. They contain no secret. `roots` are its disks. */
+export function readyLines(
+  { settings, config, self, directory }: Server,
+  roots = [directory.layout.root],
+): readonly string[] {
   if (settings.output === "quiet") return [];
   const [s3, api] = [urlsOf(self.s3, config.tls !== undefined), urlsOf(self.api, config.tls !== undefined)];
   const { root } = directory.layout;
   if (settings.output === "json")
-    return [JSON.stringify({ status: "ready", version, s3, console: api, directory: root, node: self.id })];
+    return [
+      JSON.stringify({
+        status: "ready",
+        version,
+        s3,
+        console: api,
+        directory: root,
+        directories: roots,
+        node: self.id,
+      }),
+    ];
   const user = settings.rootKey === undefined || settings.isAnonymous ? "ROOT_USER" : shellQuote(settings.rootKey.id);
   return [
-    `deposito ${version} is ready, with its data in ${root}`,
+    `deposito ${version} is ready, with its data in ${roots.join(", ")}`,
     "",
     `  S3       ${s3.join("  ")}`,
     `  ${config.console === false ? "API    " : "Console"}  ${api.join("  ")}`,

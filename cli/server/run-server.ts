@@ -6,7 +6,7 @@ import { runUntilStopped } from "../../node/node.ts";
 import { newSecret } from "../../node/service/access/authentication.ts";
 import type { Service } from "../../node/service/service.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
-import { generatedKeyLines, readyLines } from "./announce.ts";
+import { generatedKeyLines } from "./announce.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
 import { writeServerDirectory } from "./directory/write-directory.ts";
@@ -18,13 +18,15 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
+  /** Called once, when the ports have opened. */
+  readonly onReady: () => void;
 }
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
-export async function runServer(server: OpenServer, { print, ...options }: RunOptions): Promise<void> {
+export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
   const { config, self, settings, inspection, lock } = server;
   for (const warning of [...settings.warnings, ...inspection.warnings]) options.logger.warn(warning);
-  const start = new ServerStart(server, { ...options, print });
+  const start = new ServerStart(server, { ...options, print, onReady });
   try {
     await runUntilStopped({
       ...options,
@@ -72,8 +74,8 @@ class ServerStart {
   }
 
   announce(): void {
-    const { print, die } = this.#options;
-    this.announced ??= this.#showGeneratedKey().then(() => print(readyLines(this.#server)), die);
+    const { onReady, die } = this.#options;
+    this.announced ??= this.#showGeneratedKey().then(onReady, die);
   }
 
   async #ensureRootKey(service: Service): ReturnType<Service["ensureRootKey"]> {

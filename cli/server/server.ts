@@ -4,30 +4,39 @@
  *   flags, environment ─► settings ─► inspect DIR ─► facts, Config, lock ─► run: root key, buckets, ports
  *                         settings/   directory/     open-server.ts         run-server.ts
  *
- * Everything that can be refused is refused before the first write.
+ * Everything that can be refused is refused before the first write. With several directories, `disks/` runs these steps
+ * once for each, in a process of its own.
  */
 
 import { releaseMemoryWhenIdle } from "../../node/process/release-memory.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { runNodeProcess } from "../node/node-process.ts";
+import { readyLines } from "./announce.ts";
 import type { ServerFlags } from "./command.ts";
 import { inspectDirectory } from "./directory/inspect-directory.ts";
+import { expandDirectories } from "./disks/ellipsis.ts";
+import { isDiskProcess } from "./disks/messages.ts";
 import { openServer } from "./open-server.ts";
 import { printLines, serverLogger } from "./output.ts";
-import { refusal } from "./refusal.ts";
 import { runServer } from "./run-server.ts";
 import { readServerSettings } from "./settings/server-settings.ts";
 
 /** Runs until an exit signal arrives, and then exits the process. */
 export async function server(operands: readonly string[], flags: ServerFlags): Promise<void> {
+  if (isDiskProcess()) return await (await import("./disks/disk-node.ts")).runDiskNode(operands[0] as string);
   const settings = readServerSettings(operands, flags, process.env);
-  const [directory, ...more] = settings.directories;
-  if (directory === undefined || more.length > 0) throw refusal("name one directory");
+  const directories = expandDirectories(settings.directories);
+  if (directories.length > 1) return await (await import("./disks/supervisor.ts")).runDisks(settings, directories);
+  const directory = directories[0] as string;
   const logger = serverLogger(settings);
   await runNodeProcess(logger, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
     const opened = await openServer(settings, await inspectDirectory(directory, settings));
     const options = { ...control, logger: logger.child({ node: opened.self.id }), print: printLines };
-    await runServer(opened, { ...options, environment: systemEnvironment });
+    await runServer(opened, {
+      ...options,
+      environment: systemEnvironment,
+      onReady: () => printLines(readyLines(opened)),
+    });
   });
 }
