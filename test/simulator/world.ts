@@ -126,6 +126,12 @@ export class World {
     return found;
   }
 
+  /** The nodes that were configured to run on the same machine as `node`, including itself. */
+  nodesOnMachineOf(node: SimulatedNode): readonly SimulatedNode[] {
+    const machineOf = ({ id }: SimulatedNode) => domainsAt(this.plan, Number(id.slice(1)) - 1).machine ?? id;
+    return this.nodes.filter((other) => machineOf(other) === machineOf(node));
+  }
+
   loggerOf(node: NodeId): Logger {
     return createTraceLogger(this.trace, node);
   }
@@ -170,8 +176,18 @@ export class World {
   }
 }
 
+/**
+ * The zone and machine of the node at `index`. In two of five seeds, nodes share machines, and a machine may span zones
+ * as in a local cluster. Otherwise each node is a machine of its own.
+ */
+function domainsAt({ seed }: Plan, index: number): { readonly zone: string; readonly machine?: string } {
+  const random = new SeededRandom(seed, "machines");
+  if (!random.happens(0.4)) return { zone: `z${index % new SeededRandom(seed, "zones").pick([2, 3])}` };
+  const [zones, machines] = [random.pick([1, 1, 2, 3]), random.pick([2, 2, 3])];
+  return { zone: `z${index % zones}`, machine: `m${new SeededRandom(seed, `machine of ${index}`).int(machines)}` };
+}
+
 function configOf(plan: Plan, ids: readonly NodeId[]): Config {
-  const zones = new SeededRandom(plan.seed, "zones").pick([2, 3]);
   const isStorage = (index: number) => index >= plan.nodes - plan.storageNodes && index < plan.nodes;
   return {
     cluster: "simulated",
@@ -188,7 +204,7 @@ function configOf(plan: Plan, ids: readonly NodeId[]): Config {
     nodes: ids.map((id, index) => ({
       id,
       role: isStorage(index) ? "storage" : "voter",
-      zone: `z${index % zones}`,
+      ...domainsAt(plan, index),
       dataDir: `/${id}`,
       api: { host: id, port: 1 },
       peer: { host: id, port: 2 },

@@ -33,6 +33,7 @@ import {
   killAll,
   killBeyondGrace,
   killLeader,
+  killMachine,
   killOne,
   killSeveral,
   losePowerOnAll,
@@ -85,4 +86,5 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "refuse to read": failReads,
   "take a folder away": unmountFolder,
   "set a clock": setClock,
+  "kill a machine": killMachine,
 };

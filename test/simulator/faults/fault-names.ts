@@ -42,5 +42,6 @@ export const faultNames = [
   "refuse to read",
   "take a folder away",
   "set a clock",
+  "kill a machine",
 ] as const;
 export type FaultName = (typeof faultNames)[number];

@@ -48,6 +48,20 @@ export const killBeyondGrace: Fault = {
   },
 };
 
+/** Cuts the power of all nodes of one machine, often for so long that their replicas are repaired on other machines. */
+export const killMachine: Fault = {
+  inject(world, random) {
+    const nodes = world.nodesOnMachineOf(random.pick(world.nodes)).filter(({ process }) => process !== undefined);
+    if (nodes.length === 0) return undefined;
+    for (const node of nodes) node.crash("power-cut");
+    const durationMs = random.between(0, 12_000);
+    return () =>
+      world.timeline.after(durationMs, () => {
+        for (const node of nodes) node.start();
+      });
+  },
+};
+
 export const losePowerOnOne = crashFault((world, random) => [random.pick(world.nodes)], "power-cut");
 export const losePowerOnAll = crashFault((world) => world.nodes, "power-cut");
 export const killLeader = crashFault((world) => {

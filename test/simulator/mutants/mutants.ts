@@ -567,6 +567,28 @@ export const mutants: readonly Mutant[] = [
     ],
   },
   {
+    name: "replicas on one machine are not moved apart",
+    foundBy: ["Liveness"],
+    edits: [
+      {
+        file: "maintenance/leader/placement-scanner.ts",
+        from: 'if (planned?.purpose !== "repair") continue;',
+        to: 'if (planned?.purpose !== "repair" || rows.length > 0) continue;',
+      },
+    ],
+  },
+  {
+    name: "a file whose replicas share a machine is reported as safe",
+    foundBy: ["SafeIsSafe"],
+    edits: [
+      {
+        file: "maintenance/health/file-state.ts",
+        from: "if (!allowsColocation) return false;",
+        to: "if (allowsColocation) return false;",
+      },
+    ],
+  },
+  {
     name: "a replica that does not fit on a full disk blocks rebalancing",
     foundBy: ["Liveness"],
     edits: [

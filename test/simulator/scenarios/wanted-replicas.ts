@@ -1,8 +1,9 @@
 /** Checks whether replica placement has converged. */
 
 import type { NodeId } from "../../../node/base/ids.ts";
-import type { Holder, MemberRecord } from "../../../node/catalog/model/types.ts";
-import { placementMembers } from "../../../node/catalog/placement/members.ts";
+import type { MemberRecord } from "../../../node/catalog/model/types.ts";
+import { machineOf } from "../../../node/catalog/placement/machines.ts";
+import { placementMembers, storingMembers } from "../../../node/catalog/placement/members.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { callNode } from "../clients/call-node.ts";
 import type { Workload } from "../clients/workload.ts";
@@ -11,8 +12,8 @@ import type { World } from "../world.ts";
 
 /**
  * Whether, according to `coordinator`, every file has exactly its replica count on available nodes, spread over as many
- * zones as possible, or else a replica on every available node. Files held only by nodes that are gone are ignored.
- * Cancels all drains first.
+ * machines and zones as possible, or else a replica on every available node. Files held only by nodes that are gone
+ * are ignored. Cancels all drains first.
  */
 export async function hasWantedReplicas(
   world: World,
@@ -38,22 +39,30 @@ export async function hasWantedReplicas(
     assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= replicas, () => {
       return `${coordinator} reports ${name} as safe, with ${present.length} of ${replicas} replicas on available nodes`;
     });
+    const holding = members.filter(({ id }) => present.some(({ node }) => node === id));
+    const machines = countMachines(holding);
+    const wantedMachines = Math.min(replicas, countMachines(storingMembers(members)));
+    assertCheck("SafeIsSafe", healthState !== "safe" || machines >= wantedMachines, () => {
+      return `${coordinator} reports ${name} as safe, with replicas on ${machines} of ${wantedMachines} machines`;
+    });
     // Only a node that is gone held the file, so it returns with that node.
     if (present.length === 0)
       return holders.some(({ node, state }) => state === "present" && isExpectedGone(node)) || hasLostNode;
     if (present.length < replicas) return present.length === placement.length;
-    return present.length === replicas && holders.length === replicas && isSpreadOverZones(present, members);
+    return present.length === replicas && holders.length === replicas && isSpread(holding, placementMembers(members));
   });
 }
 
-/** Whether the replicas are spread over the zones as evenly as the number of nodes in each zone allows. */
-function isSpreadOverZones(present: readonly Holder[], members: readonly MemberRecord[]): boolean {
-  const zones = Map.groupBy(placementMembers(members), ({ zone }) => zone);
-  const hasReplica = ({ id }: MemberRecord) => present.some(({ node }) => node === id);
-  const zoneCounts = [...zones.values()].map((nodes) => ({
-    nodes: nodes.length,
-    holders: nodes.filter(hasReplica).length,
-  }));
-  const maxHolders = Math.max(...zoneCounts.map(({ holders }) => holders));
-  return zoneCounts.every(({ nodes, holders }) => holders === nodes || holders >= maxHolders - 1);
+/** Whether the replicas are on as many machines as possible, and no move evens out the zones without losing a machine. */
+function isSpread(holding: readonly MemberRecord[], available: readonly MemberRecord[]): boolean {
+  const machines = countMachines(holding);
+  if (machines < Math.min(holding.length, countMachines(available))) return false;
+  const inZoneOf = (member: MemberRecord) => holding.filter(({ zone }) => zone === member.zone).length;
+  const isBetter = (from: MemberRecord, to: MemberRecord) =>
+    inZoneOf(from) > inZoneOf(to) + 1 && countMachines([...holding.filter((each) => each !== from), to]) === machines;
+  return !available.some((to) => !holding.includes(to) && holding.some((from) => isBetter(from, to)));
+}
+
+function countMachines(members: readonly MemberRecord[]): number {
+  return new Set(members.map(machineOf)).size;
 }
