@@ -77,6 +77,14 @@ test("Image: the health check finds a server with TLS, whose directory and ports
   assert.match(await container.healthy(), /^ready: https:\S+:7001, S3 at https:\S+:7000\n$/);
 });
 
+test("Image: the health check finds a server with several disks, and SIGTERM stops them all", { skip }, async (t) => {
+  const entrypoint = ["sh", "-c", "mkdir /data/disk1 /data/disk2 && minio server /data/disk{1...2}"];
+  const container = await startContainer(t, await theImage(), { entrypoint, environment });
+
+  assert.match(await container.healthy(), /^ready: http:\S+:9001, S3 at http:\S+:9000\n$/);
+  assert.equal((await container.stop()).code, 0, container.output());
+});
+
 test("Image: a node started as in the compose file of `deposito init` becomes healthy", { skip }, async (t) => {
   const image = await theImage();
   const line = /^ {4}command: (.*)$/m.exec(composeFile("1.0.0"))?.[1] ?? "";

@@ -37,7 +37,9 @@ const project = join(import.meta.dirname, "..", "..", "..");
 const buildStage = process.env["DEPOSITO_TEST_BUILD_STAGE"];
 /** Those programs of Debian's slim image that the Dockerfile and the tests use. */
 const basePrograms =
-  "bash cat chmod dash dirname env id install ln mkdir mountpoint readlink setpriv sleep timeout useradd".split(" ");
+  "bash cat chmod dash dirname env grep id install ln mkdir mountpoint readlink setpriv sleep timeout useradd".split(
+    " ",
+  );
 /** What the bundle reads beside itself. */
 const sources = ["node_modules", "node", "cli", "client", "console", "package.json"].map((name) => join(project, name));
 
