@@ -22,8 +22,8 @@ COPY container/docker-entrypoint.sh container/mc /usr/bin/
 # A new volume gets the owner of the folder that it covers, so the data paths that compose files use for MinIO exist.
 RUN ln -sf bash /usr/bin/sh \
   && chmod 755 /usr/bin/docker-entrypoint.sh /usr/bin/mc \
-  && ln -s /opt/deposito/deposito /usr/bin/deposito \
-  && ln -s deposito /usr/bin/minio \
+  && ln -s /opt/deposito/deposito /usr/local/bin/deposito \
+  && ln -s /opt/deposito/deposito /usr/bin/minio \
   && useradd --create-home --user-group --uid 1000 deposito \
   && install --directory --owner=1000 --group=1000 --mode=700 /data /export /minio_data /mnt/data /bitnami/minio/data
 USER 1000:1000

@@ -8,7 +8,17 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { launcher } from "../../../scripts/archive.ts";
@@ -47,6 +57,9 @@ const sources = ["node_modules", "node", "cli", "client", "console", "package.js
 export function whyNoImage(): string | false {
   const missing = [...basePrograms, "curl"].filter((name) => locate(name) === undefined);
   if (missing.length > 0) return `NOT RUN: the image needs these programs from this machine: ${missing.join(", ")}`;
+  const isPrivate = [...sources, bundled("main")].some((path) => (statSync(path).mode & 0o004) === 0);
+  if (buildStage === undefined && (isPrivate || /^\/(?:data|export|mnt\/data)\//.test(project)))
+    return "NOT RUN: the image's user cannot read this working copy: it is private, or a volume would cover it";
   return whyNoSandbox();
 }
 
@@ -88,7 +101,7 @@ export async function buildImage(): Promise<Image> {
 }
 
 function addBase(root: string): readonly Mount[] {
-  for (const folder of ["usr/bin", "etc", "home", "opt", "proc", "dev", "tmp"])
+  for (const folder of ["usr/bin", "usr/local/bin", "etc", "home", "opt", "proc", "dev", "tmp"])
     mkdirSync(join(root, folder), { recursive: true });
   for (const name of basePrograms) addProgram(root, name);
   symlinkSync("usr/bin", join(root, "bin"));
