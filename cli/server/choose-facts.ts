@@ -69,5 +69,8 @@ export function updatedServerDirectory(stored: ServerDirectory, settings: Server
   if (settings.machine !== undefined && settings.machine !== facts.machine)
     throw refusal(`${layout.root} belongs to the machine ${facts.machine}, and that cannot change: omit --machine`);
   const { advertise = facts.advertise, zone = facts.zone, peer } = settings;
-  return { ...stored, facts: { ...facts, advertise, zone, peerPort: peer?.port ?? facts.peerPort } };
+  // With several disks, `--peer-address` names the port of only one of them.
+  const isOtherDisk = facts.disks.some(({ peerPort }) => peerPort === peer?.port);
+  const peerPort = peer === undefined || isOtherDisk ? facts.peerPort : peer.port;
+  return { ...stored, facts: { ...facts, advertise, zone, peerPort } };
 }

@@ -6,7 +6,7 @@ import { runUntilStopped } from "../../node/node.ts";
 import { newSecret } from "../../node/service/access/authentication.ts";
 import type { Service } from "../../node/service/service.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
-import { generatedKeyLines } from "./announce.ts";
+import { generatedKeyLines, readyLines } from "./announce.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
 import { writeServerDirectory } from "./directory/write-directory.ts";
@@ -18,8 +18,8 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
-  /** Called once, when the ports have opened. */
-  readonly onReady: () => void;
+  /** Called once, when the ports have opened, instead of printing the addresses. */
+  readonly onReady?: (() => void) | undefined;
 }
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
@@ -74,7 +74,7 @@ class ServerStart {
   }
 
   announce(): void {
-    const { onReady, die } = this.#options;
+    const { print, onReady = () => print(readyLines(this.#server)), die } = this.#options;
     this.announced ??= this.#showGeneratedKey().then(onReady, die);
   }
 

@@ -11,7 +11,6 @@
 import { releaseMemoryWhenIdle } from "../../node/process/release-memory.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { runNodeProcess } from "../node/node-process.ts";
-import { readyLines } from "./announce.ts";
 import type { ServerFlags } from "./command.ts";
 import { inspectDirectory } from "./directory/inspect-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
@@ -33,10 +32,6 @@ export async function server(operands: readonly string[], flags: ServerFlags): P
     releaseMemoryWhenIdle(systemEnvironment.clock);
     const opened = await openServer(settings, await inspectDirectory(directory, settings));
     const options = { ...control, logger: logger.child({ node: opened.self.id }), print: printLines };
-    await runServer(opened, {
-      ...options,
-      environment: systemEnvironment,
-      onReady: () => printLines(readyLines(opened)),
-    });
+    await runServer(opened, { ...options, environment: systemEnvironment });
   });
 }

@@ -24,7 +24,14 @@ import { refusal } from "../refusal.ts";
 import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { inspectDisk } from "./inspect-disk.ts";
-import { type FromDisk, heartbeatMs, type KnownDisk, type RunMessage, type ToDisk } from "./messages.ts";
+import {
+  diskProcessVariable,
+  type FromDisk,
+  heartbeatMs,
+  type KnownDisk,
+  type RunMessage,
+  type ToDisk,
+} from "./messages.ts";
 import { SharedPorts } from "./shared-ports.ts";
 
 type Control = Pick<NodeOptions, "stop" | "die">;
@@ -35,7 +42,8 @@ const readinessPollMs = 200;
 
 /** Runs until the supervisor stops this process or disappears. */
 export async function runDiskNode(path: string): Promise<void> {
-  // The channel closes however the supervisor exits, even by SIGKILL.
+  // The channel closes however the supervisor exits, even by SIGKILL, and also while this program is still loading.
+  if (!process.connected) throw refusal(`${diskProcessVariable} is set, but no server supervises this process`);
   process.once("disconnect", () => process.kill(process.pid, "SIGTERM"));
   const node = new DiskNode(path);
   process.on("message", (message: ToDisk, socket) => node.receive(message, socket as Socket | undefined));

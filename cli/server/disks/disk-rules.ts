@@ -85,7 +85,7 @@ export function whyNotInitialize({ path, state }: InspectedDisk, known: readonly
   if (member === undefined || (state?.type === "blank" && state.isMarked)) return undefined;
   return (
     `it is empty or missing, but held the node ${member.nodeId}. Mount that disk. If this is a new disk, ` +
-    `run mkdir ${shellQuote(serverLayout(path).state)}, and then deposito node remove ${member.nodeId}`
+    `run mkdir ${shellQuote(serverLayout(path).state)}, and remove the old node: deposito node remove ${member.nodeId}`
   );
 }
 

@@ -93,7 +93,8 @@ export class Machine {
     const reason = findRefusal(disks, known);
     if (reason !== undefined) throw refusal(reason);
     const ports = [...new Set(known.map(({ peerPort }) => peerPort))];
-    if (settings.peer !== undefined && ports.length > 0 && !ports.includes(settings.peer.port))
+    const isAllKnown = disks.every((disk) => factsOf(disk) !== undefined);
+    if (settings.peer !== undefined && isAllKnown && !ports.includes(settings.peer.port))
       throw refusal(
         `the disks of this machine keep their peer ports (${ports.join(", ")}): give --peer-address one of them, or omit it`,
       );
@@ -113,7 +114,9 @@ export class Machine {
             "data, so no new cluster is created: repair it, or leave it out",
         );
     this.isFirstStart = true;
-    const first = disks.find(({ state, phase }) => state?.type === "blank" && phase === "idle");
+    const blank = disks.filter(({ state, phase }) => state?.type === "blank" && phase === "idle");
+    // A restore or an interrupted join has left something in a marked directory.
+    const first = blank.find(({ state }) => state?.type === "blank" && state.isMarked) ?? blank[0];
     first?.run({ settings: this.#settings, disks: [] });
   }
 

@@ -19,7 +19,7 @@ export const heartbeatMs = 1000;
 
 /** Whether a supervisor started this process for one of its disks. */
 export function isDiskProcess(): boolean {
-  return process.env[diskProcessVariable] !== undefined && process.connected === true;
+  return process.env[diskProcessVariable] !== undefined;
 }
 
 /** A disk of this machine, at a path where it has been seen. */
