@@ -10,6 +10,7 @@ import { addLogin } from "./commands/access/login.ts";
 import { addProfile } from "./commands/access/profile.ts";
 import { addBench } from "./commands/cluster/bench.ts";
 import { addClient } from "./commands/cluster/client.ts";
+import { addInvite } from "./commands/cluster/invite.ts";
 import { addLeader } from "./commands/cluster/leader.ts";
 import { addNode } from "./commands/cluster/node.ts";
 import { addStatus } from "./commands/cluster/status.ts";
@@ -60,7 +61,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addCheck,
   ],
   "Access:": [addLogin, addProfile, addKey],
-  "Cluster:": [addStatus, addWhatIf, addNode, addLeader, addClient, addBench],
+  "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addLeader, addClient, addBench],
   "On this machine:": [addDev, addInit, addCompletion],
 };
 

@@ -36,7 +36,10 @@ export interface NodeCode {
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 /** The `deposito` command. */
 export const mainFile = fileURLToPath(new URL(`../../node/main.${suffix}`, import.meta.url));
-const defaultCode: NodeCode = { main: mainFile, leash: fileURLToPath(new URL(`leash.${suffix}`, import.meta.url)) };
+export const defaultCode: NodeCode = {
+  main: mainFile,
+  leash: fileURLToPath(new URL(`leash.${suffix}`, import.meta.url)),
+};
 const maxStderrLength = 8192;
 
 /** A `deposito serve` child process that can be started, signalled and restarted. It stops when this process exits. */

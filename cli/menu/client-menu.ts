@@ -1,10 +1,11 @@
 /** The client side of the interactive menu: logs in to a server, then offers the actions in `actions.ts`. */
 
 import { isIPv6 } from "node:net";
-import type { ClientOptions } from "../../client/index.ts";
+import type { ClientOptions, ConnectionOptions, RegisteredClient } from "../../client/index.ts";
 import { DepositoClient } from "../../client/index.ts";
 import { parseClientId } from "../../node/base/ids.ts";
 import { parseKeyName } from "../../node/catalog/model/key-names.ts";
+import { CommandError } from "../errors/command-error.ts";
 import { loadCaCertificates, trustCaCertificates } from "../profile/certificate-authority.ts";
 import { discoverNodes, shortRetry } from "../profile/node-discovery.ts";
 import { parseEndpoints } from "../profile/parse-endpoints.ts";
@@ -12,6 +13,7 @@ import { isSameLogin } from "../profile/profiles.ts";
 import { register } from "../profile/register.ts";
 import { findSavedSecret } from "../profile/saved-secret.ts";
 import { Session } from "../session.ts";
+import type { Texts } from "../texts/texts.ts";
 import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
 
 /** Typed to register a new client when the prompt defaults to an existing id. */
@@ -55,7 +57,7 @@ async function connect(outer: Session): Promise<Session> {
 
 /** Logs in and saves the client in a profile, so that its id alone is enough to reconnect. */
 async function promptLogin({ output, profiles, signal }: Session): Promise<Session> {
-  const { menu, prompts, questions } = output.texts;
+  const { menu, joining, prompts, questions } = output.texts;
   const { input, password } = await prompts();
   const currentProfile = profiles.current === undefined ? undefined : profiles.find(profiles.current);
   const defaultUrl = new URL(currentProfile?.endpoints[0] ?? "http://127.0.0.1:4001");
@@ -72,29 +74,23 @@ async function promptLogin({ output, profiles, signal }: Session): Promise<Sessi
   const typed = await input({
     message: defaultClientId === "" ? menu.clientId : menu.clientIdWithDefault,
     default: defaultClientId,
-    validate: (text) =>
-      text === "" ||
-      text === newClient ||
-      (parseClientId(text) ?? parseKeyName(text)) !== undefined ||
-      menu.invalidClientId,
+    validate: (text) => text === "" || text === newClient || isIdentifier(text) || menu.invalidClientId,
   });
-  const clientId = typed === newClient ? "" : typed;
-  const clientOptions: ClientOptions =
-    clientId === ""
-      ? {
-          ...connection,
-          ...(await register(
-            { ...connection, adminToken: process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined },
-            output.texts,
-          )),
-        }
-      : {
-          ...connection,
-          clientId,
-          secret:
-            (await findSavedSecret({ profiles, signal }, connection, clientId)) ??
-            (await password({ message: questions.secret, mask: true })),
-        };
+  const wantsNew = typed === "" || typed === newClient;
+  const registered = wantsNew ? await registerIfOpen(connection, output.texts) : undefined;
+  const clientId =
+    registered?.clientId ??
+    (wantsNew
+      ? await input({ message: joining.menu.rootUser, validate: (text) => isIdentifier(text) || menu.invalidClientId })
+      : typed);
+  const clientOptions: ClientOptions = {
+    ...connection,
+    clientId,
+    secret:
+      registered?.secret ??
+      (await findSavedSecret({ profiles, signal }, connection, clientId)) ??
+      (await password({ message: questions.secret, mask: true })),
+  };
   const profile = `client-${clientOptions.clientId.slice(0, 8)}`;
   const nodes = await discoverNodes({ ...clientOptions, members: [] }, signal);
   await new DepositoClient(clientOptions).account({ signal }); // verified last, as in `deposito login`
@@ -104,8 +100,23 @@ async function promptLogin({ output, profiles, signal }: Session): Promise<Sessi
   profiles.save(profile, { ...nodes, clientId: clientOptions.clientId, secret, ca, adminToken }, false);
   output.result(
     clientOptions.clientId,
-    clientId === "" ? menu.newClient(clientOptions.clientId) : menu.knownClient(clientId),
+    registered === undefined ? menu.knownClient(clientId) : menu.newClient(clientId),
   );
-  if (clientId === "") output.note(output.texts.saveRecoveryHint(profile));
+  if (registered !== undefined) output.note(output.texts.saveRecoveryHint(profile));
   return new Session({ profile }, process.env, signal);
+}
+
+function isIdentifier(text: string): boolean {
+  return (parseClientId(text) ?? parseKeyName(text)) !== undefined;
+}
+
+/** Returns undefined if only operators can register clients, as on every `deposito server`, and no admin token is set. */
+async function registerIfOpen(connection: ConnectionOptions, texts: Texts): Promise<RegisteredClient | undefined> {
+  const adminToken = process.env["DEPOSITO_ADMIN_TOKEN"]?.trim() || undefined;
+  try {
+    return await register({ ...connection, adminToken }, texts);
+  } catch (error) {
+    if (error instanceof CommandError && adminToken === undefined) return undefined;
+    throw error;
+  }
 }

@@ -4,6 +4,7 @@
  */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
+import { englishJoining } from "./joining.ts";
 
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
 
@@ -425,6 +426,7 @@ export const english = {
     furtherClients: 'Only operators can register clients ("registration": "admin" in cluster.json).',
   },
 
+  joining: englishJoining,
   menu: {
     role: "Run as",
     server: "server",
@@ -433,7 +435,7 @@ export const english = {
     clientDescription: "deposit and retrieve files",
     quit: "quit",
     port: "Port",
-    portTaken: (port: number) => `Port ${port} or ${port + 100} is in use; choose another one`,
+    portTaken: (port: number) => `Port ${port}, ${port + 100} or ${port + 200} is in use; choose another one`,
     integerRange: (from: number, to: number) => `Enter a whole number from ${from} to ${to}`,
     starting: "Starting …",
     serving: (url: string) => `The server is listening at ${url}. Press Ctrl-C to stop it.`,

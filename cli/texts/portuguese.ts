@@ -2,6 +2,7 @@
 
 import { stateLabels } from "../../client/display/state-labels.ts";
 import type { Texts } from "./english.ts";
+import { portugueseJoining } from "./joining.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
 
@@ -423,6 +424,7 @@ export const portuguese: Texts = {
     furtherClients: 'Só operadores podem registrar clientes ("registration": "admin" em cluster.json).',
   },
 
+  joining: portugueseJoining,
   menu: {
     role: "Executar como",
     server: "servidor",
@@ -431,7 +433,7 @@ export const portuguese: Texts = {
     clientDescription: "depositar e recuperar arquivos",
     quit: "sair",
     port: "Porta",
-    portTaken: (port) => `A porta ${port} ou ${port + 100} está em uso; escolha outra`,
+    portTaken: (port) => `A porta ${port}, ${port + 100} ou ${port + 200} está em uso; escolha outra`,
     integerRange: (from, to) => `Digite um número inteiro de ${from} a ${to}`,
     starting: "Iniciando …",
     serving: (url) => `O servidor está disponível em ${url}. Pressione Ctrl-C para encerrá-lo.`,

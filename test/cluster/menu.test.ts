@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { describe, test } from "node:test";
-import { isPortFree } from "../../cli/local/cluster-file.ts";
+import { describe, type TestContext, test } from "node:test";
+import { planCluster } from "../../cli/local/cluster-file.ts";
 import { type Cluster, startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
 import { temporaryFolder } from "../support/serve.ts";
@@ -33,12 +33,27 @@ async function connectTo(
   terminal.enter(new URL(cluster.node(0).api).port);
 }
 
-/** A free API port whose peer port, 100 higher, is also free. */
+/** An API port that is reserved for this test, as are its peer and S3 ports, 100 and 200 higher. */
 async function freeServerPort(): Promise<number> {
   for (;;) {
-    const [port = 0] = await freePorts(1);
-    if (await isPortFree("127.0.0.1", port + 100)) return port;
+    const port = [...reserved].find((each) => reserved.has(each + 100) && reserved.has(each + 200));
+    if (port === undefined) for (const each of await freePorts(50)) reserved.add(each);
+    else {
+      for (const offset of [0, 100, 200]) reserved.delete(port + offset);
+      return port;
+    }
   }
+}
+const reserved = new Set<number>();
+
+/** Opens the menu, and chooses to run a server on `port`. The terminal is wide enough for an invitation. */
+async function openServerMenu(t: TestContext, folder: string, port: number): Promise<Terminal> {
+  const terminal = Terminal.open(t, [], { ...userIn(folder, "C"), columns: 240 });
+  await terminal.waitFor("? Run as");
+  terminal.press("enter");
+  await terminal.waitFor("? Port (4001)");
+  terminal.enter(String(port));
+  return terminal;
 }
 
 describe("Menu", () => {
@@ -107,9 +122,71 @@ describe("Menu", () => {
     assert.equal(await again.exited, 130, again.text);
   });
 
-  test("a server prompts for its port, saves its secrets in an owner-only file, serves, and exits on Ctrl-C", async (t) => {
+  test("three servers form a cluster, and a client signs in with the root key and deposits with three replicas", async (t) => {
+    const folder = temporaryFolder(t);
+    writeFileSync(join(folder, "letter.txt"), "what was deposited");
+    const [port, ...otherPorts] = [await freeServerPort(), await freeServerPort(), await freeServerPort()];
+    const first = await openServerMenu(t, folder, port);
+    await first.waitFor("start a new cluster, for this machine only");
+    first.press("enter");
+    const user = await first.waitFor(/Clients sign in as (\S+) with/);
+    const password = await first.waitFor(/with the password (\S+)\n/);
+    const servers = [first];
+    for (const otherPort of otherPorts) {
+      const inviter = servers.at(-1) ?? first;
+      await inviter.waitFor("invite another server");
+      inviter.press("enter");
+      const token = await inviter.waitFor(/(dep1[\w-]+)\n\? What next/);
+      const server = await openServerMenu(t, folder, otherPort);
+      await server.waitFor("join a cluster, with an invitation");
+      server.press("up", "enter");
+      await server.waitFor("? Invitation");
+      server.enter(token);
+      await server.waitFor(`The server is listening at http://127.0.0.1:${otherPort}`);
+      servers.push(server);
+    }
+
+    const client = Terminal.open(t, [], userIn(folder, "C"));
+    await client.waitFor("? Run as");
+    client.press("down", "enter");
+    await client.waitFor("? Host");
+    client.press("enter");
+    await client.waitFor("? Port");
+    client.enter(String(port));
+    await client.waitFor("? Client identifier");
+    client.press("enter");
+    await client.waitFor("? Registration is closed. Root user");
+    client.enter(user);
+    await client.waitFor("? Client secret");
+    client.enter(password);
+    await client.waitFor("? What next?");
+    client.press("enter");
+    await client.waitFor("? Path of the file");
+    client.enter("letter.txt");
+    await client.waitFor("? Name of the file (letter.txt)");
+    client.press("enter");
+    await client.waitFor("? Number of replicas (2)");
+    client.enter("3");
+    await client.waitFor(/created {2}letter\.txt {2}3 replicas/);
+
+    const third = servers.pop() ?? first;
+    await third.waitFor("stop this server");
+    third.press("down", "enter");
+    assert.equal(await third.exited, 0, third.text);
+    const restarted = await openServerMenu(t, folder, otherPorts.at(-1) ?? 0);
+    await restarted.waitFor(`The server is listening at http://127.0.0.1:${otherPorts.at(-1)}.`);
+    for (const server of [restarted, ...servers]) {
+      await server.waitFor("stop this server");
+      server.press("ctrl-c");
+      assert.equal(await server.exited, 0, server.text);
+    }
+    await assert.rejects(fetch(`http://127.0.0.1:${port}/readyz`));
+  });
+
+  test("a server folder with a configuration file, as releases made it, still serves and exits on Ctrl-C", async (t) => {
     const folder = temporaryFolder(t);
     const port = await freeServerPort();
+    planCluster("", { nodes: 1, data: join(folder, "data", "deposito", `server-${port}`), basePort: port });
     const terminal = Terminal.open(t, [], userIn(folder, "pt_BR.UTF-8"));
     await terminal.waitFor("? Executar como");
     terminal.press("enter");

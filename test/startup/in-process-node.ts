@@ -101,7 +101,7 @@ export class InProcessNode {
   async until(what: string, check: () => Promise<boolean>): Promise<void> {
     const deadline = Date.now() + hangTimeoutMs;
     while (!(await check().catch(() => false))) {
-      if (this.#failure !== undefined) throw this.#failure;
+      if (this.#failure !== undefined) throw new Error("the node has ended", { cause: this.#failure });
       if (Date.now() > deadline) throw new Error(`not reached: ${what}\n${this.log.slice(-10).join("")}`);
       await delay(25);
     }

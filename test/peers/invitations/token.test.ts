@@ -18,7 +18,7 @@ test("Invitation: a token is one shell-safe word that parses to what was formatt
 });
 
 test("Invitation: a token with any character changed, added or cut off is refused", () => {
-  const altered = [...token].flatMap((character, at) => [
+  const altered = Array.from(token).flatMap((character, at) => [
     `${token.slice(0, at)}${character === "A" ? "B" : "A"}${token.slice(at + 1)}`,
     `${token.slice(0, at)}.${token.slice(at)}`,
     token.slice(0, at),

@@ -4,20 +4,13 @@ import { existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import type { ServerFlags } from "../../../../cli/server/command.ts";
-import { inspectDirectory } from "../../../../cli/server/directory/inspect-directory.ts";
-import { type OpenServer, openServer } from "../../../../cli/server/open-server.ts";
-import { runServer } from "../../../../cli/server/run-server.ts";
-import { readServerSettings } from "../../../../cli/server/settings/server-settings.ts";
 import { OperatorClient } from "../../../../client/index.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
-import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
-import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { formatToken, type InvitationToken, parseToken } from "../../../../node/peers/invitations/token.ts";
-import { type Environment, systemEnvironment } from "../../../../node/startup/environment.ts";
+import type { Environment } from "../../../../node/startup/environment.ts";
 import { InProcessNode, secrets } from "../../../startup/in-process-node.ts";
 import { freePorts } from "../../../support/free-ports.ts";
-import { temporaryFolder } from "../../../support/serve.ts";
+import { newMachine } from "./machine.ts";
 
 /** A running cluster of one node with a configuration file, as `deposito init` makes them. */
 async function startCluster(t: TestContext, settings: object = {}, environment: Partial<Environment> = {}) {
@@ -25,41 +18,6 @@ async function startCluster(t: TestContext, settings: object = {}, environment: 
   await node.untilMembers(["n1"]);
   const operator = new OperatorClient({ endpoints: [node.url], adminToken: node.config.adminToken });
   return { node, operator, invite: async () => (await operator.invite()).token };
-}
-
-/** A machine with a directory that does not exist yet. */
-async function newMachine(t: TestContext) {
-  const [address, consoleAddress, peerAddress] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
-  const stop = new AbortController();
-  let running = Promise.resolve();
-  t.after(async () => {
-    stop.abort();
-    await running;
-  });
-  const directory = join(temporaryFolder(t), "data");
-  const open = async (flags: ServerFlags, environment: NodeJS.ProcessEnv): Promise<OpenServer> => {
-    const settings = readServerSettings([directory], { address, consoleAddress, peerAddress, ...flags }, environment);
-    return await openServer(settings, await inspectDirectory(directory));
-  };
-  return {
-    directory,
-    /** Takes the steps of a start that come before the node's own. */
-    async open(flags: ServerFlags, environment: NodeJS.ProcessEnv = {}): Promise<OpenServer> {
-      const opened = await open(flags, environment);
-      await opened.lock.release();
-      return opened;
-    },
-    async run(flags: ServerFlags, environment: NodeJS.ProcessEnv = {}): Promise<void> {
-      const die = (error: unknown) => assert.fail(String(error));
-      running = runServer(await open(flags, environment), {
-        environment: { ...systemEnvironment, newMetrics: createMetrics },
-        logger: silentLogger,
-        stop: stop.signal,
-        die,
-        print: () => undefined,
-      });
-    },
-  };
 }
 
 /** Returns the token with other addresses, which are not part of what its key protects. */

@@ -1,0 +1,52 @@
+/** `deposito invite`: prints the command with which one more machine joins the cluster. */
+
+import type { Command } from "commander";
+import { withCommonOptions } from "../../options/common-options.ts";
+import { durationParser } from "../../options/duration.ts";
+import type { OptionScope } from "../../options/option-rules.ts";
+import { timeText } from "../../output/format.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { type CommonOptions, inSession } from "../../session.ts";
+
+interface InviteOptions extends CommonOptions {
+  /** In seconds. */
+  readonly expires?: number;
+}
+
+const withoutDirectory: OptionScope = { description: "use without a directory", includes: (all) => all.length === 0 };
+
+export function addInvite(program: Command): void {
+  withCommonOptions(
+    program
+      .command("invite [dir]")
+      .summary("print the command that adds a machine to the cluster")
+      .description(
+        "Prints one line to run on a new machine. Its token works once. On a server's own machine, no login is needed: " +
+          "dir is the directory of deposito server, and may be omitted if you are not logged in. Elsewhere, log in " +
+          "as an operator, or give --endpoint and set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD.",
+      )
+      .option("--expires <duration>", "how long the token works, such as 30m or 7d (default: 1h)", durationParser(7)),
+    {
+      "--expires": "always",
+      "--profile": { only: withoutDirectory },
+      "--endpoint": { only: withoutDirectory },
+      "--ca": { only: withoutDirectory },
+    },
+  ).action((directory: string | undefined, options: InviteOptions) =>
+    inSession(options, async (session) => {
+      const { output, signal } = session;
+      const { joining } = output.texts;
+      const { findInviter } = await import("../../server/join/find-inviter.ts");
+      const inviter = findInviter(session, directory, options);
+      const invitation = await inviter.operator.invite({ expiresInSeconds: options.expires }, { signal });
+      const tls = invitation.needsTls ? ["--certs-dir", inviter.certsDir ?? "/etc/deposito/certs"] : [];
+      const words = ["deposito", "server", inviter.directory ?? "/data", ...tls, "--join", invitation.token];
+      const command = words.map(shellQuote).join(" ");
+      const addresses = invitation.addresses.join(", ");
+      output.note(joining.paste(timeText(invitation.expiresAt)));
+      output.result({ ...invitation, command }, command);
+      output.note(joining.keepSecret);
+      output.note(invitation.isLocalOnly ? joining.localOnly(addresses) : joining.mustReach(addresses));
+    }),
+  );
+}

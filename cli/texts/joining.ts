@@ -1,0 +1,60 @@
+/** The texts of `deposito invite`, and those with which the menu starts and joins clusters, in both languages. */
+
+export const englishJoining = {
+  paste: (until: string) =>
+    `Run this line on the new machine, with an empty directory of your choice. It works once, until ${until}.`,
+  keepSecret: "Whoever runs it first gets full control of the cluster, so send it like a password.",
+  mustReach: (addresses: string) => `The new machine must reach ${addresses}, and be reachable on its own peer port.`,
+  localOnly: (addresses: string) =>
+    `The cluster listens only on ${addresses}, so no other machine can join it. To change that, restart its servers on an address of your network.`,
+  noServer: "found neither a login nor a running server on this machine",
+  noServerHint: "name the server's directory: deposito invite DIR; or run deposito login --operator",
+  severalServers: (directories: string) => `servers of several clusters run on this machine: ${directories}`,
+  severalServersHint: "name one: deposito invite DIR",
+  menu: {
+    cluster: "Cluster",
+    startLocal: "start a new cluster, for this machine only",
+    startShared: "start a new cluster that other machines can use and join",
+    join: "join a cluster, with an invitation",
+    token: "Invitation",
+    invalidToken: "Paste the whole invitation, which starts with dep1",
+    rootKey: (user: string, password: string) =>
+      `Clients sign in as ${user} with the password ${password}\nWrite both down: they are shown only this once.`,
+    dataLocation: (folder: string) => `Its files are in ${folder}.`,
+    invite: "invite another server",
+    stop: "stop this server",
+    invited: (until: string) => `Give this invitation to the other server's menu. It works once, until ${until}.`,
+    serverExited: "The server has exited; its last message is above",
+    rootUser: "Registration is closed. Root user of the server",
+  },
+};
+
+export const portugueseJoining: typeof englishJoining = {
+  paste: (until) =>
+    `Execute esta linha na nova máquina, com um diretório vazio de sua escolha. Ela vale uma vez, até ${until}.`,
+  keepSecret: "Quem a executar primeiro ganha controle total do cluster; envie-a como uma senha.",
+  mustReach: (addresses) =>
+    `A nova máquina precisa alcançar ${addresses} e ser alcançável em sua própria porta de nós.`,
+  localOnly: (addresses) =>
+    `O cluster escuta apenas em ${addresses}, então nenhuma outra máquina pode entrar. Para mudar isso, reinicie os servidores em um endereço da sua rede.`,
+  noServer: "não há login nem servidor em execução nesta máquina",
+  noServerHint: "informe o diretório do servidor: deposito invite DIR; ou execute deposito login --operator",
+  severalServers: (directories) => `há servidores de vários clusters nesta máquina: ${directories}`,
+  severalServersHint: "informe um deles: deposito invite DIR",
+  menu: {
+    cluster: "Cluster",
+    startLocal: "iniciar um novo cluster, só para esta máquina",
+    startShared: "iniciar um novo cluster, aberto a outras máquinas",
+    join: "entrar em um cluster, com um convite",
+    token: "Convite",
+    invalidToken: "Cole o convite inteiro, que começa com dep1",
+    rootKey: (user, password) =>
+      `Os clientes entram como ${user} com a senha ${password}\nAnote os dois: eles são mostrados só desta vez.`,
+    dataLocation: (folder) => `Os arquivos estão em ${folder}.`,
+    invite: "convidar outro servidor",
+    stop: "encerrar este servidor",
+    invited: (until) => `Informe este convite no menu do outro servidor. Ele vale uma vez, até ${until}.`,
+    serverExited: "O servidor encerrou; sua última mensagem está acima",
+    rootUser: "O registro está fechado. Usuário root do servidor",
+  },
+};

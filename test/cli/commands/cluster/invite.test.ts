@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { copyFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseToken } from "../../../../node/peers/invitations/token.ts";
+import { InProcessNode, secrets } from "../../../startup/in-process-node.ts";
+import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { newMachine } from "../../server/join/machine.ts";
+
+const withoutLogin = { DEPOSITO_PROFILES: "none", LC_ALL: "C" };
+const rootKey = { MINIO_ROOT_USER: "admin", MINIO_ROOT_PASSWORD: "a chosen password" };
+
+test("invite: prints one line for a server's directory, and works from elsewhere with the root key", async (t) => {
+  const machine = await newMachine(t);
+  await machine.run({}, rootKey);
+
+  const local = await runDeposito(["invite", machine.directory], withoutLogin);
+  const remote = await runDeposito(["invite", "-e", machine.consoleAddress], { ...withoutLogin, ...rootKey });
+  const stranger = await runDeposito(["invite", "-e", machine.consoleAddress], withoutLogin);
+
+  assert.equal(local.stdout.replace(/dep1[\w-]+/, "TOKEN"), `deposito server ${machine.directory} --join TOKEN\n`);
+  assert.match(local.stderr, /listens only on 127\.0\.0\.1:\d+, so no other machine can join/);
+  assert.match(remote.stdout, /^deposito server \/data --join dep1[\w-]+\n$/, remote.stderr);
+  assert.deepEqual([local.code, remote.code, stranger.code, stranger.stdout], [0, 0, 4, ""]);
+});
+
+test("invite: an operator of a cluster with a configuration file gets JSON with the expiry that was asked for", async (t) => {
+  const node = (await InProcessNode.create(t, "n1")).start();
+  await node.untilMembers(["n1"]);
+  const environment = { ...withoutLogin, DEPOSITO_ENDPOINTS: node.url, DEPOSITO_ADMIN_TOKEN: secrets.adminToken };
+  const beforeMs = Date.now();
+
+  const { stdout, stderr } = await runDeposito(["invite", "--json", "--expires", "2d"], environment);
+
+  const { token, command, expiresAt, isLocalOnly } = JSON.parse(stdout);
+  const issuedMs = Date.parse(expiresAt) - 2 * 86_400_000;
+  assert.ok(beforeMs <= issuedMs && issuedMs <= Date.now());
+  assert.deepEqual(parseToken(token)?.addresses, [node.peer]);
+  assert.deepEqual([command, isLocalOnly, stderr], [`deposito server /data --join ${token}`, true, ""]);
+});
+
+test("invite: a directory without a server is refused with the next step", async (t) => {
+  const { code, stdout, stderr } = await runDeposito(["invite", temporaryFolder(t)], withoutLogin);
+  assert.deepEqual([code, stdout], [2, ""]);
+  assert.match(stderr, /no server has started on .*: name the directory/);
+});
+
+test("invite: a server with TLS invites only machines with TLS", { skip: lacksOpenssl }, async (t) => {
+  const [first, second] = [await newMachine(t), await newMachine(t)];
+  const certsDir = temporaryFolder(t);
+  const { certificate, key } = new TestAuthority(certsDir).issue({ names: "DNS:s3.example.org" });
+  copyFileSync(certificate, join(certsDir, "public.crt"));
+  copyFileSync(key, join(certsDir, "private.key"));
+  await first.run({ certsDir }, rootKey);
+
+  const { stdout, stderr } = await runDeposito(["invite", first.directory], withoutLogin);
+
+  assert.ok(stdout.includes(` --certs-dir ${certsDir} --join `), stderr);
+  const token = stdout.split(" ").at(-1);
+  await assert.rejects(second.open({ join: token }), /the cluster serves HTTPS.*add --certs-dir/);
+  assert.equal((await second.open({ join: token, certsDir })).self.id, "n2");
+});
