@@ -5,7 +5,7 @@
 
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
-import { DepositoClient } from "../../../client/index.ts";
+import { DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
@@ -131,7 +131,13 @@ async function rotate(session: Session, requestedName: string | undefined): Prom
   // nothing has changed yet.
   const key = profile.rotationKey ?? randomUUID();
   profiles.save(name, { ...profile, rotationKey: key }, false);
-  const rotated = await new DepositoClient({ endpoints, clientId, secret }).rotateSecret({ key });
+  const rotated = await new DepositoClient({ endpoints, clientId, secret })
+    .rotateSecret({ key })
+    .catch((error: unknown) => {
+      // An access key cannot be rotated, so no rotation is left unconfirmed.
+      if (error instanceof DepositoProblem && error.slug === "forbidden") profiles.save(name, profile, false);
+      throw error;
+    });
   profiles.save(name, { ...profile, secret: rotated.secret, rotationKey: undefined }, false);
   output.result({ profile: name, clientId }, output.texts.secretSaved(profiles.file));
   output.note(output.texts.recoveryInvalidated);

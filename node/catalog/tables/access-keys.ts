@@ -105,6 +105,8 @@ const extras = new OptionalFields<Pick<AccessKey, "usedAt" | "isRoot" | keyof ty
   ...chosenKeyFields,
 });
 const decodeCache = new DecodeCache<AccessKey>();
+/** Every request with a chosen id reads an index row. */
+const indexCache = new DecodeCache<Pick<AccessKey, "keyId">>();
 
 export function readAccessKey(view: CatalogView, keyId: KeyId): AccessKey | undefined {
   const value = view.get(accessKeyKey(keyId));
@@ -138,7 +140,8 @@ export function readKeyByPublicId(view: CatalogView, text: string): AccessKey | 
 
 function readIndexedKey(view: CatalogView, indexKey: Uint8Array): AccessKey | undefined {
   const value = view.get(indexKey);
-  return value === undefined ? undefined : readAccessKey(view, decodeKeyId(value));
+  if (value === undefined) return undefined;
+  return readAccessKey(view, indexCache.getOrDecode(value, () => ({ keyId: decodeKeyId(value) })).keyId);
 }
 
 function keyNameOf(value: unknown): KeyName {

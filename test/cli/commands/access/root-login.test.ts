@@ -22,6 +22,8 @@ test("Command line: a login with the root key is enough for an operator's comman
   assert.equal(login.code, 0, login.stderr);
   assert.match((await runDeposito(["client", "ls"], environment)).stdout, / root /);
   assert.match((await runDeposito(["profile", "show"], environment)).stdout, /isOperator: true/);
+  assert.match((await runDeposito(["profile", "rotate"], environment)).stderr, /another root password/);
+  assert.equal(new Profiles(environment).find("default")?.rotationKey, undefined);
 });
 
 test("Command line: key add takes an id, a secret from a file or a pipe, and several folders", async () => {

@@ -1,0 +1,50 @@
+/** Browser test of signing in to the console with the root key. */
+
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { freePorts } from "../support/free-ports.ts";
+import { bundledNode } from "../support/node-bundle.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+
+const root = { id: "minioadmin", secret: "root password" };
+
+/** Runs `deposito server` until the test ends, and returns the URL of its console. */
+async function startServer(t: TestContext): Promise<string> {
+  const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const addresses = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
+  const folder = await mkdtemp(join(tmpdir(), "deposito-console-"));
+  const args = ["--import", bundledNode.leash, bundledNode.main, "server", folder, ...addresses];
+  const env = { ...process.env, DEPOSITO_ROOT_USER: root.id, DEPOSITO_ROOT_PASSWORD: root.secret };
+  const server = spawn(process.execPath, args, { env, stdio: ["pipe", "pipe", "inherit"] });
+  const exited = once(server, "exit");
+  t.after(async () => {
+    server.kill("SIGKILL");
+    await exited;
+    await rm(folder, { recursive: true, force: true });
+  });
+  await new Promise((resolve, reject) => {
+    server.stdout.on("data", (text: Buffer) => text.includes("is ready") && resolve(undefined));
+    server.once("exit", (code) => reject(new Error(`the server exited with code ${code}`)));
+  });
+  return `http://${api}`;
+}
+
+test("Console: the root key signs in as client and operator, also after a reload, and cannot be removed", async (t) => {
+  const browser = await openBrowser(t);
+  const visitor = await ConsoleUser.open(browser, await startServer(t));
+  const { page } = visitor;
+  await visitor.signInAsClient({ clientId: root.id, secret: root.secret });
+  await page.reload();
+  await page.getByRole("button", { name: "root + Operator" }).waitFor();
+  await page.getByRole("link", { name: "Access" }).click();
+  await page.getByRole("table", { name: "Clients" }).getByText("root").waitFor();
+  const row = page.getByRole("row").filter({ hasText: root.id });
+  await row.waitFor();
+  assert.equal(await row.getByRole("button").count(), 0);
+  assert.deepEqual(visitor.errors, []);
+});
