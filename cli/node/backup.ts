@@ -22,13 +22,19 @@ import { chownToDirectoryOwner } from "../../node/storage/system/directory-owner
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import { apiUrl } from "../profile/api-url.ts";
 
-export interface BackupOptions {
-  readonly self: NodeConfig;
+/** The node to back up, and how to call it. */
+export interface BackupSource {
+  readonly self: Pick<NodeConfig, "id" | "api" | "dataDir">;
   readonly adminToken: string;
   /** The path of the node's certificate, if the node uses TLS. */
   readonly certificate?: string | undefined;
   /** PEM certificates to trust instead of `certificate`, which may differ from node to node. */
   readonly ca?: string | undefined;
+  /** Whether `self.api` is a local address of the node, which its certificate need not name. */
+  readonly isOnThisMachine?: boolean;
+}
+
+export interface BackupOptions extends BackupSource {
   /** The path of the backup; an existing file is replaced once the new one is complete. */
   readonly out: string;
   /** Read the data directory of the stopped node instead of calling its API. */
@@ -55,10 +61,15 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   return { header, sizeBytes };
 }
 
-async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOptions): AsyncGenerator<Uint8Array> {
+async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
+  const { self, adminToken, certificate, ca, isOnThisMachine, stop } = options;
   const url = `${apiUrl(self, certificate !== undefined)}/v1/cluster/backup`;
   // Trust the node's certificate directly, because this machine may not know its issuer.
-  const connect = certificate && { ca: ca ?? readPemFile(certificate), allowPartialTrustChain: true };
+  const connect = certificate && {
+    ca: ca ?? readPemFile(certificate),
+    allowPartialTrustChain: true,
+    ...(isOnThisMachine === true && { checkServerIdentity: () => undefined }),
+  };
   const dispatcher = new Agent(connect ? { connect } : {});
   const headers = { authorization: `Bearer ${adminToken}` };
   try {
@@ -67,9 +78,10 @@ async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOpti
     yield* response.body as AsyncIterable<Buffer>;
   } catch (error) {
     if (error instanceof DepositoError) throw error;
-    const advice = isTlsError(networkError(error))
-      ? "use --ca to name a file with the certificate of its authority"
-      : "back up from a running node, or stop this one and use --offline on its machine";
+    const advice =
+      isTlsError(networkError(error)) && isOnThisMachine !== true
+        ? "use --ca to name a file with the certificate of its authority"
+        : "back up from a running node, or stop this one and use --offline on its machine";
     throw new DepositoError(
       "peer-unreachable",
       `node ${self.id} at ${self.api.host}:${self.api.port} ${describeError(error)}: ${advice}`,
@@ -80,7 +92,7 @@ async function* fromNode({ self, adminToken, certificate, ca, stop }: BackupOpti
   }
 }
 
-function refusalError({ id }: NodeConfig, status: number, body: string): DepositoError {
+function refusalError({ id }: Pick<NodeConfig, "id">, status: number, body: string): DepositoError {
   let detail = "";
   try {
     detail = `: ${(JSON.parse(body) as { readonly detail: string }).detail}`;

@@ -1,6 +1,6 @@
 /**
  * Implements the commands that run on a node's machine: `deposito serve`, `backup`, `restore` and `check-config`.
- * `program.ts` defines their names and options.
+ * `program.ts` and `recovery-commands.ts` define their names and options.
  */
 
 import { existsSync } from "node:fs";
@@ -18,8 +18,9 @@ import { exitCodes } from "../errors/exit-codes.ts";
 import { sanitize } from "../output/terminal-text.ts";
 import { forceExit } from "../process/force-exit.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
+import { backupSourceOf, restoreServer } from "../server/recovery.ts";
 import { textsFor } from "../texts/texts.ts";
-import { saveBackup } from "./backup.ts";
+import { type BackupSource, saveBackup } from "./backup.ts";
 import { type CheckOptions, checkConfig } from "./check-config.ts";
 import { onStopSignal, runNodeProcess } from "./node-process.ts";
 import { restoreNode } from "./restore.ts";
@@ -29,16 +30,20 @@ export interface NodeSelection {
   readonly config: string;
   readonly node: string;
   /** A file with environment variables. The real environment takes precedence. */
-  readonly secrets?: string;
+  readonly secrets?: string | undefined;
 }
 
-export interface BackupOptions extends NodeSelection {
+/** The node to back up or restore: one of a configuration file, or that of a directory of `deposito server`. */
+export type RecoveryTarget = NodeSelection | (Pick<NodeSelection, "secrets"> & { readonly directory: string });
+
+export interface BackupOptions {
   readonly out: string;
   readonly offline: boolean;
   readonly ca?: string;
 }
 
-export interface RestoreOptions extends NodeSelection {
+export interface RestoreOptions {
+  readonly with?: readonly string[];
   readonly from: string;
   readonly replace: boolean;
 }
@@ -52,26 +57,38 @@ function loadNodeConfig({ config: path, node, secrets }: NodeSelection): {
   readonly self: NodeConfig;
 } {
   process.umask(privateUmask);
-  const fileSecrets = secrets === undefined ? {} : readEnvironmentFile(secrets);
-  const config = loadConfig(path, { ...fileSecrets, ...process.env });
+  const config = loadConfig(path, { ...fileSecrets(secrets), ...process.env });
   const self = config.nodes.find(({ id }) => id === node);
   if (self !== undefined) return { config, self };
   const names = config.nodes.map(({ id }) => id).join(", ");
   throw new DepositoError("config-invalid", `${path} has no node ${node}; its nodes are ${names}`);
 }
 
+function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
+  return path === undefined ? {} : readEnvironmentFile(path);
+}
+
 /** `deposito backup` */
-export async function backup(options: BackupOptions): Promise<void> {
-  const { config, self } = loadNodeConfig(options);
+export async function backup(options: RecoveryTarget & BackupOptions): Promise<void> {
   const { out, offline } = options;
-  const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
-  const { adminToken, tls } = config;
-  if (tls === undefined && options.ca !== undefined)
-    throw new DepositoError("config-invalid", `--ca requires TLS, but ${options.config} does not configure tls`);
-  const ca = tls === undefined || offline ? undefined : trustedCertificates(tls.certificate, options.ca);
-  const request = { self, adminToken, certificate: tls?.certificate, ca, out, offline, logger };
-  const { header, sizeBytes } = await runUntilSignal((stop) => saveBackup({ ...request, stop }));
+  process.umask(privateUmask);
+  const source =
+    "directory" in options
+      ? backupSourceOf(options.directory, { ...fileSecrets(options.secrets), ...process.env }, offline)
+      : configuredSource(options);
+  const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
+  const { header, sizeBytes } = await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
   print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`);
+}
+
+function configuredSource(options: NodeSelection & BackupOptions): BackupSource {
+  const { ca: named, offline } = options;
+  const { config, self } = loadNodeConfig(options);
+  const { adminToken, tls } = config;
+  if (tls === undefined && named !== undefined)
+    throw new DepositoError("config-invalid", `--ca requires TLS, but ${options.config} does not configure tls`);
+  const ca = tls === undefined || offline ? undefined : trustedCertificates(tls.certificate, named);
+  return { self, adminToken, certificate: tls?.certificate, ca };
 }
 
 /**
@@ -86,7 +103,9 @@ function trustedCertificates(certificate: string, option: string | undefined): s
 }
 
 /** `deposito restore` */
-export async function restore(options: RestoreOptions): Promise<void> {
+export async function restore(options: RecoveryTarget & RestoreOptions): Promise<void> {
+  if ("directory" in options)
+    return await restoreServerDirectory(options.directory, fileSecrets(options.secrets), options);
   const { config, self } = loadNodeConfig(options);
   const { from, replace } = options;
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
@@ -95,6 +114,19 @@ export async function restore(options: RestoreOptions): Promise<void> {
   const rest = `; restore ${others.join(", ")} from the same file, unless the restored cluster is already running`;
   const next = others.length === 0 ? "" : rest;
   print(`${self.dataDir}: ${describeBackup(header)}${next}, then start every node`);
+}
+
+async function restoreServerDirectory(
+  directory: string,
+  secrets: NodeJS.Dict<string>,
+  options: RestoreOptions,
+): Promise<void> {
+  const { from, replace, with: others = [] } = options;
+  process.umask(privateUmask);
+  const request = { directory, secrets, others, from, replace, logger: createLogger({}, "warn", process.stderr.fd) };
+  const { header, advice } = await runUntilSignal((stop) => restoreServer({ ...request, stop }));
+  print(`${directory}: ${describeBackup(header)}; deposito server starts the new cluster`);
+  for (const line of advice) print(`note: ${line}`);
 }
 
 /** `deposito check-config` */

@@ -16,7 +16,7 @@ import { chownToDirectoryOwner, firstMissingAncestor } from "../../node/storage/
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
 export interface RestoreCommandOptions {
-  readonly self: NodeConfig;
+  readonly self: Pick<NodeConfig, "id" | "dataDir">;
   /** The path of the backup file. */
   readonly from: string;
   /** Allow overwriting the metadata of another cluster in the data directory. */

@@ -1,12 +1,21 @@
 /** Chooses what `deposito server` remembers: facts and secrets at the first start, and their changes at later ones. */
 
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { isWildcardAddress } from "../../node/base/addresses.ts";
 import { machineOf } from "../../node/catalog/placement/machines.ts";
-import type { ServerDirectory, ServerFacts, ServerLayout } from "./directory/server-directory.ts";
+import {
+  readSecrets,
+  type ServerDirectory,
+  type ServerFacts,
+  type ServerLayout,
+} from "./directory/server-directory.ts";
 import { findFreePort, type MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
+
+/** The id of the node that founds a cluster. */
+export const founderId = "n1";
 
 const peerPortOffset = 10_000;
 const fallbackPeerPort = 19_000;
@@ -45,17 +54,18 @@ export async function newServerDirectory(
   const peerPort = await choosePeerPort(settings, network);
   const facts: ServerFacts = {
     cluster: `deposito-${randomBytes(3).toString("hex")}`,
-    nodeId: "n1",
+    nodeId: founderId,
     machine: settings.machine ?? machineOf({ peer: { host: advertisedHost(settings, network), port: peerPort } }),
     zone: settings.zone,
     advertise: settings.advertise,
     peerPort,
-    needsRootKey: true,
+    // Data without facts was restored from a backup, which has a root key.
+    needsRootKey: !existsSync(layout.data),
     disks: [],
   };
   const generated = requiredSecrets.filter((name) => settings.secrets[name] === undefined);
   const secrets = Object.fromEntries(generated.map((name) => [name, randomBytes(32).toString("base64url")]));
-  return { layout, facts, secrets };
+  return { layout, facts, secrets: { ...secrets, ...readSecrets(layout) } };
 }
 
 /** Applies the flags of a later start to what is stored. @throws {DepositoError} `config-invalid` */

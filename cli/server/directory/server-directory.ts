@@ -83,7 +83,12 @@ export interface ServerDirectory {
 export function findServerDirectory(directory: string): ServerDirectory | undefined {
   const layout = serverLayout(directory);
   const facts = readStored(layout, layout.facts, factsSchema);
-  return facts && { layout, facts, secrets: exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets) : {} };
+  return facts && { layout, facts, secrets: readSecrets(layout) };
+}
+
+/** A blank directory may have secrets too, after a restore or an interrupted first start. */
+export function readSecrets(layout: ServerLayout): Variables {
+  return exists(layout, layout.secrets) ? readEnvironmentFile(layout.secrets) : {};
 }
 
 /** A server as a command on the same machine sees it. */

@@ -10,10 +10,12 @@ import { replaceFile, syncFolder } from "../../../node/storage/system/atomic-fil
 import { firstMissingAncestor } from "../../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
+import type { Variables } from "../settings/variables.ts";
 import {
   explainAccessError,
   findServerDirectory,
   type LastStart,
+  readSecrets,
   type ServerDirectory,
   type ServerLayout,
 } from "./server-directory.ts";
@@ -37,10 +39,15 @@ export async function lockServerDirectory(layout: ServerLayout): Promise<DiskLoc
 
 /** Writes the secrets and the facts, each only if it differs from what is stored. */
 export async function writeServerDirectory({ layout, facts, secrets }: ServerDirectory): Promise<void> {
-  const stored = findServerDirectory(layout.root);
-  if (!isDeepStrictEqual({ ...stored?.secrets }, { ...secrets }) || stored === undefined)
+  await writeSecrets(layout, secrets);
+  if (JSON.stringify(findServerDirectory(layout.root)?.facts) !== JSON.stringify(facts))
+    await writeJson(layout.facts, facts);
+}
+
+/** Leaves the file alone if it has these values, because an operator may have edited it. */
+export async function writeSecrets(layout: ServerLayout, secrets: Variables): Promise<void> {
+  if (!isDeepStrictEqual({ ...readSecrets(layout) }, { ...secrets }))
     await writePrivateFile(layout.secrets, Object.entries(secrets).map(formatVariable).join(""));
-  if (JSON.stringify(stored?.facts) !== JSON.stringify(facts)) await writeJson(layout.facts, facts);
 }
 
 export function writeLastStart(layout: ServerLayout, lastStart: LastStart): Promise<void> {

@@ -1,0 +1,80 @@
+/** Declares `deposito backup` and `deposito restore`. Each takes a server's directory, or a configuration file and a node. */
+
+import type { Command } from "commander";
+import { exitCodes } from "../errors/exit-codes.ts";
+import { type OptionScope, withOptionRules } from "../options/option-rules.ts";
+import type { BackupOptions, RecoveryTarget, RestoreOptions } from "./commands.ts";
+import { exitWithError } from "./exit-with-error.ts";
+
+export const secretsOption = [
+  "--secrets <file>",
+  "read variables such as DEPOSITO_SECRET from this file; the environment takes precedence",
+] as const;
+
+const configured: OptionScope = {
+  description: "a node of a configuration file, without dir",
+  includes: (operands) => operands.length === 0,
+};
+const served: OptionScope = {
+  description: "a directory of deposito server",
+  includes: (operands) => operands.length > 0,
+};
+const targetRules = {
+  "--config": { only: configured },
+  "--node": { only: configured },
+  "--secrets": "always",
+} as const;
+const directoryArgument = ["[dir]", "the directory of deposito server, instead of --config and --node"] as const;
+
+export function addRecoveryCommands(program: Command): void {
+  withOptionRules(
+    program
+      .command("backup")
+      .description("back up the cluster's metadata, without file contents, to a file")
+      .argument(...directoryArgument)
+      .option("--config <file>", "the cluster's configuration file")
+      .option("--node <id>", "the id of the node to back up from")
+      .option(...secretsOption)
+      .requiredOption("--out <file>", "the backup file to write")
+      .option("--offline", "read the node's data directory directly; the node must be stopped", false)
+      .option("--ca <file>", "the CA certificate to verify the node with"),
+    {
+      ...targetRules,
+      "--out": "always",
+      "--offline": "always",
+      "--ca": { conflicts: ["--offline"], only: configured },
+    },
+  ).action(async (directory: string | undefined, options: BackupOptions, command: Command) => {
+    const target = targetOf(directory, command);
+    await (await import("./commands.ts")).backup({ ...options, ...target }).catch(exitWithError);
+  });
+  withOptionRules(
+    program
+      .command("restore")
+      .description("prepare a node's data directory to start a new cluster from a backup")
+      .argument(...directoryArgument)
+      .option("--config <file>", "the new cluster's configuration file")
+      .option("--node <id>", "the id of the node to prepare")
+      .option(...secretsOption)
+      .requiredOption("--from <file>", "the backup file; use the same one on every node")
+      .option(
+        "--with <id=host:port>",
+        "with dir: another node of the new cluster, and its peer address; repeat for each",
+        (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
+      )
+      .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),
+    { ...targetRules, "--from": "always", "--with": { only: served }, "--replace": "always" },
+  ).action(async (directory: string | undefined, options: RestoreOptions, command: Command) => {
+    const target = targetOf(directory, command);
+    await (await import("./commands.ts")).restore({ ...options, ...target }).catch(exitWithError);
+  });
+}
+
+function targetOf(directory: string | undefined, command: Command): RecoveryTarget {
+  const { config, node, secrets } = command.opts<{ config?: string; node?: string; secrets?: string }>();
+  if (directory) return { directory, secrets };
+  if (config !== undefined && node !== undefined) return { config, node, secrets };
+  return command.error("error: name the directory of deposito server, or give both --config and --node", {
+    exitCode: exitCodes.usage.code,
+  });
+}
