@@ -6,8 +6,9 @@
 import { styleText } from "node:util";
 import { Command } from "commander";
 import type { CheckOptions } from "./node/check-config.ts";
-import type { BackupOptions, NodeSelection, RestoreOptions } from "./node/commands.ts";
+import type { NodeSelection } from "./node/commands.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
+import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 import { declareServerCommand, type ServerFlags } from "./server/command.ts";
 
@@ -31,11 +32,6 @@ export async function createProgram(first?: string): Promise<Command> {
   addNodeCommands(program);
   return program;
 }
-
-const secrets = [
-  "--secrets <file>",
-  "read variables such as DEPOSITO_SECRET from this file; the environment takes precedence",
-] as const;
 
 const nodeSelectionRules = { "--config": "always", "--node": "always", "--secrets": "always" } as const;
 
@@ -63,7 +59,7 @@ function addNodeCommands(program: Command): void {
       .description("run one node in the foreground")
       .requiredOption("--config <file>", "the cluster's configuration file")
       .requiredOption("--node <id>", "the id of the node to run")
-      .option(...secrets),
+      .option(...secretsOption),
     nodeSelectionRules,
   ).action((options: NodeSelection) => runOrExit(async () => (await import("./node/commands.ts")).serve(options)));
   withOptionRules(
@@ -75,34 +71,12 @@ function addNodeCommands(program: Command): void {
           "Otherwise shows the settings that the nodes would use.",
       )
       .option("--node <id>", "show the settings of this node only")
-      .option(...secrets),
+      .option(...secretsOption),
     { "--node": "always", "--secrets": "always" },
   ).action((config: string, options: Omit<CheckOptions, "config">) =>
     runOrExit(async () => (await import("./node/commands.ts")).check({ ...options, config })),
   );
-  withOptionRules(
-    program
-      .command("backup")
-      .description("back up the cluster's metadata, without file contents, to a file")
-      .requiredOption("--config <file>", "the cluster's configuration file")
-      .requiredOption("--node <id>", "the id of the node to back up from")
-      .option(...secrets)
-      .requiredOption("--out <file>", "the backup file to write")
-      .option("--offline", "read the node's data directory directly; the node must be stopped", false)
-      .option("--ca <file>", "the CA certificate to verify the node with"),
-    { ...nodeSelectionRules, "--out": "always", "--offline": "always", "--ca": { conflicts: ["--offline"] } },
-  ).action((options: BackupOptions) => runOrExit(async () => (await import("./node/commands.ts")).backup(options)));
-  withOptionRules(
-    program
-      .command("restore")
-      .description("prepare a node's data directory to start a new cluster from a backup")
-      .requiredOption("--config <file>", "the new cluster's configuration file")
-      .requiredOption("--node <id>", "the id of the node to prepare")
-      .option(...secrets)
-      .requiredOption("--from <file>", "the backup file; use the same one on every node")
-      .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),
-    { ...nodeSelectionRules, "--from": "always", "--replace": "always" },
-  ).action((options: RestoreOptions) => runOrExit(async () => (await import("./node/commands.ts")).restore(options)));
+  addRecoveryCommands(program);
 }
 
 async function runOrExit(action: () => Promise<void>): Promise<void> {

@@ -3,7 +3,7 @@
 import { readdir, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import { bucketExists, prefixOf } from "../../node/api/s3/exchange.ts";
-import { DepositoError } from "../../node/base/errors.ts";
+import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 import type { PublicName } from "../../node/catalog/model/names.ts";
 import type { Grant } from "../../node/service/request/grant.ts";
@@ -58,7 +58,15 @@ async function createBucket({ service, grant, logger }: Context, { name, isPubli
   }
   // A publication makes the bucket exist, so it comes first: after a crash in between, the next start would skip it.
   if (isPublic === true)
-    await service.publications.set(grant, folder, { name: name as PublicName, reads: ["*"], lists: [""] });
+    await service.publications
+      .set(grant, folder, { name: name as PublicName, reads: ["*"], lists: [""] })
+      .catch((error: unknown) => {
+        if (!hasCode(error, "name-taken")) throw error;
+        logger.error(
+          { bucket: name },
+          "the bucket could not be published: another client has published one of that name",
+        );
+      });
   await service.buckets.create(grant, folder, {});
 }
 

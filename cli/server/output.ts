@@ -9,7 +9,10 @@ export function printLines(lines: readonly string[]): void {
 }
 
 /** @throws {DepositoError} `config-invalid` */
-export function serverLogger({ logLevel, isAnonymous }: ServerSettings): Logger {
-  const logger = createLogger({}, logLevel, process.stderr.fd);
+export function serverLogger(
+  { logLevel, isAnonymous }: Pick<ServerSettings, "logLevel" | "isAnonymous">,
+  descriptor: number = process.stderr.fd,
+): Logger {
+  const logger = createLogger({}, logLevel, descriptor);
   return isAnonymous ? logger.child({}, { formatters: { log: () => ({}) } }) : logger;
 }

@@ -71,6 +71,7 @@ class ServerStart {
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
     this.#isPrepared = true;
+    this.#options.logger.info("the root key and the buckets are ready");
   }
 
   announce(): void {

@@ -35,13 +35,16 @@ interface Value {
 export function readRootKey(variables: Variables, secretsFolder = "/run/secrets"): RootKey | undefined {
   const fromFile = (name: string) => readFileVariable(variables, `${name}_FILE`, secretsFolder);
   const read = (name: string): Value | undefined => {
-    // MinIO lets the file of the older name override the plain variable of the newer one.
-    const older = pairs[2][(pairs[1] as readonly string[]).indexOf(name)];
     const text = variables[name];
-    return fromFile(name) ?? (older && fromFile(older)) ?? (text === undefined ? undefined : { text, source: name });
+    return fromFile(name) ?? (text === undefined ? undefined : { text, source: name });
   };
   for (const [idName, secretName] of pairs) {
-    const [id, secret] = [read(idName), read(secretName)];
+    let [id, secret] = [read(idName), read(secretName)];
+    // In MinIO, the files of the older names override the plain variables of the newer ones.
+    if (idName === "MINIO_ROOT_USER" && (id ?? secret) !== undefined) {
+      id = fromFile(idName) ?? fromFile("MINIO_ACCESS_KEY") ?? id;
+      secret = fromFile(secretName) ?? fromFile("MINIO_SECRET_KEY") ?? secret;
+    }
     if (id !== undefined && secret !== undefined) return checked(id, secret);
     const given = id ?? secret;
     if (given !== undefined)
