@@ -26,6 +26,7 @@ const states = [
   "nodes away",
   "nodes back",
   "nodes drained",
+  "nodes changed",
   "replicas reassigned",
   "replicas moved to emptier disks",
   "disks outgrown",

@@ -30,6 +30,8 @@ export interface Plan {
    * removed manually.
    */
   readonly changesMembers: boolean;
+  /** Whether the nodes start with automatic roles, and operators change roles, zones and machines. */
+  readonly changesRoles: boolean;
   readonly clients: number;
   readonly names: number;
   /** The number of files that are never replaced, so that damage to them persists through all later events. */
@@ -128,11 +130,17 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
   const retention = new SeededRandom(seed, "retention");
   const nodes = random.happens(0.75) ? 3 : 5;
   const share = faultDraws.pick([0.15, 0.3, 0.5, 0.8]);
-  const changesMembers = random.happens(0.35) && overrides.restores !== true && overrides.upgradesFrom === undefined;
+  const needsRoles = overrides.fault === "change a node";
+  const changesMembers =
+    (random.happens(0.35) || needsRoles) && overrides.restores !== true && overrides.upgradesFrom === undefined;
+  const changesRoles = changesMembers && (needsRoles || new SeededRandom(seed, "automatic roles").happens(0.5));
   const hurtsCopies = overrides.hurtsCopies ?? seed % 5 > 2;
   const faults = faultNames.filter((name) => {
     const isDrawn = faultDraws.happens(share) || name === overrides.fault;
     if (copyDamagingFaults.has(name)) return hurtsCopies;
+    if (name === "change a node") return changesRoles;
+    // The damaged node could be the only voter, and nothing replaces the log of that one.
+    if (name === "flip a bit of a log" && changesRoles) return false;
     if (membershipFaults.has(name)) return changesMembers;
     const mayBeLost = hurtsCopies ? name === "empty a data directory" : true;
     return isDrawn && !(dataLossFaults.has(name) && (changesMembers || !mayBeLost));
@@ -199,6 +207,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     faultIntervalMs: random.pick([300, 800, 2000, 5000]),
     faultDurationMs: random.pick([200, 1000, 3000]),
     changesMembers,
+    changesRoles,
     clients: 2 + random.int(3),
     names: 1 + random.int(4),
     stableFiles: hurtsCopies ? 6 : 0,

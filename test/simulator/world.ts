@@ -203,7 +203,7 @@ function configOf(plan: Plan, ids: readonly NodeId[]): Config {
     keepVersionsDays: 0,
     nodes: ids.map((id, index) => ({
       id,
-      role: isStorage(index) ? "storage" : "voter",
+      role: plan.changesRoles ? "auto" : isStorage(index) ? "storage" : "voter",
       ...domainsAt(plan, index),
       dataDir: `/${id}`,
       api: { host: id, port: 1 },

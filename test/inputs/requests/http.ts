@@ -289,7 +289,7 @@ const cluster = [
   }),
   route(
     "PATCH /v1/cluster/nodes/{id}",
-    () => ({ ...nodeParams(), ...withJson({ role: "voter", zone: "a", machine: "m" }) }),
+    () => withJson({ role: "voter", zone: "a", machine: "m" }, nodeParams()),
     operator,
   ),
   route("DELETE /v1/cluster/nodes/{id}", nodeParams, { ...operator, refusal: "last-voter" }),

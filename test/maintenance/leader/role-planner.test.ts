@@ -61,7 +61,7 @@ describe("choosing voters", () => {
 /** Up to nine members. A machine lies in one zone. */
 function anyCluster(changes: readonly Partial<MemberRecord>[]) {
   const anyNode = fc.record({
-    machine: fc.constantFrom(..."abcdefg"),
+    machine: fc.constantFrom(..."a b c d e f g".split(" ")),
     change: fc.constantFrom({}, {}, ...changes),
     votes: fc.boolean(),
   });

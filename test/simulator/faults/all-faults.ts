@@ -18,7 +18,7 @@ import {
 } from "./disks.ts";
 import type { Fault } from "./fault.ts";
 import type { FaultName } from "./fault-names.ts";
-import { addNode, drainNode, removeNode, transferLeadership } from "./members.ts";
+import { addNode, changeNode, drainNode, removeNode, transferLeadership } from "./members.ts";
 import {
   cutInboundAfterTransfer,
   cutOnePair,
@@ -77,6 +77,7 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "remove a node": removeNode,
   "keep a node away": killBeyondGrace,
   "drain a node": drainNode,
+  "change a node": changeNode,
   "deafen who hands over": cutInboundAfterTransfer,
   "strand the leader": strandLeader,
   "fail a write": failWrite,

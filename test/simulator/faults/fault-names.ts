@@ -43,5 +43,6 @@ export const faultNames = [
   "take a folder away",
   "set a clock",
   "kill a machine",
+  "change a node",
 ] as const;
 export type FaultName = (typeof faultNames)[number];

@@ -1,6 +1,6 @@
 /**
- * Operator actions: transferring leadership, and adding, removing and draining nodes. They are injected like faults, so
- * that they happen at the worst moments.
+ * Operator actions: transferring leadership, and adding, changing, removing and draining nodes. They are injected like
+ * faults, so that they happen at the worst moments.
  */
 
 import type { NodeId } from "../../../node/base/ids.ts";
@@ -127,6 +127,24 @@ export async function removeLostNode(world: World, coordinator: NodeId, lost: No
   );
 }
 
+/** Changes a node's role, often the leader's, or its zone or machine. */
+export const changeNode: Fault = {
+  inject(world, random) {
+    const coordinator = random.pick(world.nodes).id;
+    const { id } = (random.happens(0.3) ? leaderOf(world) : undefined) ?? random.pick(world.nodes);
+    const role = random.pick(["voter", "storage", "auto"] as const);
+    // A machine lies in one zone.
+    const zone = `z${random.int(3)}`;
+    const place = { zone, machine: random.pick([`shared in ${zone}`, `own of ${id}`]) };
+    const settings = random.pick([{ role }, place, { role, ...place }]);
+    const change = retryChange(world, coordinator, (service) => service.setMember(id, settings)).then((outcome) => {
+      if (outcome === "done") world.coverage.count("nodes changed");
+    });
+    void trackOperation(world, change);
+    return () => undefined;
+  },
+};
+
 /** Drains a node, and sometimes cancels the drain. */
 export const drainNode: Fault = {
   inject(world, random) {
@@ -173,7 +191,7 @@ async function chooseSpare(world: World, coordinator: NodeId, roll: number): Pro
   return storing.length > world.plan.nodes ? storing[Math.floor(roll * storing.length)] : undefined;
 }
 
-async function fetchMembers(world: World, coordinator: NodeId): Promise<readonly MemberRecord[] | undefined> {
+export async function fetchMembers(world: World, coordinator: NodeId): Promise<readonly MemberRecord[] | undefined> {
   const response = await callNode(world, coordinator, (service) => service.clusterStatus());
   return response.type === "done" ? response.value.nodes.map(({ member }) => member) : undefined;
 }

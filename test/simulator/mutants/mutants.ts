@@ -7,6 +7,7 @@ import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
+import { roleMutants } from "./roles.ts";
 import { storedModelMutants } from "./stored-model.ts";
 
 /** The checks that detect a lost or replaced committed entry. */
@@ -28,6 +29,7 @@ export const mutants: readonly Mutant[] = [
   ...storedModelMutants,
   ...journalMutants,
   ...linkedBlobMutants,
+  ...roleMutants,
   {
     name: "an entry of an older term is committed by counting replicas (figure 8)",
     foundBy: ["CommitOwnTerm", ...lostCommitChecks],

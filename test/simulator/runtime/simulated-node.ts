@@ -6,7 +6,6 @@ import { type BlobId, logIndex, type NodeId } from "../../../node/base/ids.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
-import type { RoleSetting } from "../../../node/catalog/placement/members.ts";
 import type { Config } from "../../../node/config/config.ts";
 import { runUntilStopped } from "../../../node/node.ts";
 import { decodeRow } from "../../../node/storage/blobs/segments/segment-index.ts";
@@ -135,10 +134,6 @@ export class SimulatedNode {
         },
       },
     });
-  }
-
-  get role(): RoleSetting | undefined {
-    return this.#config.nodes.find(({ id }) => id === this.id)?.role;
   }
 
   /** The highest level that the process supports. */

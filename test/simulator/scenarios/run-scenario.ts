@@ -20,6 +20,7 @@ import { removeLostNode } from "../faults/members.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import { capacityBytes } from "../runtime/simulated-node.ts";
 import type { World } from "../world.ts";
+import { verifyChosenVoters, verifyVoteMoves } from "./automatic-roles.ts";
 import { type Backup, restoreCluster, takeBackup } from "./backup-restore.ts";
 import { depositOverRot, lowerCountAfterRot } from "./bit-rot.ts";
 import { maxAppliedIndex, mayOutgrowCatalog, outgrowCatalog } from "./outgrown-catalog.ts";
@@ -136,6 +137,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
     () => isConverged(world, members),
     () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; "),
   );
+  await verifyChosenVoters(world, members);
   await waitUntil(
     world,
     "every file has its wanted replicas",
@@ -231,8 +233,10 @@ function settledMembers(world: World): readonly NodeId[] | undefined {
   if (newest?.raft.leader === undefined || newest.meta.applied.term !== newest.raft.term) return undefined;
   if (newest.meta.applied.index !== newest.raft.last.index) return undefined;
   const { voters, outgoing, learners, learnersNext } = newest.meta.configuration;
+  const roleOf = (node: NodeId) => newest.members.find(({ id }) => id === node)?.role;
   const isSettled =
-    learners.every((id) => world.node(id).role === "storage") &&
+    voters.every((id) => roleOf(id) === "voter") &&
+    learners.every((id) => roleOf(id) === "storage") &&
     newest.members.every((member) => isStaying(member) || world.node(member.id).isLost);
   if (!isSettled || outgoing.length + learnersNext.length > 0) return undefined;
   return [...voters, ...learners].filter((id) => !world.node(id).isLost);
@@ -299,6 +303,7 @@ async function verifyRepairAfterNodeLoss(world: World, members: readonly NodeId[
   const isRepaired = () => hasWantedReplicas(world, { coordinator: survivor, gone: dead }, workload);
   await waitUntil(world, `the replicas of ${dead} are repaired on other nodes`, settleTimeoutMs, isRepaired, state);
   world.coverage.count("files repaired after node loss");
+  await verifyVoteMoves(world, survivor, dead);
   node.isKeptDown = false;
   node.start();
   const isBack = () => isReady(world, dead) && hasWantedReplicas(world, { coordinator: survivor }, workload);
