@@ -19,6 +19,7 @@ test('Console: a client creates and removes a key, an operator removes a client,
     await page.getByRole("checkbox", { name: "n1" }).check();
     await page.getByText("1 file would be unreachable").waitFor();
     await page.getByRole("link", { name: "photos/one.jpg" }).waitFor();
+    await page.getByText(/^Losing the machine localhost would lose .* and stop the cluster/).waitFor();
     await visitor.assertAccessible();
   });
   await page.getByRole("link", { name: "Access" }).click();

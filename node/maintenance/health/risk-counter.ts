@@ -67,11 +67,12 @@ export class RiskCounter {
     const { cluster } = this.#options;
     const [members, totals] = [cluster.members(), cluster.totals()];
     const unreachable = this.#unreachableNodes();
-    const doTotalsSuffice =
-      unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && countFilesToRaise(totals, members) === 0;
+    const toRaise = countFilesToRaise(totals, members);
+    const doTotalsSuffice = unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && toRaise === 0;
     const placements = doTotalsSuffice ? undefined : this.#placements.all;
     if (placements !== undefined) return { ...countAtRisk(unreachable, placements, members), isExact: true };
-    const { short, single, none } = totals;
+    const { single, none } = totals;
+    const short = Math.max(totals.short, toRaise);
     return { short, colocated: 0, atRisk: single, unreadable: none, lost: none, isExact: doTotalsSuffice };
   }
 

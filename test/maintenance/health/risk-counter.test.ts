@@ -132,3 +132,25 @@ test("Risk: the counts drop to zero without a new scan once an absent node's rep
   assert.deepEqual(survey.read(), { short: 0, colocated: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
   assert.equal(pages(), 1);
 });
+
+test("Risk: until the files are counted, nothing is claimed about replicas that may share a machine", async () => {
+  const { files, replication, survey, counted } = await setUp();
+  await files.deposit("f", [n1, n2], 2);
+  await replication.propose({ type: "set-member", node: n4, life: logIndex(1), machine: "other" });
+  assert.deepEqual([survey.read().isExact, survey.filesAtStake(() => "all")], [false, undefined]);
+  assert.deepEqual(await counted(), { short: 1, colocated: 1, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
+});
+
+test("Risk: a file is at stake where it has its only readable replica, or on each away node if it has none", async () => {
+  const { files, survey, note, counted } = await setUp();
+  await files.deposit("both up", [n1, n4], 2, 1);
+  await files.deposit("one up", [n1, n2], 2, 10);
+  await files.deposit("none up", [n2, n3], 2, 100);
+  for (const node of [n2, n3]) await note(node, true);
+  await counted();
+  assert.deepEqual(Object.fromEntries(survey.filesAtStake((node) => node) ?? []), {
+    n1: { files: 1, bytes: 10 },
+    n2: { files: 1, bytes: 100 },
+    n3: { files: 1, bytes: 100 },
+  });
+});

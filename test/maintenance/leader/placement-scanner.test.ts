@@ -520,6 +520,15 @@ test("Machines: files that were stored while the other machine was briefly down 
   }
 });
 
+test("Machines: replicas are moved apart without a pause when an operator declares that two nodes share a machine", async () => {
+  const { cluster, files } = await PlacementHarness.open("z@a", "z@b", "z@c", "z@c");
+  await files.deposit("f", [n1, n2], 2, 0);
+  assert.deepEqual(await cluster.passAll(), []);
+  await cluster.replication.propose({ type: "set-member", node: n2, life, machine: "a" });
+  assert.deepEqual(await cluster.passAll(), ["move-replicas"]);
+  assert.match(files.holders("f"), /^n1 n2 n[34]\?$/);
+});
+
 test("Machines: repair and draining choose a machine without a replica", async () => {
   for (const takeOut of ["note", "drain"] as const) {
     const { cluster, files } = await PlacementHarness.open("z@a", "z@a", "z@b", "z@b");
