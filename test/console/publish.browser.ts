@@ -44,7 +44,7 @@ test("Console: a folder is published, and made private again", async (t) => {
     await page.getByRole("button", { name: "Publish" }).click();
     await dialog.getByLabel("Public name").fill("my-site");
     await dialog.getByRole("button", { name: "Publish" }).click();
-    await dialog.getByText("The public name is taken").waitFor();
+    await dialog.getByText("the public name my-site is taken").waitFor();
     assert.equal(await dialog.getByLabel("Public name").inputValue(), "my-site");
     await page.keyboard.press("Escape");
     await dialog.waitFor({ state: "detached" });
