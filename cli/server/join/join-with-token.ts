@@ -8,6 +8,7 @@
  * other, redeem the token again after a crash or a lost response.
  */
 
+import { createServer } from "node:net";
 import { formatAddress, isLoopback } from "../../../node/base/addresses.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { asExpectedError } from "../../../node/base/errors.ts";
@@ -27,8 +28,9 @@ import {
   parseToken,
   presharedKeyOf,
 } from "../../../node/peers/invitations/token.ts";
-import { listen } from "../../../node/startup/listen.ts";
+import { listen, portNames } from "../../../node/startup/listen.ts";
 import type { ServerDirectory } from "../directory/server-directory.ts";
+import { isDiskProcess } from "../disks/messages.ts";
 import { refusal } from "../refusal.ts";
 import type { ServerConfig } from "../server-config.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
@@ -63,6 +65,7 @@ export async function joinWithToken(start: Start): Promise<ServerDirectory> {
 }
 
 async function redeem({ planned, config, self }: Start, token: InvitationToken): Promise<Welcome> {
+  await requireClientPorts(self);
   const attempt = await JoinAttempt.open(planned.layout);
   const callback = createCallbackServer(token, attempt.id);
   await listen(callback.server, listenAddress(self.peer), "the peer port", silentLogger);
@@ -79,6 +82,20 @@ async function redeem({ planned, config, self }: Start, token: InvitationToken):
     throw refusal(`cannot join: ${refused?.detail ?? "the cluster sent no welcome"}`);
   } finally {
     await callback.close();
+  }
+}
+
+/**
+ * A node binds its S3 port only after it has become a member. If that failed, the cluster would be left with a member
+ * that is down, and a cluster of two could not write.
+ */
+async function requireClientPorts(self: Start["self"]): Promise<void> {
+  // With several disks, their supervisor holds these ports already.
+  if (isDiskProcess()) return;
+  for (const port of ["api", "s3"] as const) {
+    const server = createServer((socket) => socket.destroy());
+    await listen(server, listenAddress(self[port]), portNames[port], silentLogger);
+    await new Promise((resolve) => server.close(resolve));
   }
 }
 

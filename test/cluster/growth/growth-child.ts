@@ -53,17 +53,27 @@ const writing = (async () => {
   }
 })();
 
+let usedLine = "";
 await timed("from the first invitation until the status says that no failure costs anything", async () => {
   for (const machine of [second, third]) {
     const line = await first.run("deposito invite");
     assert.match(line, /^deposito server \S+ --join [\w-]+\n$/);
     await timed(`${machine.host} joins`, () => machine.start(line));
+    usedLine = line;
   }
   while ((await client.cluster()).failureCost?.costsNothing !== true) await delay(100);
 });
 isWriting = false;
 await writing;
 console.log(`written meanwhile: ${acknowledged.length - files} files, the slowest in ${secondsOf(slowestWriteMs)}`);
+
+const stranger = await network.addMachine(4);
+await assert.rejects(stranger.run(usedLine), { code: 1, stderr: /^deposito: cannot join: .* already been used/m });
+// No machine has this address, so the cluster's connection gets no answer, as with a firewall.
+const unreachable = `${(await first.run("deposito invite")).trim()} --advertise 10.0.0.99`;
+await assert.rejects(stranger.run(unreachable), { code: 1, stderr: /cannot reach this machine \(10\.0\.0\.99:19000/ });
+assert.equal(await stranger.run(`ls -A ${network.dataPath}`), "");
+assert.equal((await client.cluster()).nodes.length, 3);
 
 first.switchOff();
 const survivors = clientOf(second, third);

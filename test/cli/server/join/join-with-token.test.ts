@@ -154,6 +154,30 @@ test("Join: a machine that the cluster cannot reach, or that has other secrets, 
   assert.equal((await machine.open({ join: token })).self.id, "n2");
 });
 
+test("Join: a machine whose S3 port is taken does not spend the token", async (t) => {
+  const { node, invite } = await startCluster(t);
+  const token = await invite();
+  const machine = await newMachine(t);
+
+  await assert.rejects(machine.open({ join: token, address: new URL(node.url).host }), /the S3 port .* is in use/);
+
+  assert.equal(existsSync(machine.directory), false);
+  assert.equal((await (await newMachine(t)).open({ join: token })).self.id, "n2");
+});
+
+test("Join: a token outlasts a restart of its node, and its use is refused by every member", async (t) => {
+  const { node, invite } = await startCluster(t);
+  const token = await invite();
+  await node.stop();
+  await node.start().untilMembers(["n1"]);
+  const second = await newMachine(t);
+  await second.run({ join: token });
+
+  const again = (await newMachine(t)).open({ join: redirected(token, second.peerPort) });
+
+  await assert.rejects(again, /already been used, by node n2/);
+});
+
 test("Join: a cluster below level 4 issues no invitation", async (t) => {
   const node = (await InProcessNode.create(t, "n1")).start({ level: 3 });
   await node.untilMembers(["n1"]);

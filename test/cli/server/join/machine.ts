@@ -31,6 +31,7 @@ export async function newMachine(t: TestContext) {
   return {
     directory,
     consoleAddress,
+    peerPort: Number(peerAddress?.split(":")[1]),
     /** Takes the steps of a start that come before the node's own. */
     async open(flags: ServerFlags, environment: NodeJS.ProcessEnv = {}): Promise<OpenServer> {
       const opened = await open(flags, environment);
