@@ -4,8 +4,10 @@
  */
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
+import { formatAddress } from "../../base/addresses.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
+import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import { S3Error, toS3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
@@ -26,8 +28,8 @@ export function isHealthProbe({ request: { method, headers }, target: { path, qu
 }
 
 /**
- * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this node's machine
- * would cost the cluster its quorum.
+ * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this server would
+ * cost the cluster its quorum.
  */
 export async function handleHealthProbe(
   { service, replication, self }: Pick<S3Options, "service" | "replication" | "self">,
@@ -37,17 +39,20 @@ export async function handleHealthProbe(
   if (path.endsWith("/live")) return sendEmpty(exchange, 200);
   const isReady = replication.readiness().ready;
   if (path.endsWith("/ready")) return sendEmpty(exchange, isReady ? 200 : 503);
-  const { nodes, leader, failureCost } = await service.clusterStatus();
+  const { nodes, leader } = await service.clusterStatus();
   const voters = nodes.filter(({ membership }) => membership === "voter");
   const quorum = Math.floor(voters.length / 2) + 1;
   const up = voters.filter(({ state }) => state === "up");
-  const isNeeded = failureCost.machines.some(
-    ({ name, stopsCluster }) =>
-      stopsCluster && nodes.some(({ member }) => member.id === self && machineOf(member) === name),
-  );
+  const ownServers = nodes.filter(({ member }) => member.id === self).map(serverOf);
+  const others = up.filter((node) => !ownServers.includes(serverOf(node)));
   const isHealthy = isReady && leader !== undefined && up.length >= quorum;
-  const status = !isHealthy ? 503 : query === maintenanceQuery && isNeeded ? 412 : 200;
+  const status = !isHealthy ? 503 : query === maintenanceQuery && others.length < quorum ? 412 : 200;
   sendEmpty(exchange, status, { "x-minio-write-quorum": quorum });
+}
+
+/** The nodes of a server with several disks share an API address, and stop together. */
+function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
+  return `${machineOf(member)} ${formatAddress(status?.api ?? member.api)}`;
 }
 
 /**

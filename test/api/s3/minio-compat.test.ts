@@ -4,7 +4,7 @@ import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { S3Client } from "./support/s3-client.ts";
 
 const clusterSecret = "the secret of the cluster";
-const cluster = await InProcessCluster.start({ nodes: 3, hosts: ["a", "b", "c"], clusterSecret });
+const cluster = await InProcessCluster.start({ nodes: 3, clusterSecret });
 const s3 = await S3Client.open(cluster, 0);
 const [leader] = cluster.ids;
 assert.ok(leader);
@@ -80,9 +80,10 @@ test("MinIO compatibility: metadata and tags are returned only on request", asyn
   assert.equal((await s3.request("GET", "/photos/cat")).headers["x-amz-tagging"], undefined);
 });
 
-test("MinIO compatibility: a node whose machine has a majority of the voters cannot be taken down", async (t) => {
+test("MinIO compatibility: a server whose disks have a majority of the voters cannot be taken down", async (t) => {
   const shared = await InProcessCluster.start({ nodes: 3, hosts: ["a", "a", "b"], clusterSecret }, t);
   for (const { replication } of shared.nodes) replication.setLeader(leader);
+  for (const id of shared.ids) shared.statusOverrides.set(id, { api: { host: "0.0.0.0", port: 9001 } });
   const probeAt = async (at: number) => await probe("cluster?maintenance=true", await S3Client.open(shared, at));
   assert.deepEqual([await probeAt(0), await probeAt(2)], [412, 200]);
 });
