@@ -35,7 +35,7 @@ export function createJoinServices(
   return {
     invitations,
     addCaller: async (id, peer) => {
-      await service.addMember(id, peer);
+      await service.addMember(id, peer, { isOwnRequest: true });
       logger.info({ peer: id, address: formatAddress(peer) }, "added a node at its own request");
       audit?.append({ address: peer.host, change: "add-node", member: id, outcome: "done" });
     },

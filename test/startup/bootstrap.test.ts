@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { type Network, systemNetwork } from "../../node/startup/network.ts";
 import { InProcessNode } from "./in-process-node.ts";
 
 test("Join: blank nodes wait for a member instead of founding a cluster, and are added one after the other", async (t) => {
@@ -34,4 +37,25 @@ test("Join: a founder with a damaged catalog fetches one from members that its c
 
   await first.untilMembers(["n1", "n2", "n3"]);
   assert.ok(first.log.some((line) => line.includes("no usable catalog")));
+});
+
+test("Join: writes go on while the second node has no catalog, and get their second replica once it is up", async (t) => {
+  const first = (await InProcessNode.create(t, "n1")).start();
+  await first.untilMembers(["n1"]);
+  const connection = { endpoints: [first.url], retry: { timeoutMs: 0 } };
+  const client = new DepositoClient({ ...connection, ...(await DepositoClient.register(connection)) });
+  const snapshotChunk = () => Promise.reject(new DepositoError("peer-unreachable", "the transfer is held up"));
+  const network: Network = {
+    ...systemNetwork,
+    peerClient: (options) => Object.assign(systemNetwork.peerClient(options), { snapshotChunk }),
+  };
+  const second = (await InProcessNode.create(t, "n2", { join: [first.peer] })).start({ network });
+  await first.until("n2 is a member", async () => (await client.cluster()).nodes.length === 2);
+
+  assert.equal((await client.put("meanwhile", "bytes")).replicas, 1);
+
+  await second.stop();
+  second.start();
+  await first.until("the count is raised", async () => (await client.stat("meanwhile")).replicas === 2);
+  assert.equal((await client.put("afterwards", "bytes")).replicas, 2);
 });

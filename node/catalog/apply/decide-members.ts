@@ -120,7 +120,8 @@ export function decideDrainMember(
 export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Command, { type: "note-away" }>): Outcome {
   const members = readMembers(draft);
   const member = memberInEpoch(members, node, life);
-  if (member !== undefined) draft.changeMember(members, member, { away });
+  if (member === undefined) return { type: "done" };
+  draft.changeMember(members, member, member.isStarting && !away ? { away, isStarting: undefined } : { away });
   return { type: "done" };
 }
 

@@ -78,7 +78,7 @@ const featureLevels = {
   commandJournal: 4,
   /** Surplus replicas that share a machine are dropped first, and a move to one more machine has a repair's priority. */
   machineAwarePlacement: 4,
-  /** The catalog records which invitations have been used. */
+  /** The catalog records which invitations have been used, and which members are still starting. */
   invitations: 4,
 } as const satisfies Readonly<Record<string, number>>;
 

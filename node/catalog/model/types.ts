@@ -226,6 +226,11 @@ export interface MemberInfo {
   readonly machine?: string | undefined;
   readonly api: Address;
   readonly peer: Address;
+  /**
+   * The node asked to be added, and the leader has not heard from it yet. Default replica counts leave it out, because
+   * writes would otherwise wait for it while it fetches the catalog, and for ever if it never comes up.
+   */
+  readonly isStarting?: true | undefined;
 }
 
 /**

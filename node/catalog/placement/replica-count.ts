@@ -28,9 +28,15 @@ export function refuseByCount(
   );
 }
 
-/** The count for a file that requests none: the default, capped at the number of storing members. */
+/** The most replicas that a default count can have: one for each storing member that has come up. */
+export function maxDefaultCount(members: readonly MemberRecord[]): number {
+  const storing = storingMembers(members);
+  return storing.filter(({ isStarting }) => !isStarting).length || storing.length;
+}
+
+/** The count for a file that requests none: the default, capped at `maxDefaultCount`. */
 export function cappedReplicaCount(defaultReplicas: number, members: readonly MemberRecord[]): ReplicaCount {
-  const count = parseReplicaCount(Math.min(defaultReplicas, storingMembers(members).length));
+  const count = parseReplicaCount(Math.min(defaultReplicas, maxDefaultCount(members)));
   invariant(count !== undefined, () => `no default count for ${members.length} members`);
   return count;
 }
@@ -52,12 +58,12 @@ export function dueReplicaCount(
   members: readonly MemberRecord[],
 ): ReplicaCount {
   if (cappedFrom === undefined) return replicas;
-  return Math.max(replicas, Math.min(cappedFrom, storingMembers(members).length)) as ReplicaCount;
+  return Math.max(replicas, Math.min(cappedFrom, maxDefaultCount(members))) as ReplicaCount;
 }
 
 /** How many files have a `dueReplicaCount` above their stored count. */
 export function countFilesToRaise({ capped }: Pick<CatalogTotals, "capped">, members: readonly MemberRecord[]): number {
-  return capped?.slice(0, storingMembers(members).length).reduce((sum, files) => sum + files, 0) ?? 0;
+  return capped?.slice(0, maxDefaultCount(members)).reduce((sum, files) => sum + files, 0) ?? 0;
 }
 
 /**

@@ -24,9 +24,10 @@ import type { MemberInfo, MemberRecord, MemberRole, MemberState } from "../model
 
 const roles: readonly MemberRole[] = ["voter", "storage"];
 const states: readonly MemberState[] = ["member", "draining", "leaving", "lost"];
-const extras = new OptionalFields<Pick<MemberInfo, "machine" | "isAutomatic">>({
+const extras = new OptionalFields<Pick<MemberInfo, "machine" | "isAutomatic" | "isStarting">>({
   machine: { number: 1, level: 4, write: (value) => value, read: (value) => textOf(value, 255) },
   isAutomatic: { number: 2, level: 4, write: (value) => value, read: flagOf },
+  isStarting: { number: 3, level: 4, write: (value) => value, read: flagOf },
 });
 
 export function encodeMembers(members: readonly MemberRecord[]): Uint8Array {

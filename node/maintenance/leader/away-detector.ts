@@ -41,13 +41,14 @@ export class AwayDetector {
     this.#term = at.term;
     const elapsedMs = Math.min(at.nowMs - (this.#lastCheckMs ?? at.nowMs), maxElapsedPerCheckMs);
     this.#lastCheckMs = at.nowMs;
-    return members.flatMap(({ id, life, away: wasAway }) => {
+    return members.flatMap(({ id, life, away: wasAway, isStarting }) => {
       const isUp = id === this.#self || isAlive(id);
       const silentMs = isUp ? 0 : (this.#silentMs.get(id) ?? 0) + elapsedMs;
       this.#silentMs.set(id, silentMs);
       // A node that a previous leader marked away stays away until it responds.
       const away = !isUp && (wasAway || silentMs >= this.#graceMs);
-      return away === wasAway ? [] : { id, life, away };
+      // The first note that a node is up ends its start.
+      return away === wasAway && !(isStarting && isUp) ? [] : { id, life, away };
     });
   }
 }

@@ -10,7 +10,7 @@ import { invariant } from "../../base/invariant.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { allFolders } from "../../catalog/folders/read-folders.ts";
-import { currentLevel, firstLevel } from "../../catalog/model/level.ts";
+import { currentLevel, firstLevel, hasFeature } from "../../catalog/model/level.ts";
 import type { Address, CatalogReader, MemberRecord } from "../../catalog/model/types.ts";
 import {
   isStaying,
@@ -51,11 +51,16 @@ export function addMember(
   context: MembershipContext = {},
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["add", formatAddress(peer)] }, () =>
-    buildAddCommand(options, id, peer),
+    buildAddCommand(options, id, peer, context),
   );
 }
 
-async function buildAddCommand(options: ServiceOptions, id: NodeId, peer: Address): Promise<MemberCommand> {
+async function buildAddCommand(
+  options: ServiceOptions,
+  id: NodeId,
+  peer: Address,
+  { isOwnRequest }: MembershipContext,
+): Promise<MemberCommand> {
   if (isWildcardAddress(peer.host))
     throw new DepositoError(
       "node-mismatch",
@@ -82,7 +87,8 @@ async function buildAddCommand(options: ServiceOptions, id: NodeId, peer: Addres
       `node ${id} has a machine or the role auto, which the cluster supports from level ${levelOfMember(self)}: ` +
         "upgrade all nodes and raise the level first, or start the node without these settings",
     );
-  return { type: "add-member", member: { ...self, peer } };
+  const isStarting = isOwnRequest === true && hasFeature(readLevel(options.replication.catalog), "invitations");
+  return { type: "add-member", member: { ...self, peer, ...(isStarting && { isStarting }) } };
 }
 
 /**

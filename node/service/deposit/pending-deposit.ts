@@ -15,7 +15,7 @@ import { fileAttributes, withoutUnsupported } from "../../catalog/model/attribut
 import { fileTag, refuseByFile } from "../../catalog/model/preconditions.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
-import { writeQuorum } from "../../catalog/placement/replica-count.ts";
+import { maxDefaultCount, writeQuorum } from "../../catalog/placement/replica-count.ts";
 import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import { defaultReplicaCount } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -96,7 +96,8 @@ export class PendingDeposit {
       defaultReplicaCount(rulesOf(replication.catalog, { clientId: grant.clientId, name }), file, defaultReplicas);
     // The file's replica count may date from a time with more nodes. The count is kept, but each node takes only one
     // copy.
-    return Math.min(wanted, storingMembers(replication.members()).length);
+    const members = replication.members();
+    return Math.min(wanted, this.count === undefined ? maxDefaultCount(members) : storingMembers(members).length);
   }
 
   /**

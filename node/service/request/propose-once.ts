@@ -32,6 +32,8 @@ type Idempotency = Pick<RequestIdempotency, "storedResponse" | "next">;
 export interface MembershipContext extends Pick<Requester, "isAborted"> {
   /** `Idempotency-Key`: requests with the same key take effect only once. */
   readonly key?: string | undefined;
+  /** Set if the node to be added has asked for it, and no operator is watching it start. */
+  readonly isOwnRequest?: boolean;
 }
 
 /**

@@ -14,11 +14,12 @@ const concurrency = 32;
 
 const network = new Network(folder, main);
 const [first, second, third] = [await network.addMachine(1), await network.addMachine(2), await network.addMachine(3)];
+const failedAttempts: string[] = [];
 const clientOf = (...machines: readonly Machine[]) =>
   new DepositoClient({
     endpoints: machines.map(({ host }) => `http://${host}:9001`),
     ...rootKey,
-    retry: { timeoutMs: hangTimeoutMs },
+    retry: { timeoutMs: hangTimeoutMs, onRetry: ({ error }) => void failedAttempts.push(error.message) },
   });
 /** About 4 KiB, and 128 KiB for every hundredth file, which is too large for a segment. */
 const contentOf = (number: number) => `file ${number}\n`.padEnd(16).repeat(number % 100 === 0 ? 8192 : 256);
@@ -65,6 +66,7 @@ await timed("from the first invitation until the status says that no failure cos
 });
 isWriting = false;
 await writing;
+assert.deepEqual(failedAttempts, [], "no request was refused while the cluster grew");
 console.log(`written meanwhile: ${acknowledged.length - files} files, the slowest in ${secondsOf(slowestWriteMs)}`);
 
 const stranger = await network.addMachine(4);

@@ -26,7 +26,10 @@ test("Growth: one token admits all disks of a machine, and the same command rest
     const server = spawn(process.execPath, [bundled("main"), ...args], { stdio: ["ignore", "ignore", "pipe"] });
     server.stderr.setEncoding("utf8").on("data", (text: string) => node.log.push(text));
     const exited = once(server, "exit");
-    stop = () => Promise.all([server.kill("SIGTERM"), exited]);
+    stop = () => {
+      server.kill("SIGTERM");
+      return exited;
+    };
     await node.until(`both disks are up after the ${start} start`, async () => {
       const isReady = (await fetch(`http://${api}/readyz`)).ok;
       return isReady && (await joined()).filter(({ state }) => state === "up").length === 2;
