@@ -76,11 +76,10 @@ export function updatedServerDirectory(stored: ServerDirectory, settings: Server
     throw refusal(
       `${missing} is neither in the environment nor in ${layout.secrets}: set it to the value that it had at the last start`,
     );
-  if (settings.machine !== undefined && settings.machine !== facts.machine)
-    throw refusal(`${layout.root} belongs to the machine ${facts.machine}, and that cannot change: omit --machine`);
-  const { advertise = facts.advertise, zone = facts.zone, peer } = settings;
+  // The cluster keeps the machine and zone that the node joined with. The node warns if these differ.
+  const { advertise = facts.advertise, machine = facts.machine, zone = facts.zone, peer } = settings;
   // With several disks, `--peer-address` names the port of only one of them.
   const isOtherDisk = facts.disks.some(({ peerPort }) => peerPort === peer?.port);
   const peerPort = peer === undefined || isOtherDisk ? facts.peerPort : peer.port;
-  return { ...stored, facts: { ...facts, advertise, zone, peerPort } };
+  return { ...stored, facts: { ...facts, advertise, machine, zone, peerPort } };
 }

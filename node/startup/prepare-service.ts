@@ -27,7 +27,7 @@ interface Parts {
  * @throws what `prepare` throws on a sole voter; `no-quorum` if the node is stopped meanwhile.
  */
 export async function prepareService(context: NodeContext, parts: Parts): Promise<() => void> {
-  const { prepare, nodeId, stop, resources, fatal, environment } = context;
+  const { prepare, nodeId, stop, resources, fatal, environment, late } = context;
   const { service, replicated, start, exited } = parts;
   if (prepare === undefined) return start;
   const closed = new AbortController();
@@ -39,6 +39,7 @@ export async function prepareService(context: NodeContext, parts: Parts): Promis
         return await prepare(service);
       } catch (error) {
         if (!signal.aborted && !isTemporary(error)) throw error;
+        late.waitReason = replicated.readiness().reasons.join("; ") || (error as Error).message;
         await sleep(environment.clock, retryMs, signal);
       }
     }

@@ -11,7 +11,7 @@
  *   DIR/<name>/                    an empty folder that asks for a bucket
  */
 
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
 import { baseUrlOf } from "../../../node/base/addresses.ts";
@@ -127,12 +127,14 @@ function exists(layout: ServerLayout, path: string): boolean {
 }
 
 /** Turns a failed system call on a server directory into advice. Returns any other error unchanged. */
-export function explainAccessError({ root }: ServerLayout, error: unknown): unknown {
+export function explainAccessError({ root, state }: ServerLayout, error: unknown): unknown {
   const { code } = error as NodeJS.ErrnoException;
   const user = `${process.getuid?.()}:${process.getgid?.()}`;
+  // Recursive only in a server's own directory, because a mistyped path may hold anything.
+  const command = `${existsSync(root) ? "" : `sudo mkdir -p ${shellQuote(root)} && `}sudo chown ${existsSync(state) ? "-R " : ""}${user}`;
   if (code === "EACCES" || code === "EPERM")
     return refusal(
-      `user ${user} may not write to ${root}: run sudo chown -R ${user} ${shellQuote(root)}. In a container, run that ` +
+      `user ${user} may not write to ${root}: run ${command} ${shellQuote(root)}. In a container, run that ` +
         "on the host for the mounted folder, or set user: in the compose file to the folder's owner",
       error,
     );

@@ -99,8 +99,8 @@ async function loadPreview(record: FileRecordJson, { api, isFullSize, signal }: 
 }
 
 /**
- * Returns a URL from which the browser can stream the file. The URL has a different origin, so the file cannot act as
- * the console. Returns undefined if the node does not serve S3.
+ * Returns a URL from which the browser can stream the file. The node sandboxes every type that could run scripts, so
+ * the file cannot act as the console. Returns undefined if the node does not serve S3.
  */
 async function presignedUrl(name: string, api: DepositoClient, signal: AbortSignal): Promise<string | undefined> {
   try {

@@ -1,6 +1,8 @@
 /** Runs the steps of `deposito server` in the test's process, on loopback ports and a temporary directory. */
 
+import { once } from "node:events";
 import { mkdirSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
@@ -135,6 +137,19 @@ export class InProcessServer {
     const [, id, secret] = /Root user +(\S+)\n +Root password +(\S+)/.exec(this.printed.join("\n")) ?? [];
     return id === undefined || secret === undefined ? undefined : { id, secret };
   }
+}
+
+/** Forwards a new port to the server's API port, whichever that is at the time, as a container engine does. */
+export async function mapApiPort(t: TestContext, server: InProcessServer): Promise<string> {
+  const [port = 0] = await freePorts(1);
+  const proxy = createServer((socket) => {
+    const upstream = connect(server.ports.api, "127.0.0.1");
+    for (const side of [socket, upstream]) side.on("error", () => [socket, upstream].map((each) => each.destroy()));
+    socket.pipe(upstream).pipe(socket);
+  }).listen(port, "127.0.0.1");
+  t.after(() => proxy.close());
+  await once(proxy, "listening");
+  return `http://127.0.0.1:${port}`;
 }
 
 /** Polls until `condition` holds. A rejection counts as false. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { connect, createServer } from "node:net";
-import { type TestContext, test } from "node:test";
+import { createServer } from "node:net";
+import { test } from "node:test";
 import { readyLines } from "../../../cli/server/announce.ts";
 import { choosePeerPort, updatedServerDirectory } from "../../../cli/server/choose-facts.ts";
 import type { ServerFlags } from "../../../cli/server/command.ts";
@@ -12,7 +12,7 @@ import { startupWarnings } from "../../../node/config/config.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
+import { InProcessServer, mapApiPort, root, rootVariables } from "./in-process-server.ts";
 
 const container = { ownHost: "172.17.0.2", wildcard: "::" };
 const stored: ServerDirectory = {
@@ -56,10 +56,9 @@ test("Server config: a loopback --address keeps the peer port on loopback, and -
   );
 });
 
-test("Server config: two ports that are the same, and another machine name, are refused by flag", () => {
+test("Server config: two ports that are the same are refused by flag", () => {
   assert.throws(() => derive({ address: ":9001" }), /--address and --console-address both use port 9001/);
   assert.throws(() => derive({ consoleAddress: "0.0.0.0:19000" }), /give --peer-address another one/);
-  assert.throws(() => derive({ machine: "other" }), /omit --machine/);
 });
 
 test("Server config: the default peer port avoids the console's port and one that is taken", async (t) => {
@@ -82,19 +81,6 @@ test("Server config: the default peer port avoids the console's port and one tha
 
   assert.ok((await choose(1)) > port);
 });
-
-/** Forwards a new port to the server's API port, whichever that is at the time, as a container engine does. */
-async function mapApiPort(t: TestContext, server: InProcessServer): Promise<string> {
-  const [port = 0] = await freePorts(1);
-  const proxy = createServer((socket) => {
-    const upstream = connect(server.ports.api, "127.0.0.1");
-    for (const side of [socket, upstream]) side.on("error", () => [socket, upstream].map((each) => each.destroy()));
-    socket.pipe(upstream).pipe(socket);
-  }).listen(port, "127.0.0.1");
-  t.after(() => proxy.close());
-  await once(proxy, "listening");
-  return `http://127.0.0.1:${port}`;
-}
 
 test("Server behind a port mapping: login and share links work, also after all inner ports have changed", async (t) => {
   const server = await InProcessServer.create(t);

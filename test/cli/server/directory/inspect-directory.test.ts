@@ -66,8 +66,10 @@ test("Server directory: once it has data, stray files cause a warning, and damag
   await assert.rejects(inspectDirectory(server.directory), /server\.json is damaged at cluster/);
 });
 
-test("Server directory: a refused write names the chown that fixes it", () => {
-  const error = explainAccessError(serverLayout("/my data"), Object.assign(new Error("denied"), { code: "EACCES" }));
+test("Server directory: a refused write names the chown that fixes it, recursive only for a server's files", (t) => {
+  const adviceFor = (root: string) => String(explainAccessError(serverLayout(root), { code: "EACCES" }) as Error);
 
-  assert.match(String(error), /chown -R \d+:\d+ '\/my data'/);
+  assert.match(adviceFor(folderWith(t)), /run sudo chown \d+:\d+ /);
+  assert.match(adviceFor(folderWith(t, ".deposito/")), /run sudo chown -R \d+:\d+ /);
+  assert.match(adviceFor(join(folderWith(t), "my data")), /mkdir -p '.*my data' && sudo chown \d+:\d+ '.*my data'/);
 });

@@ -1,0 +1,35 @@
+/** Browser test of the console of `deposito server` behind a port mapping, as in a container. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { InProcessServer, mapApiPort, root } from "../cli/server/in-process-server.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+
+const pdf = `%PDF-1.4
+1 0 obj <</Type /Catalog /Pages 2 0 R>> endobj
+2 0 obj <</Type /Pages /Kids [3 0 R] /Count 1>> endobj
+3 0 obj <</Type /Page /Parent 2 0 R /MediaBox [0 0 200 200]>> endobj
+trailer <</Root 1 0 R>>
+%%EOF`;
+
+test("Console: behind a port mapping, documents are shown, and a shared page cannot act as the console", async (t) => {
+  const browser = await openBrowser(t);
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const mapped = await mapApiPort(t, server);
+  const client = server.client(root, mapped);
+  await client.put("a.pdf", pdf, { contentType: "application/pdf" });
+  await client.put("b.html", "<p>shared</p>", { contentType: "text/html" });
+  const visitor = await ConsoleUser.open(browser, mapped, {}, "/console#/files/a.pdf");
+  const { page } = visitor;
+  await visitor.signInAsClient({ clientId: root.id, secret: root.secret });
+
+  const framed = page.waitForResponse((response) => response.url().startsWith(`${mapped}/all-files/a.pdf?`));
+  await page.getByRole("button", { name: "View" }).click();
+
+  assert.equal((await framed).status(), 200);
+  assert.deepEqual(visitor.errors, []);
+  await page.goto(await client.share("b.html", { seconds: 60 }));
+  await page.getByText("shared").waitFor();
+  assert.equal(await page.evaluate(() => origin), "null");
+});
