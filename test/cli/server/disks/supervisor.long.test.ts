@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import {
   copyFileSync,
@@ -12,7 +13,9 @@ import {
 } from "node:fs";
 import { request } from "node:http";
 import { test } from "node:test";
+import type { ClusterNodeJson } from "../../../../client/index.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
 import { TestMachine } from "./support/test-machine.ts";
 
 const three = ["d1", "d2", "d3"];
@@ -45,7 +48,8 @@ test("Disks: an empty mount point is left alone at the start, until it is marked
   machine.unmount("d1");
   mkdirSync(machine.path("d1"));
 
-  await machine.start("d1", "d3", "d2");
+  writeFileSync(machine.path("quick.json"), JSON.stringify({ repair: { graceMs: 2000 } }));
+  await machine.start("d1", "d3", "d2", "--config", "quick.json");
   await machine.logged(new RegExp(`d1 is not in use: .* run mkdir \\S+d1/.deposito, .* node remove ${failed}`));
   await machine.writeAndReadAll();
   assert.deepEqual(readdirSync(machine.path("d1")), []);
@@ -159,15 +163,57 @@ test("Disks: a wrong set of directories is refused before anything is written", 
   assert.ok(!existsSync(machine.path("new")) && !existsSync(machine.path("a/new")));
 });
 
-test("Disks: one that cannot be read does not stop a member, and the server exits when no disk is left", async (t) => {
+test("Disks: one that hangs or cannot be read does not stop a member, and the server exits when no disk is left", async (t) => {
   const machine = await TestMachine.create(t);
   await machine.start("d1");
   await machine.stop();
   writeFileSync(machine.path("file"), "");
-  await machine.start("file", "d1");
+  // Opening a pipe that has no writer blocks forever.
+  mkdirSync(machine.path("hung/.deposito"), { recursive: true });
+  execFileSync("mkfifo", [machine.path("hung/.deposito/server.json")]);
+  await machine.start("hung", "file", "d1");
+  await machine.logged(/hung is not in use: it does not respond/);
   await machine.writeAndReadAll();
 
   machine.unmount("d1");
   assert.equal(await machine.exited, 1);
-  assert.match(machine.stderr, /^deposito: no disk can run\. \S+file: .* is not a directory.*; \S+d1: /m);
+  assert.match(machine.stderr, /^deposito: no disk can run\. \S+hung: .*; \S+file: .* is not a directory.*; \S+d1: /m);
+});
+
+test("Disks: one invitation admits all disks of a machine, and the token may stay in the command", async (t) => {
+  const [first, second] = [await TestMachine.create(t), await TestMachine.create(t)];
+  await first.start("d1", "--machine", "first");
+  const { token } = JSON.parse(await first.api("POST", "/v1/cluster/invitations"));
+  const command = ["d1", "d2", "--machine", "second", "--join", token];
+  await second.start(...command);
+  await second.eventually("the cluster has three nodes", async () => {
+    const { nodes } = JSON.parse(await second.api("GET", "/v1/cluster"));
+    const up = nodes.filter(({ state }: ClusterNodeJson) => state === "up");
+    return String(up.map(({ machine }: ClusterNodeJson) => machine).sort()) === "first,second,second";
+  });
+  await second.writeAndReadAll();
+  await second.stop();
+  await second.start(...command);
+  await second.writeAndReadAll();
+});
+
+test("Disks: of two disks, the survivor of the voter's loss is restored from its own metadata", async (t) => {
+  const machine = await TestMachine.create(t);
+  await machine.start("d1", "d2");
+  await machine.settled(["d1", "d2"], 1);
+  await machine.writeAndReadAll();
+  await machine.settled(["d1", "d2"], 1);
+  machine.unmount("d1");
+  await machine.eventually("the survivor reports why it cannot serve", async () => {
+    return /leader/.test((await machine.send(machine.apiPort, "GET", "/readyz", {})).text);
+  });
+  await machine.stop();
+
+  for (const command of ["backup d2 --offline --out survivor", "restore d2 --from survivor --replace"]) {
+    const { code, stderr } = await runDeposito(command.split(" "), {}, machine);
+    assert.equal(code, 0, stderr);
+  }
+  await machine.start("d1", "d2");
+  await machine.settled(["d1", "d2"], 1);
+  await machine.writeAndReadAll();
 });
