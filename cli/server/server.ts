@@ -9,15 +9,12 @@
  */
 
 import { releaseMemoryWhenIdle } from "../../node/process/release-memory.ts";
-import { systemEnvironment } from "../../node/startup/environment.ts";
 import { runNodeProcess } from "../node/node-process.ts";
 import type { ServerFlags } from "./command.ts";
 import { inspectDirectory } from "./directory/inspect-directory.ts";
 import { expandDirectories } from "./disks/ellipsis.ts";
 import { isDiskProcess } from "./disks/messages.ts";
-import { openServer } from "./open-server.ts";
 import { printLines, serverLogger } from "./output.ts";
-import { runServer } from "./run-server.ts";
 import { readServerSettings } from "./settings/server-settings.ts";
 
 /** Runs until an exit signal arrives, and then exits the process. */
@@ -27,6 +24,12 @@ export async function server(operands: readonly string[], flags: ServerFlags): P
   const directories = expandDirectories(settings.directories);
   if (directories.length > 1) return await (await import("./disks/supervisor.ts")).runDisks(settings, directories);
   const directory = directories[0] as string;
+  // Loaded here, because the supervisor of several disks runs no node.
+  const [{ systemEnvironment }, { openServer }, { runServer }] = await Promise.all([
+    import("../../node/startup/environment.ts"),
+    import("./open-server.ts"),
+    import("./run-server.ts"),
+  ]);
   const logger = serverLogger(settings);
   await runNodeProcess(logger, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);

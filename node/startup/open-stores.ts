@@ -29,9 +29,11 @@ export async function openStores(
   if (catalog !== undefined && catalogReachesLog(catalog, log))
     return { ...stores, catalog: await migrateCatalog(context, stores, catalog) };
   const { logger, environment, late, stop } = context;
-  logger.warn("no usable catalog: fetching one from a peer before taking part in the cluster");
   const self = describeSelf(context, directory);
   const hadCatalog = log.recovered.base.index > 0;
+  // Every node that joins starts this way.
+  const level = hadCatalog ? "warn" : "info";
+  logger[level]("no usable catalog: fetching one from a peer before taking part in the cluster");
   // The node may have been removed before it ever had a catalog. It can then be added again like any blank node.
   if (!hadCatalog) late.hello ??= () => blankHello(self, undefined, environment.level);
   using removal = hadCatalog ? watchForRemoval(context, directory, { log, members, peers }) : undefined;

@@ -101,7 +101,7 @@ test("Disks: a crashed node is restarted, a frozen one is passed over, and none 
   assert.equal(await machine.stop("SIGKILL"), null);
 });
 
-test("Disks: an upload in flight at SIGTERM is finished", async (t) => {
+test("Disks: an upload in flight at SIGTERM is finished, and the next start changes the root password", async (t) => {
   const machine = await TestMachine.create(t);
   await machine.start(...three);
   await machine.settled(three);
@@ -119,6 +119,14 @@ test("Disks: an upload in flight at SIGTERM is finished", async (t) => {
   response.resume();
   assert.equal(response.statusCode, 200);
   assert.equal(await exited, 0);
+
+  machine.rootKey = { ...machine.rootKey, secret: "another-password" };
+  await machine.start(...three);
+  await machine.eventually("the new password reads the file", async () => {
+    const signed = machine.signedHeaders("GET", "/files/late");
+    return (await machine.send(machine.s3Port, "GET", "/files/late", signed)).text === body;
+  });
+  assert.doesNotMatch(machine.stderr, /is not in use: (?!it does not respond)/);
 });
 
 test("Disks: with TLS every node serves, and one scrape has the metrics of all", { skip: lacksOpenssl }, async (t) => {

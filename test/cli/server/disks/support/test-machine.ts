@@ -16,7 +16,6 @@ import { hangTimeoutMs } from "../../../../support/cluster-options.ts";
 import { freePorts } from "../../../../support/free-ports.ts";
 import { bundled } from "../../../../support/node-bundle.ts";
 
-const rootKey = { clientId: "root-user", secret: "root-password" };
 /** The peer ports count up from the third. */
 const portCount = 12;
 
@@ -28,6 +27,7 @@ export class TestMachine {
   stdout = "";
   stderr = "";
   exited: Promise<number | null> = Promise.resolve(null);
+  rootKey = { clientId: "root-user", secret: "root-password" };
   /** Set it to speak TLS. */
   ca: string | undefined;
   readonly #peerPort: number;
@@ -58,8 +58,8 @@ export class TestMachine {
     const addresses = Object.entries(ports).flatMap(([flag, port]) => [flag, `127.0.0.1:${port}`]);
     const env = {
       ...process.env,
-      DEPOSITO_ROOT_USER: rootKey.clientId,
-      DEPOSITO_ROOT_PASSWORD: rootKey.secret,
+      DEPOSITO_ROOT_USER: this.rootKey.clientId,
+      DEPOSITO_ROOT_PASSWORD: this.rootKey.secret,
       DEPOSITO_BUCKETS: "files",
       DEPOSITO_LOG_LEVEL: "info",
     };
@@ -138,7 +138,7 @@ export class TestMachine {
   }
 
   signedHeaders(method: string, url: string, body = ""): Readonly<Record<string, string>> {
-    return signRequest({ ...rootKey, method, url, body, port: this.s3Port, nowMs: Date.now() });
+    return signRequest({ ...this.rootKey, method, url, body, port: this.s3Port, nowMs: Date.now() });
   }
 
   /** Retries as S3 clients do, because a request fails when its node dies. Returns the body. */
