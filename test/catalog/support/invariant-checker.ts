@@ -89,7 +89,7 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   assert.ok(marked.every(({ cappedFrom = 0, replicas, hasDefaultCount }) => hasDefaultCount && cappedFrom > replicas));
   assert.deepEqual(
     capped.flatMap((count, replicas) => Array.from({ length: count }, () => replicas)),
-    marked.map(({ replicas }) => replicas).toSorted(),
+    marked.map(({ replicas }) => replicas).toSorted((one, other) => one - other),
   );
   assert.deepEqual(nodes, perNode, "the rows of each node are counted");
   for (const client of allClients(catalog)) {
