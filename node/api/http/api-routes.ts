@@ -8,7 +8,6 @@ import type { HttpMetrics } from "../observability/http-metrics.ts";
 import type { ApiOptions } from "../options.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { EventStreams } from "./event-streams.ts";
-import { openApiDocument } from "./openapi/openapi-document.ts";
 import type { PageOptions } from "./pages/page-files.ts";
 import type { Route } from "./route.ts";
 import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
@@ -109,7 +108,6 @@ export function apiRoutes(
     ...problemPageRoutes,
     ...consoleRoutes(options),
   ];
-  let document: unknown;
-  routes.push(...apiDocsRoutes(() => (document ??= openApiDocument(routes)), largeRequests));
+  routes.push(...apiDocsRoutes(routes, largeRequests));
   return routes;
 }

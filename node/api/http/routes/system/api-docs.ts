@@ -5,14 +5,17 @@ import { clientAddressOf } from "../../../admission/attempt-limit.ts";
 import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { sendCompressedJson } from "../../../response.ts";
-import { docsPage } from "../../openapi/docs-page.ts";
 import type { ApiDocument } from "../../openapi/document-types.ts";
 import { sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
 
-/** `GET /openapi.json` and `GET /docs`. */
-export function apiDocsRoutes(getDocument: () => unknown, largeRequests: RequestQueue): readonly Route[] {
-  const document = () => getDocument() as ApiDocument;
+/** `GET /openapi.json` and `GET /docs` for `routes`. Their code is loaded on first use, since few nodes ever need it. */
+export function apiDocsRoutes(routes: readonly Route[], largeRequests: RequestQueue): readonly Route[] {
+  let built: Promise<ApiDocument> | undefined;
+  const document = () =>
+    (built ??= import("../../openapi/openapi-document.ts").then(
+      ({ openApiDocument }) => openApiDocument(routes) as ApiDocument,
+    ));
   let page: string | undefined;
   return [
     {
@@ -31,7 +34,7 @@ export function apiDocsRoutes(getDocument: () => unknown, largeRequests: Request
       async handle(exchange) {
         await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
         const servers = [{ url: serverUrlOf(exchange.request) }];
-        sendCompressedJson(exchange, { ...document(), servers }, { "Cache-Control": "no-cache" });
+        sendCompressedJson(exchange, { ...(await document()), servers }, { "Cache-Control": "no-cache" });
       },
     },
     {
@@ -44,7 +47,7 @@ export function apiDocsRoutes(getDocument: () => unknown, largeRequests: Request
       },
       async handle(exchange) {
         await largeRequests.acquire(clientAddressOf(exchange.request), exchange.response, largeResponseBytes);
-        page ??= docsPage(document());
+        page ??= (await import("../../openapi/docs-page.ts")).docsPage(await document());
         sendPlainPage(exchange, 200, page, "no-cache");
       },
     },
