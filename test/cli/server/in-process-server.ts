@@ -1,8 +1,9 @@
 /** Runs the steps of `deposito server` in the test's process, on loopback ports and a temporary directory. */
 
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
@@ -20,7 +21,6 @@ import { systemEnvironment } from "../../../node/startup/environment.ts";
 import { signRequest } from "../../api/s3/support/sign-request.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { recordingLogger } from "../../support/recording-logger.ts";
-import { temporaryFolder } from "../../support/serve.ts";
 
 export const root: RootKey = { id: "admin", secret: "first password" };
 
@@ -46,8 +46,13 @@ export class InProcessServer {
   /** The directory exists and is empty. The server is stopped after the test. */
   static async create(t: TestContext): Promise<InProcessServer> {
     const server = new InProcessServer();
-    t.after(() => server.stop());
-    server.directory = join(temporaryFolder(t), "data");
+    // Not `temporaryFolder`, which would remove the folders of all servers while only the first has stopped.
+    const folder = mkdtempSync(join(tmpdir(), "deposito-server-"));
+    t.after(async () => {
+      await server.stop();
+      rmSync(folder, { recursive: true, force: true });
+    });
+    server.directory = join(folder, "data");
     mkdirSync(server.directory);
     await server.changePorts();
     return server;

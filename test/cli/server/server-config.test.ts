@@ -62,7 +62,9 @@ test("Server config: two ports that are the same are refused by flag", () => {
 });
 
 test("Server config: the default peer port avoids the console's port and one that is taken", async (t) => {
-  const [port = 0] = await freePorts(1);
+  // The search also binds the next port, which must not be another test's.
+  const ports = await freePorts(4);
+  const port = ports.find((each) => ports.includes(each + 1)) ?? assert.fail("no two ports are adjacent");
   const choose = (consolePort: number) =>
     choosePeerPort(
       readServerSettings(
