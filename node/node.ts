@@ -443,12 +443,8 @@ async function openApis(
   const onPortsOpen = await prepareService(context, { service, replicated, start, exited: startup.exited });
   // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
   void startup.closeStartupServer(drainRequestsMs);
-  const closers = [await network.openHttpApi(listenAddress(nodeConfig.api), apiOptions)];
-  const { s3: settings, defaultReplicas } = config;
-  if (nodeConfig.s3 !== undefined)
-    closers.push(
-      await network.openS3Api(listenAddress(nodeConfig.s3), { ...apiOptions, random, settings, defaultReplicas }),
-    );
+  // Registered first, so that the API port is closed if the S3 port cannot be opened.
+  const closers: CloseServer[] = [];
   resources.defer(async () => {
     const closed = Promise.all(
       closers.map((close) => close(late.isCatalogDamaged || late.isDirectoryForeign ? 0 : drainRequestsMs)),
@@ -460,5 +456,11 @@ async function openApis(
       ]);
     await closed;
   });
+  closers.push(await network.openHttpApi(listenAddress(nodeConfig.api), apiOptions));
+  const { s3: settings, defaultReplicas } = config;
+  if (nodeConfig.s3 !== undefined)
+    closers.push(
+      await network.openS3Api(listenAddress(nodeConfig.s3), { ...apiOptions, random, settings, defaultReplicas }),
+    );
   onPortsOpen();
 }

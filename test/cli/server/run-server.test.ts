@@ -73,6 +73,7 @@ test("Server: a first start that ends before it shows its key does not lock the 
   await once(occupant, "listening");
   await assert.rejects(server.start({ DEPOSITO_BUCKETS: "files" }), { code: "port-in-use" });
   assert.deepEqual(server.printed, []);
+  await assert.rejects(fetch(`${server.apiUrl}/livez`), "the API port was left open");
 
   await server.changePorts();
   await server.start({});
