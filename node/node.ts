@@ -185,7 +185,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
-    remembered.follow(cluster.replicated);
+    remembered.follow(cluster.replicated, members);
     await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited: exited.promise });
     options.logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
     options.onServing?.();

@@ -14,7 +14,7 @@ import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
 import type { RootKey } from "./settings/root-key.ts";
 
-export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die"> {
+export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord"> {
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
@@ -32,6 +32,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       ...options,
       config,
       nodeId: self.id,
+      impliedSettings: ["role", ...(["zone", "machine"] as const).filter((name) => settings[name] === undefined)],
       prepare: hasPreparation(server) ? (service) => start.prepare(service) : undefined,
       onServing: () => start.announce(),
     });

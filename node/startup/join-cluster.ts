@@ -39,6 +39,7 @@ export interface ClusterParticipation {
   readonly replicated: ReplicatedCatalog;
   readonly gossip: GossipTable;
   readonly streams: AcceptingPeerStreams;
+  readonly members: MemberDirectory;
 }
 
 /** Opens the replicated catalog and the streams to the peers. `self` is this node's member information. */
@@ -92,8 +93,12 @@ export async function joinCluster(
     onFetched: onCatalogFetched,
     onFatal: fatal,
   });
-  const ignoredSettings = ignoredSettingsWarning(self, replicated.members());
+  const ignoredSettings = ignoredSettingsWarning(self, replicated.members(), context.impliedSettings);
   if (ignoredSettings !== undefined) logger.warn(ignoredSettings);
+  const reportOwnRecord = (): void =>
+    context.onOwnRecord?.(replicated.members().find(({ id }) => id === self.id) ?? self);
+  resources.defer(replicated.onClusterChange(reportOwnRecord));
+  reportOwnRecord();
   const gossip = new GossipTable({
     self: nodeConfig.id,
     clock,
@@ -198,7 +203,7 @@ export async function joinCluster(
       for (const { id } of members.peers()) sendStatus(gossip.localStatus, id);
     }),
   );
-  return { replicated, gossip, streams };
+  return { replicated, gossip, streams, members };
 }
 
 /** Builds the status that this node gossips to its peers. */

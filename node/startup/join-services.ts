@@ -13,14 +13,14 @@ import type { Service } from "../service/service.ts";
 import type { ClusterParticipation } from "./join-cluster.ts";
 import type { NodeContext } from "./node-context.ts";
 
-interface Parts extends Pick<ClusterParticipation, "replicated" | "gossip"> {
+interface Parts extends Pick<ClusterParticipation, "replicated" | "gossip" | "members"> {
   readonly service: Pick<Service, "addMember">;
   readonly audit: AuditLog | undefined;
 }
 
 export function createJoinServices(
   { config, nodeConfig, environment, logger }: NodeContext,
-  { service, replicated, gossip, audit }: Parts,
+  { service, replicated, gossip, members: directory, audit }: Parts,
 ): JoinServices & { readonly invitations: Invitations } {
   const invitations = new Invitations({
     self: { id: nodeConfig.id, peer: advertisedAddress(nodeConfig.peer) },
@@ -29,6 +29,7 @@ export function createJoinServices(
     keys: new InvitationKeys(config),
     replication: replicated,
     gossip,
+    directory,
     clock: clusterClock({ cluster: replicated, gossipOf: (id) => gossip.of(id), clock: environment.clock }),
     random: environment.random,
   });

@@ -6,6 +6,7 @@ import type { Metrics } from "../base/telemetry/metrics.ts";
 import type { MemberInfo } from "../catalog/model/types.ts";
 import type { CertificateWatcher } from "../config/certificate-watcher.ts";
 import type { Config, NodeConfig } from "../config/config.ts";
+import type { MemberSetting } from "../consensus/membership/member-list.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import type { CatalogReplacement } from "../consensus/snapshot/catalog-fetch.ts";
 import type { InitialCatalogPull } from "../consensus/snapshot/initial-catalog-pull.ts";
@@ -35,6 +36,10 @@ export interface NodeOptions {
   readonly prepare?: ((service: Service) => Promise<void>) | undefined;
   /** Called when the client-facing ports have opened, also after a restart within the process. */
   readonly onServing?: (() => void) | undefined;
+  /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
+  readonly onOwnRecord?: ((record: MemberInfo) => void) | undefined;
+  /** Settings in `config` that the operator did not give. If the cluster has other values, that is no mistake. */
+  readonly impliedSettings?: readonly MemberSetting[] | undefined;
 }
 
 /** State that survives a restart of the node within the process. */

@@ -1,8 +1,11 @@
 /**
- * Remembers, across restarts, the members that the configuration does not list. Such members joined after this node's
- * configuration was written, or this node joined them.
+ * Remembers, across restarts, the members that the configuration does not list at their present address. Such members
+ * joined or moved after this node's configuration was written, or this node joined them.
  */
 
+import { formatAddress } from "../base/addresses.ts";
+import { advertisedAddress } from "../config/port-settings.ts";
+import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import { type MemberAddress, readMemberAddresses, writeMemberAddresses } from "../storage/member-addresses-file.ts";
 import type { NodeContext } from "./node-context.ts";
@@ -27,26 +30,32 @@ export class RememberedMembers {
 
   /** Saves the members' addresses if they have changed. Calls must not overlap. @throws the disk's error */
   async save(members: readonly MemberAddress[]): Promise<void> {
+    const { config, nodeConfig } = this.#context;
+    const isListed = (member: MemberAddress) =>
+      config.nodes.some(
+        ({ id, peer }) => id === member.id && formatAddress(advertisedAddress(peer)) === formatAddress(member.peer),
+      );
     const unlisted = members
-      .filter((member) => !this.#context.config.nodes.some(({ id }) => id === member.id))
+      .filter((member) => member.id !== nodeConfig.id && !isListed(member))
       .map(({ id, peer: { host, port } }) => ({ id, peer: { host, port } }));
     if (JSON.stringify(unlisted) === JSON.stringify(this.#saved)) return;
     await writeMemberAddresses(fileOf(this.#context), unlisted);
     this.#saved = unlisted;
   }
 
-  /** Saves the catalog's members now and after each change, until the node shuts down. */
-  follow(cluster: Pick<ReplicatedCatalog, "members" | "onClusterChange">): void {
+  /** Saves the catalog's members now and after each change or move, until the node shuts down. */
+  follow(cluster: Pick<ReplicatedCatalog, "members" | "onClusterChange">, directory: MemberDirectory): void {
     const { logger, resources } = this.#context;
     let saving = Promise.resolve();
     const saveAgain = (): void => {
       const members = cluster.members();
       saving = saving
-        .then(() => this.save(members))
+        .then(() => this.save(members.map((member) => directory.withLastKnownAddress(member))))
         .catch((error: unknown) => logger.warn({ error: String(error) }, "could not save the members' addresses"));
     };
     resources.defer(() => saving);
     resources.defer(cluster.onClusterChange(saveAgain));
+    resources.defer(directory.onMove(saveAgain));
     saveAgain();
   }
 }

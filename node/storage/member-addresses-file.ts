@@ -1,6 +1,7 @@
 /**
- * Keeps the peer addresses of the members that the configuration does not list, in the file `members`. A node without a
- * usable catalog has no other way to find them. The file holds a CRC32 as 8 hexadecimal digits, a space, and JSON.
+ * Keeps the peer addresses that the configuration does not list, in the file `members`. There is no other way to find a
+ * member that has moved, or any without a usable catalog. The file holds a CRC32 as 8 hexadecimal digits, a space, and
+ * JSON.
  */
 
 import { crc32 } from "node:zlib";

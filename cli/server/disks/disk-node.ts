@@ -9,6 +9,7 @@ import { systemClock } from "../../../node/base/clock.ts";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { sleep } from "../../../node/base/flow/abort.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
+import { machineOf } from "../../../node/catalog/placement/machines.ts";
 import { releaseMemoryWhenIdle } from "../../../node/process/release-memory.ts";
 import { systemEnvironment } from "../../../node/startup/environment.ts";
 import type { NodeOptions } from "../../../node/startup/node-context.ts";
@@ -29,6 +30,7 @@ import {
   type FromDisk,
   heartbeatMs,
   type KnownDisk,
+  type NodeStatus,
   type RunMessage,
   type ToDisk,
 } from "./messages.ts";
@@ -80,6 +82,7 @@ class DiskNode {
   #remembered = Promise.resolve();
   #isPrepared = false;
   #isStalled = false;
+  #domains: NodeStatus["domains"];
   #reported = "";
 
   constructor(path: string) {
@@ -136,6 +139,9 @@ class DiskNode {
       logger: logger.child({ node: opened.self.id }),
       environment: { ...systemEnvironment, network: this.#ports.network },
       print: printLines,
+      onOwnRecord: (record) => {
+        this.#domains = { zone: record.zone, machine: machineOf(record) };
+      },
       onReady: () => {
         this.#isPrepared = true;
         this.#reportStatus();
@@ -178,7 +184,7 @@ class DiskNode {
   /** Returns whether the node is ready. */
   #reportStatus(): boolean {
     const isReady = this.#isPrepared && this.#ports.replication?.readiness().ready === true;
-    const status = { openPorts: this.#ports.openPorts, isReady, isStalled: this.#isStalled };
+    const status = { openPorts: this.#ports.openPorts, isReady, isStalled: this.#isStalled, domains: this.#domains };
     if (JSON.stringify(status) !== this.#reported) void send({ type: "status", status });
     this.#reported = JSON.stringify(status);
     return isReady;

@@ -49,7 +49,9 @@ function memberConflict(a: InspectedDisk, b: InspectedDisk): string | undefined 
     return `${both} belong to different clusters (${first.cluster} and ${second.cluster}), which cannot be merged: leave one out`;
   if (first.nodeId === second.nodeId)
     return `${both} both hold the node ${first.nodeId}, so one is a copy: leave out the older one. To add a disk, name an empty directory`;
-  if (first.machine !== second.machine)
+  // Disks that have run together are of one machine, even if it was renamed between their first starts.
+  const knows = (one: ServerFacts, other: ServerFacts) => one.disks.some(({ nodeId }) => nodeId === other.nodeId);
+  if (first.machine !== second.machine && !knows(first, second) && !knows(second, first))
     return `${both} belong to different machines (${first.machine} and ${second.machine}): leave one out`;
   return undefined;
 }

@@ -48,10 +48,12 @@ export class Machine {
     this.#settings = { ...options.settings, warnings: [] };
   }
 
-  /** The directory of a node that is ready; undefined if none is. */
+  /** The directory of a node that is ready, with the zone and machine that the cluster has; undefined if none is. */
   get readyDirectory(): ServerDirectory | undefined {
-    const state = this.#options.disks.find(({ process }) => process.isHealthy)?.state;
-    return state?.type === "member" ? state.directory : undefined;
+    const disk = this.#options.disks.find(({ process }) => process.isHealthy);
+    if (disk?.state?.type !== "member") return undefined;
+    const { directory } = disk.state;
+    return { ...directory, facts: { ...directory.facts, ...disk.process.status.domains } };
   }
 
   /** Whether every disk has a problem, or waits for a node that will not come. */

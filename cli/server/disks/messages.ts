@@ -50,6 +50,8 @@ export interface NodeStatus {
   readonly isReady: boolean;
   /** Whether the node has log entries that it does not get applied, as when its disk hangs. */
   readonly isStalled: boolean;
+  /** What the cluster has, which `deposito node set` may have changed. Undefined until the node has a catalog. */
+  readonly domains?: Pick<ServerFacts, "zone" | "machine"> | undefined;
 }
 
 export type FromDisk =

@@ -1,9 +1,10 @@
 /**
  * Tells the peer transport which nodes are members and at which address to reach each. Members come from the catalog.
  * A member's addresses are tried in this order: the one in the configuration file, the one in the catalog's member list
- * (called the *roster*), and those that peers have announced.
+ * (called the *roster*), those that peers have announced, and the one that was last known before a restart.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import type { Incarnation, NodeId } from "../../base/ids.ts";
 import type { Address, MemberInfo } from "../../catalog/model/types.ts";
 import type { PeerDirectory } from "../../peers/peer-directory.ts";
@@ -14,7 +15,7 @@ export interface MemberDirectoryOptions {
   readonly self: () => NodeIdentity;
   /** The addresses in this node's configuration file. They are tried before the roster's, so that nodes can move. */
   readonly configured: readonly { readonly id: NodeId; readonly peer: Address }[];
-  /** The other members as of an earlier catalog. They are used only while this node has no catalog. */
+  /** What `withLastKnownAddress` returned earlier. While this node has no catalog, these count as members. */
   readonly remembered?: () => readonly { readonly id: NodeId; readonly peer: Address }[];
   /** The members according to the catalog; undefined while this node has no catalog. */
   readonly members: () => readonly MemberInfo[] | undefined;
@@ -26,6 +27,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   readonly #failedAddresses = new Map<NodeId, readonly Address[]>();
   /** For each node, the address that it last announced, followed by the addresses that others reported for it. */
   readonly #advertisedAddresses = new Map<NodeId, readonly Address[]>();
+  readonly #moveListeners = new Set<() => void>();
 
   constructor(options: MemberDirectoryOptions) {
     this.#options = options;
@@ -82,12 +84,27 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     const { nodeId } = this.self;
     for (const { id, address } of addresses) {
       if (id === nodeId || !this.#isKnown(id)) continue;
-      const others = (this.#advertisedAddresses.get(id) ?? []).filter(
-        (candidate) => !isSameAddress(candidate, address),
-      );
+      const before = this.#advertisedAddresses.get(id) ?? [];
+      const others = before.filter((candidate) => !isSameAddress(candidate, address));
       const all = id === from ? [address, ...others] : [...others.slice(0, 1), address, ...others.slice(1)];
       this.#advertisedAddresses.set(id, all.slice(0, maxAddressesPerNode));
+      if (!isDeepStrictEqual(all[0], before[0])) for (const listener of this.#moveListeners) listener();
     }
+  }
+
+  /** The roster keeps the address at which a member joined, so only announcements tell where it is. */
+  withLastKnownAddress({ id, peer }: Pick<MemberInfo, "id" | "peer">): Pick<MemberInfo, "id" | "peer"> {
+    return { id, peer: this.#advertisedAddresses.get(id)?.[0] ?? this.#rememberedAddress(id) ?? peer };
+  }
+
+  /** Calls `listener` when a last known address may have changed. Call the result to unsubscribe. */
+  onMove(listener: () => void): () => void {
+    this.#moveListeners.add(listener);
+    return () => void this.#moveListeners.delete(listener);
+  }
+
+  #rememberedAddress(node: NodeId): Address | undefined {
+    return this.#options.remembered?.().find(({ id }) => id === node)?.peer;
   }
 
   #knownWithoutCatalog(): MemberDirectoryOptions["configured"] {
@@ -107,10 +124,11 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
    */
   #addressOf(node: NodeId, configured: Address | undefined, rosterAddress: Address): Address {
     const candidates = [
-      ...(configured ? [configured] : []),
+      configured,
       rosterAddress,
       ...(this.#advertisedAddresses.get(node) ?? []),
-    ];
+      this.#rememberedAddress(node),
+    ].filter((candidate) => candidate !== undefined);
     const hasFailed = (entry: Address) =>
       this.#failedAddresses.get(node)?.some((candidate) => isSameAddress(candidate, entry)) === true;
     const next = candidates.find((entry) => !hasFailed(entry));

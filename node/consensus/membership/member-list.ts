@@ -38,13 +38,21 @@ export class MemberList {
   }
 }
 
+const memberSettings = ["role", "zone", "machine"] as const;
+export type MemberSetting = (typeof memberSettings)[number];
+
 /** A warning if the configured role, zone or machine is ignored. After a node has joined, the catalog's values apply. */
-export function ignoredSettingsWarning(self: MemberInfo, members: readonly MemberInfo[]): string | undefined {
+export function ignoredSettingsWarning(
+  self: MemberInfo,
+  members: readonly MemberInfo[],
+  implied: readonly MemberSetting[] = [],
+): string | undefined {
   const settingsOf = (member: MemberInfo) => ({ ...member, role: roleSettingOf(member) });
   const configured = settingsOf(self);
   const known = settingsOf(members.find(({ id }) => id === self.id) ?? self);
-  const changed = (["role", "zone", "machine"] as const).filter(
-    (setting) => configured[setting] !== undefined && known[setting] !== configured[setting],
+  const changed = memberSettings.filter(
+    (setting) =>
+      !implied.includes(setting) && configured[setting] !== undefined && known[setting] !== configured[setting],
   );
   if (changed.length === 0) return undefined;
   const settings = changed.map(
@@ -58,6 +66,7 @@ export function removedError(self: string, clusterName: string): DepositoError {
   return new DepositoError(
     "not-a-member",
     `node ${self} was removed from the cluster ${clusterName} and is exiting; its data directory cannot be used again. ` +
-      "To bring the node back, empty the directory, start the node, and add it with POST /v1/cluster/nodes",
+      "To bring the node back, empty the directory and run the line that deposito invite prints. With a configuration " +
+      "file, start the node instead, and add it with POST /v1/cluster/nodes",
   );
 }

@@ -12,6 +12,7 @@ import type { Address } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { readUsedInvitations } from "../../catalog/tables/invitations.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
+import type { MemberDirectory } from "../../consensus/membership/member-directory.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import { callBack, type RedeemRequest } from "../../peers/invitations/redemption.ts";
 import { formatToken, type Invitation, type InvitationKeys, invitationIdBytes } from "../../peers/invitations/token.ts";
@@ -24,6 +25,7 @@ export interface InvitationsOptions {
   readonly keys: InvitationKeys;
   readonly replication: Pick<Replication, "catalog" | "members" | "barrier" | "propose">;
   readonly gossip: Pick<Gossip, "of">;
+  readonly directory: Pick<MemberDirectory, "withLastKnownAddress">;
   /** The cluster's time. */
   readonly clock: Clock;
   readonly random: Pick<RandomSource, "secret">;
@@ -106,11 +108,13 @@ export class Invitations {
 
   /** The members that a joiner can ask: first this node, then those that are up. */
   contacts(): readonly InvitationsOptions["self"][] {
-    const { self, replication, gossip } = this.#options;
+    const { self, replication, gossip, directory } = this.#options;
     const others = stayingMembers(replication.members()).filter(({ id }) => id !== self.id);
     const rank = (id: NodeId) => (gossip.of(id)?.alive === true ? 0 : 1);
     const ranked = others.toSorted((one, other) => rank(one.id) - rank(other.id));
-    return [self, ...ranked].map(({ id, peer }) => ({ id, peer })).filter(({ peer }) => !isWildcardAddress(peer.host));
+    return [self, ...ranked.map((member) => directory.withLastKnownAddress(member))].filter(
+      ({ peer }) => !isWildcardAddress(peer.host),
+    );
   }
 
   #requireMatchingJoiner({ peer, level, isSecure }: RedeemRequest): void {

@@ -46,7 +46,8 @@ describe("member list", () => {
     assert.throws(
       () => new MemberList(self, cluster),
       (error: unknown) =>
-        hasCode(error, "not-a-member") && /n1 was removed.*POST \/v1\/cluster\/nodes/.test(error.message),
+        hasCode(error, "not-a-member") &&
+        /n1 was removed.*deposito invite.*POST \/v1\/cluster\/nodes/.test(error.message),
     );
   });
 });

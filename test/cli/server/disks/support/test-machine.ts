@@ -146,10 +146,10 @@ export class TestMachine {
     return await this.#succeed(() => this.send(this.s3Port, method, url, this.signedHeaders(method, url, body), body));
   }
 
-  async api(method: string, path: string): Promise<string> {
-    return await this.#succeed(() =>
-      this.send(this.apiPort, method, path, { authorization: `Bearer ${this.#adminToken}` }),
-    );
+  async api(method: string, path: string, body?: unknown): Promise<string> {
+    const type = body === undefined ? {} : { "content-type": "application/json" };
+    const headers = { authorization: `Bearer ${this.#adminToken}`, ...type };
+    return await this.#succeed(() => this.send(this.apiPort, method, path, headers, JSON.stringify(body)));
   }
 
   /** Stores more files, and reads all that were ever stored. */
