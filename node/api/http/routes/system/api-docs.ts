@@ -14,7 +14,7 @@ export function apiDocsRoutes(routes: readonly Route[], largeRequests: RequestQu
   let built: Promise<ApiDocument> | undefined;
   const document = () =>
     (built ??= import("../../openapi/openapi-document.ts").then(
-      ({ openApiDocument }) => openApiDocument(routes) as ApiDocument,
+      ({ openApiDocument }) => openApiDocument(routes) as unknown as ApiDocument,
     ));
   let page: string | undefined;
   return [
