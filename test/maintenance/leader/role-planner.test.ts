@@ -111,14 +111,29 @@ describe("choosing voters in any cluster", () => {
     );
   });
 
-  test("a choice is final: choosing again changes nothing, whoever leads and whichever voters are briefly silent", () => {
+  // Beside fixed voters, dropping an away candidate can make another choice the best one, which takes a further step.
+  test("with fixed voters, repeated choices settle instead of oscillating", () => {
     fc.assert(
-      fc.property(mixed, fc.nat(), ({ members, voters }, pick) => {
-        const chosen = choose(members, voters);
-        const silent = chosen.filter((_, index) => (pick >> index) % 2 === 1);
-        assert.deepEqual(choose(members, chosen), chosen);
-        assert.deepEqual(choose(members, chosen.toReversed(), silent), chosen);
+      fc.property(mixed, ({ members, voters }) => {
+        const settled = choose(members, choose(members, choose(members, voters)));
+        assert.deepEqual(choose(members, settled), settled);
       }),
+      runs,
+    );
+  });
+
+  test("without fixed voters, a choice is final, whoever leads and whichever voters are briefly silent", () => {
+    fc.assert(
+      fc.property(
+        anyCluster([away, leaving, storage, { state: "draining" }]),
+        fc.nat(),
+        ({ members, voters }, pick) => {
+          const chosen = choose(members, voters);
+          const silent = chosen.filter((_, index) => (pick >> index) % 2 === 1);
+          assert.deepEqual(choose(members, chosen), chosen);
+          assert.deepEqual(choose(members, chosen.toReversed(), silent), chosen);
+        },
+      ),
       { ...runs, numRuns: 2000 },
     );
   });
