@@ -56,18 +56,19 @@ async function createBucket({ service, grant, logger }: Context, { name, isPubli
         `To change it, run mc anonymous set ${policy} ALIAS/BUCKET`,
     );
   }
+  if (isPublic !== true) return await service.buckets.create(grant, folder, {});
   // A publication makes the bucket exist, so it comes first: after a crash in between, the next start would skip it.
-  if (isPublic === true)
-    await service.publications
-      .set(grant, folder, { name: name as PublicName, reads: ["*"], lists: [""] })
-      .catch((error: unknown) => {
-        if (!hasCode(error, "name-taken")) throw error;
-        logger.error(
-          { bucket: name },
-          "the bucket could not be published: another client has published one of that name",
-        );
-      });
-  await service.buckets.create(grant, folder, {});
+  await service.publications
+    .set(grant, folder, { name: name as PublicName, reads: ["*"], lists: [""] })
+    .catch((error: unknown) => {
+      if (!hasCode(error, "name-taken")) throw error;
+      logger.error(
+        { bucket: name },
+        "the bucket could not be published: another client has published one of that name",
+      );
+    });
+  // `create` would do nothing here. Without its creation time, an empty bucket would end with its publication.
+  await service.buckets.set(grant, folder, {});
 }
 
 /** A folder stays if it is a mount point, or holds a file such as `.gitkeep`. It then asks again at the next start. */

@@ -76,7 +76,8 @@ export async function restoreServer(
       `the replicas on ${left.join(", ")} will count as lost, except on disks of this machine that are restored too. ` +
         "To keep another machine's, restore again with --with ID=HOST:PORT",
     hasNewSecret &&
-      "start the server with the old DEPOSITO_SECRET, or else with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD",
+      "start the server with the old DEPOSITO_SECRET, or else with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD. " +
+        "Without the old secret, S3 accepts each other key once it has been used with the HTTP API",
   ];
   return { header, advice: advice.filter((line) => line !== false) };
 }

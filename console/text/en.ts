@@ -166,7 +166,7 @@ export const en = {
     acceptLoss: (node: string) => `${node} is permanently lost: accept the loss of data stored only there`,
     add: "Add node",
     addDetail:
-      "First add the node to the cluster configuration, and start it with an empty data directory. It waits until you add it here.",
+      "For deposito server, run deposito invite instead. Otherwise, first add the node to the cluster configuration, and start it with an empty data directory. It waits until you add it here.",
     id: "Node ID",
     peerHost: "Peer host",
     peerPort: "Peer port",

@@ -169,7 +169,7 @@ export const pt: Text = {
     acceptLoss: (node) => `${node} foi perdido definitivamente: aceitar a perda dos dados que só existem nele`,
     add: "Adicionar nó",
     addDetail:
-      "Primeiro inclua o nó na configuração do cluster e inicie-o com um diretório de dados vazio. Ele aguarda até ser adicionado aqui.",
+      "Com deposito server, execute deposito invite em vez disso. Nos outros casos, primeiro inclua o nó na configuração do cluster e inicie-o com um diretório de dados vazio. Ele aguarda até ser adicionado aqui.",
     id: "ID do nó",
     peerHost: "Host do peer",
     peerPort: "Porta do peer",

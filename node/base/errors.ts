@@ -75,10 +75,17 @@ type InternalCode =
 export class DepositoError extends Error {
   override readonly name = "DepositoError";
   readonly code: ErrorCode;
+  /** How long a retry is useless, if that is known. */
+  declare readonly retryAfterSeconds?: number;
 
-  constructor(code: ErrorCode, message: string, options?: { readonly cause?: unknown }) {
+  constructor(
+    code: ErrorCode,
+    message: string,
+    options?: { readonly cause?: unknown; readonly retryAfterSeconds?: number },
+  ) {
     super(message, options);
     this.code = code;
+    if (options?.retryAfterSeconds !== undefined) this.retryAfterSeconds = options.retryAfterSeconds;
   }
 }
 

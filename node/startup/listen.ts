@@ -13,6 +13,9 @@ export type ClientPort = "api" | "s3";
 
 export const portNames: Readonly<Record<ClientPort, string>> = { api: "the API port", s3: "the S3 port" };
 
+/** The flag of `deposito server` that moves each client port. */
+const portFlags = { [portNames.api]: "--console-address", [portNames.s3]: "--address" };
+
 /**
  * The maximum number of pending connections, if the system allows that many. Further connections are retried after 1, 3
  * and 7 seconds, so a health check would make the node look hung.
@@ -45,7 +48,8 @@ export async function listen(
     if (code === "EADDRINUSE")
       throw new DepositoError(
         "port-in-use",
-        `${description} is in use by another process: stop it, or choose another port in the configuration`,
+        `${description} is in use by another process: stop it, or choose another port in the configuration ` +
+          `or with ${portFlags[portName] ?? "--peer-address"} of deposito server`,
         { cause: error },
       );
     if (code === "EADDRNOTAVAIL")

@@ -1,6 +1,6 @@
 /**
  * Decides what becomes of each `MINIO_` variable: it is honoured, refused because it asks for protection that deposito
- * would not give, or named in a warning. docs/server.md has the same table.
+ * would not give, or named in a warning, as is an unknown `DEPOSITO_` variable. docs/server.md has the same table.
  */
 
 import { existsSync } from "node:fs";
@@ -27,6 +27,10 @@ const readElsewhere = new Set([
   "MINIO_SCHEME",
   "MINIO_VOLUMES",
 ]);
+
+/** deposito's own variables, including those of the client commands, which may share the server's environment. */
+const own =
+  /^DEPOSITO_(?:BUCKETS|JOIN|LOG_LEVEL|(?:OTHER_)?(?:SECRET|ADMIN_TOKEN)|DISK_PROCESS|NODE|CA|CLIENT_(?:ID|SECRET)|ENDPOINTS|PROFILES?)$/;
 
 /** deposito needs no setting for these: it never updates itself, always syncs, and applies a changed key at each start. */
 const fulfilled = /^MINIO_(?:UPDATE|UPDATE_MINISIGN_PUBKEY|FS_OSYNC|FORCE_NEW_KEYS|SKIP_CLIENT|CI_CD)$/;
@@ -126,7 +130,7 @@ export function translateMinioVariables(variables: Variables): {
 } {
   const others = Object.entries(variables)
     .map(([name, value = ""]) => [name, unquote(value)] as const)
-    .filter(([name, value]) => name.startsWith("MINIO_") && !isServiceLink(name, value))
+    .filter(([name, value]) => !own.test(name) && !isServiceLink(name, value))
     .filter(([name]) => !readElsewhere.has(name) && !fulfilled.test(name) && !(name in honoured));
   const refused = protections.flatMap((protection) => {
     const names = others.filter((entry) => asksFor(protection, entry, others)).map(([name]) => name);
@@ -154,7 +158,7 @@ export function translateMinioVariables(variables: Variables): {
 type Entry = readonly [name: string, value: string];
 
 function asksFor({ names, isHarmless = isOff }: Protection, [name, value]: Entry, all: readonly Entry[]): boolean {
-  const match = names.exec(name.slice("MINIO_".length));
+  const match = name.startsWith("MINIO_") ? names.exec(name.slice("MINIO_".length)) : null;
   if (match === null || isHarmless(value)) return false;
   const switches = all.filter(([other]) => other.startsWith(`MINIO_${match[1]}_ENABLE`));
   return switches.length === 0 || !switches.every(([, state]) => isOff(state));

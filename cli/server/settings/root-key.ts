@@ -70,6 +70,9 @@ function readFileVariable(variables: Variables, source: string, secretsFolder: s
 }
 
 function checked(id: Value, secret: Value): RootKey {
+  for (const { text, source } of [id, secret])
+    if (text.endsWith("\r"))
+      throw refusal(`${source} ends with a carriage return: save the file that sets it with Unix line endings`);
   if (parseKeyName(id.text) === undefined) throw refusal(`${id.source} ${keyNameRule}`);
   if (!isValidSecret(secret.text)) throw refusal(`${secret.source} ${secretRule}`);
   return { id: id.text, secret: secret.text };

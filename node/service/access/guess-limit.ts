@@ -138,9 +138,11 @@ export class GuessLimit {
     const budgets = [[program, guessesPerMinute.program] as const, ...shared];
     const waitMs = guesses.waitMs(budgets, this.#options.clock.monotonicMs());
     if (waitMs <= 0) return { program, budgets };
+    const retryAfterSeconds = Math.ceil(waitMs / 1000);
     throw new DepositoError(
       "too-many-requests",
-      `too many wrong secrets were sent for this key id, so this one was not checked: retry in ${Math.ceil(waitMs / 1000)} s`,
+      `too many wrong secrets were sent for this key id, so this one was not checked: retry in ${retryAfterSeconds} s`,
+      { retryAfterSeconds },
     );
   }
 

@@ -115,7 +115,7 @@ describe("the status table", async () => {
     ["put", "/v1/clients", "POST, GET, HEAD, OPTIONS"],
     ["trace", "/livez", "GET, HEAD, OPTIONS"],
     ["get", "/v1/cluster/nodes", "POST, OPTIONS"],
-    ["get", "/v1/cluster/nodes/n1", "DELETE, OPTIONS"],
+    ["get", "/v1/cluster/nodes/n1", "PATCH, DELETE, OPTIONS"],
     ["post", "/v1/cluster/events", "GET, HEAD, OPTIONS"],
   ];
   for (const [method, path, allow] of allowed) {

@@ -56,7 +56,7 @@ test("Server recovery: a blank directory gets the keys back with the old secrets
     (await restore(withSecrets, file, { secrets: readServerDirectory(lost.directory).secrets })).advice,
     [],
   );
-  assert.match((await restore(without, file)).advice.join(), /old DEPOSITO_SECRET/);
+  assert.match((await restore(without, file)).advice.join(), /old DEPOSITO_SECRET.*each other key once/);
   await withSecrets.start({});
   await without.start();
 

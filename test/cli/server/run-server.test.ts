@@ -71,7 +71,7 @@ test("Server: a first start that ends before it shows its key does not lock the 
   const occupant = createServer().listen(server.ports.s3, "127.0.0.1");
   t.after(() => occupant.close());
   await once(occupant, "listening");
-  await assert.rejects(server.start({ DEPOSITO_BUCKETS: "files" }), { code: "port-in-use" });
+  await assert.rejects(server.start({ DEPOSITO_BUCKETS: "files" }), { code: "port-in-use", message: /--address/ });
   assert.deepEqual(server.printed, []);
   await assert.rejects(fetch(`${server.apiUrl}/livez`), "the API port was left open");
 
@@ -97,6 +97,18 @@ test("Server: a restart recreates a listed bucket, but neither a folder's bucket
   assert.equal(await (await server.s3("GET", "/always/a")).text(), "bytes");
   assert.equal(await server.statusOf(`${server.s3Url}/site/a`), 403);
   assert.match(server.logged.join("\n"), /the bucket stays private/);
+});
+
+test("Server: an empty public bucket that is made private still exists, and a restart does not publish it", async (t) => {
+  const server = await InProcessServer.create(t);
+  const environment = { ...rootVariables(), DEPOSITO_BUCKETS: "site:download" };
+  await server.start(environment);
+
+  assert.equal((await server.s3("DELETE", "/site?policy=")).status, 204);
+
+  assert.deepEqual(await server.buckets(), ["site"]);
+  await server.start(environment);
+  assert.equal(await server.statusOf(`${server.s3Url}/site`), 403);
 });
 
 test("Server: a bucket whose public name another client has is created private, and the others are served", async (t) => {

@@ -48,7 +48,8 @@ export class ProblemHandler {
       // A response that has started must not look complete, and a disconnected client needs no response.
       response.destroy();
     } else {
-      const retryAfter = problem.retryAfterSeconds;
+      const retryAfter =
+        (error instanceof DepositoError ? error.retryAfterSeconds : undefined) ?? problem.retryAfterSeconds;
       if (retryAfter !== undefined && !response.hasHeader("Retry-After")) {
         response.setHeader("Retry-After", String(retryAfter));
       }

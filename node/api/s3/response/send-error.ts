@@ -59,7 +59,8 @@ export function sendError(
     const hasBody = request.method !== "HEAD" && failure.status !== 304;
     const details = { Condition: failedCondition(error, request.headers), ...failure.details };
     const fields = { Code: failure.code, Message: failure.message, ...details, Resource: target.path };
-    const retry = failure.status === 503 && !response.hasHeader("Retry-After") ? { "Retry-After": "1" } : {};
+    const seconds = (error instanceof DepositoError ? error.retryAfterSeconds : undefined) ?? 1;
+    const retry = failure.status === 503 && !response.hasHeader("Retry-After") ? { "Retry-After": `${seconds}` } : {};
     send(exchange, {
       status: failure.status,
       headers: {

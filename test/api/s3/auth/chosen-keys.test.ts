@@ -124,7 +124,12 @@ test("Chosen keys: guesses in all ways at once share one budget, beyond which th
     assert.deepEqual([counts.get("wrong")?.length, counts.get("unchecked")?.length], [guessesPerMinute.program, 20]);
   }
   assert.deepEqual(await tryAll(key), new Set(["unchecked"]));
-  assert.match((await s3.request("GET", "/bucket/file", { as: key })).text, /SlowDown.*too many wrong secrets/);
+  const refusals = [
+    await s3.request("GET", "/bucket/file", { as: key }),
+    await api.request("GET", "/v1/records", { headers: basic(key) }),
+  ] as const;
+  assert.match(refusals[0].text, /SlowDown.*too many wrong secrets/);
+  for (const { headers, text } of refusals) assert.match(text, new RegExp(`retry in ${headers["retry-after"]} s`));
   const headers = { "user-agent": "another program" };
   assert.equal((await s3.request("GET", "/bucket/file", { as: key, headers })).status, 200);
 });

@@ -188,3 +188,18 @@ test("Server settings: the file of --config may not set what the command derives
   assert.throws(() => read({}, { config: fileWith(t, '{ "secret": "x" }') }), /set DEPOSITO_SECRET/);
   assert.throws(() => read({}, { config: fileWith(t, "[]") }), /must contain an object/);
 });
+
+test("Server settings: a misspelled DEPOSITO_ variable is named in a warning, and those of the client are not", () => {
+  const known = { DEPOSITO_BUCKETS: "abc", DEPOSITO_CLIENT_ID: "abc", DEPOSITO_PORT: "tcp://10.0.0.1:9000" };
+  const unknown = { DEPOSITO_DEFAULT_BUCKETS: "abc", DEPOSITO_SECRET_FILE: "secret" };
+
+  assert.deepEqual(readServerSettings(["data"], {}, { ...known, ...unknown }).warnings, [
+    "these variables have no effect in deposito: DEPOSITO_DEFAULT_BUCKETS, DEPOSITO_SECRET_FILE",
+  ]);
+});
+
+test("Server settings: a root key from a script with Windows line endings is refused with that cause", () => {
+  const environment = { MINIO_ROOT_USER: "admin\r", MINIO_ROOT_PASSWORD: "long enough\r" };
+
+  assert.throws(() => readServerSettings(["data"], {}, environment), /MINIO_ROOT_USER ends with a carriage return/);
+});
