@@ -120,6 +120,7 @@ function addSet(node: Command): void {
         .option("--machine <name>", "the machine that the node runs on; nodes on one machine fail together"),
       "wait until the node votes as a voter, or has stopped voting as a storage node",
     ),
+    { "--role": "always", "--zone": "always", "--machine": "always" },
   ).action((id: string, options: NodeOptions & NodeEdit) =>
     inSession(options, async (session) => {
       const { role, zone, machine } = options;

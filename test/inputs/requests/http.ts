@@ -270,6 +270,12 @@ const clients = [
   route("POST /v1/keys", ({ bucket }) =>
     withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future }),
   ),
+  route(
+    "POST /v1/keys",
+    ({ bucket }) =>
+      withJson({ can: "read", folders: [`${bucket}/`], keyId: `key-${bucket}`, secret: "a chosen secret" }),
+    { name: "chosen" },
+  ),
   route("DELETE /v1/keys/{id}", async (account) => {
     const { keyId = "" } = await account.setUpJson("POST /v1/keys", { can: "read" });
     return { params: { id: keyId } };

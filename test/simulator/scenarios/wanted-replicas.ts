@@ -8,7 +8,7 @@ import { assertCheck } from "../checkers/violation.ts";
 import { callNode } from "../clients/call-node.ts";
 import type { Workload } from "../clients/workload.ts";
 import { cancelDrains } from "../faults/members.ts";
-import type { World } from "../world.ts";
+import { minFreeBytes, type World } from "../world.ts";
 
 /**
  * Whether, according to `coordinator`, every file has exactly its replica count on available nodes, spread over as many
@@ -25,16 +25,20 @@ export async function hasWantedReplicas(
     const { nodes } = await service.clusterStatus();
     const records = await workload.listRecords(service);
     const files = records.map((record) => ({ record, healthState: service.health(record).state }));
-    return { members: nodes.map(({ member }) => member), files };
+    return { nodes, files };
   });
   if (response.type !== "done") return false;
-  const { members, files } = response.value;
+  const { nodes, files } = response.value;
+  const members = nodes.map(({ member }) => member);
+  // A shrunk disk stays small, and no replica is spread onto it. The margin covers the file system's overhead.
+  const hasSpaceFor = (sizeBytes: number) => (member: MemberRecord) =>
+    (nodes.find((node) => node.member === member)?.status?.freeBytes ?? 0) >= minFreeBytes + 2 * sizeBytes;
   const placement = placementMembers(members).map(({ id }) => id);
   const isPlaceable = (node: NodeId) => placement.includes(node);
   const isExpectedGone = (node: NodeId) => node === gone || world.node(node).isLost;
   if (members.some(({ id }) => isPlaceable(id) === isExpectedGone(id))) return false;
   const hasLostNode = world.nodes.some(({ isLost }) => isLost);
-  return files.every(({ record: { name, holders, replicas }, healthState }) => {
+  return files.every(({ record: { name, blob, holders, replicas }, healthState }) => {
     const present = holders.filter(({ node, state }) => state === "present" && isPlaceable(node));
     assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= replicas, () => {
       return `${coordinator} reports ${name} as safe, with ${present.length} of ${replicas} replicas on available nodes`;
@@ -49,7 +53,8 @@ export async function hasWantedReplicas(
     if (present.length === 0)
       return holders.some(({ node, state }) => state === "present" && isExpectedGone(node)) || hasLostNode;
     if (present.length < replicas) return present.length === placement.length;
-    return present.length === replicas && holders.length === replicas && isSpread(holding, placementMembers(members));
+    const targets = placementMembers(members).filter(hasSpaceFor(blob.sizeBytes));
+    return present.length === replicas && holders.length === replicas && isSpread(holding, [...holding, ...targets]);
   });
 }
 
