@@ -5,7 +5,6 @@
 
 import { existsSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { parseKeyName } from "../../node/catalog/model/key-names.ts";
 import { readJsonFile } from "../../node/config/settings-file.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -158,14 +157,16 @@ export class Profiles {
   }
 }
 
+const uuidPattern = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/i;
+
 /**
  * Whether two profiles sign in with the same id at the same cluster. A generated id is unique everywhere, but many
  * clusters have a key called `admin`, and none of them may be sent the secrets of another.
  */
 export function isSameLogin(one: Pick<Profile, "clientId" | "endpoints">, other: typeof one): boolean {
   if (one.clientId !== other.clientId) return false;
-  const isChosen = parseKeyName(one.clientId ?? "") !== undefined;
-  return !isChosen || one.endpoints.some((endpoint) => other.endpoints.includes(endpoint));
+  const isGenerated = one.clientId === undefined || uuidPattern.test(one.clientId);
+  return isGenerated || one.endpoints.some((endpoint) => other.endpoints.includes(endpoint));
 }
 
 /**
