@@ -15,6 +15,9 @@ const entries = ["node/main", "node/base/hash/hash-thread-worker", "cli/local/le
 /** The only dependency that is bundled, because importing it also loads its messages in 50 languages. */
 const bundledPackage = "zod";
 
+/** Shortens local names only. Stack traces keep the names of functions, and lines stay short enough to print. */
+const minify = { compress: false, mangle: { toplevel: false }, codegen: { removeWhitespace: false } };
+
 export async function buildCommand(root: string): Promise<void> {
   const dist = join(root, "dist");
   await build({
@@ -22,7 +25,7 @@ export async function buildCommand(root: string): Promise<void> {
     platform: "node",
     external: (id) => isBuiltin(id) || !(id.startsWith(".") || isAbsolute(id) || id.split("/")[0] === bundledPackage),
     plugins: [keepModulePaths(root), escapeNonAscii, addLicense(root)],
-    output: { dir: dist, chunkFileNames: "chunks/[name]-[hash].js", comments: false },
+    output: { dir: dist, chunkFileNames: "chunks/[name]-[hash].js", comments: false, minify },
   });
 }
 
