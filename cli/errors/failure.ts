@@ -26,6 +26,9 @@ export function toFailure(error: unknown, texts: Texts, subject?: string): Failu
   if (error instanceof CommandError) return { exitReason: error.exitReason, message: error.lines, hint: error.hint };
   if (error instanceof DepositoProblem) {
     const { slug, status, requestId, endpoint, title, detail } = error;
+    // Only the cluster can tell whether a profile's key is the root key.
+    if (slug === "forbidden" && detail.startsWith("this route is for operators"))
+      return { exitReason: "refused", message: texts.needsOperator, hint: texts.needsOperatorHint, slug, status };
     const message = withSubject(detail === "" ? title : detail);
     return { exitReason: exitReasonOf(error), message, hint: hintOf(error, texts), slug, status, requestId, endpoint };
   }
