@@ -77,7 +77,12 @@ test("Damage on a majority of the nodes", async (t) => {
     "no leader is elected while the only voter with all acknowledged entries is down, and the other two report why and what to do",
     async () => {
       const back = cluster.members.filter(({ id }) => id !== "n3");
-      await loseEntries(cluster, ["n1", "n2"], () => client.deposit("n1", "b", randomBytes(1000), { replicas: 3 }));
+      // Through n3, which responds only once it has the entry. Otherwise n1 and n2 could commit it alone.
+      await loseEntries(cluster, ["n1", "n2"], async () => {
+        await client.deposit("n3", "b", randomBytes(1000), { replicas: 3 });
+        await cluster.waitFullyReplicated();
+        await client.record("n3", "b");
+      });
       await waitAllReport(cluster, /no node can be elected: n1, n2 lost log entries.*Disaster recovery/, back);
       assert.match((await cluster.status())?.trouble ?? "", /no node can be elected: n1, n2/);
       cluster.node("n3").start();

@@ -21,6 +21,8 @@ test("First format: upgrading a first-release catalog gives the same rows as app
         // The first release had no noncurrent versions.
         if (command.type !== "set-rules") catalog.apply(command);
       }
+      // Nor did it count the files with a capped replica count.
+      fc.pre(catalog.meta.totals.capped === undefined);
       const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
       const view = viewOf(oldRows);
       assert.ok(isFirstFormat(view));
