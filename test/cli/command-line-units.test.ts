@@ -113,7 +113,7 @@ describe("Command line: unit tests", () => {
     profiles.save("client-1", of("1", "renewed there"), false);
     assert.deepEqual(profiles.save("default", of("2", "s2"), true), { clientId: "1", name: "client-1-2" });
     assert.deepEqual(profiles.save("client-1", of("3", "s3"), true), { clientId: "1", name: "client-1-3" });
-    assert.deepEqual(profiles.secretsOf("1").toSorted(), ["old", "renewed there"]);
+    assert.deepEqual(profiles.secretsOf("1", ["http://a"]).toSorted(), ["old", "renewed there"]);
     profiles.save("default", of("1", "old"), true);
     assert.equal(
       profiles.save("default", of("2", "s2"), true)?.name,
@@ -131,7 +131,7 @@ describe("Command line: unit tests", () => {
     assert.equal(statSync(file).mode & 0o777, 0o600);
     assert.deepEqual([profiles.names, profiles.current], [["home", "work"], "home"]);
     profiles.use("work");
-    assert.deepEqual(profiles.secretsOf("1"), ["s1"]);
+    assert.deepEqual(profiles.secretsOf("1", ["http://a"]), ["s1"]);
     profiles.remove("work");
     assert.deepEqual([profiles.names, profiles.current], [["home"], undefined]);
     assert.equal(profiles.find("toString"), undefined);

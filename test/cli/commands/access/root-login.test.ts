@@ -52,7 +52,7 @@ test("Command line: key add takes an id, a secret from a file or a pipe, and sev
   const asApp = { ...environment, DEPOSITO_CLIENT_ID: "piped", DEPOSITO_CLIENT_SECRET: "app secret" };
   const { code, stderr } = await runDeposito(["client", "ls"], asApp);
   assert.equal(code, 4);
-  assert.match(stderr, /DEPOSITO_ADMIN_TOKEN or the root key/);
+  assert.match(stderr, /admin token or root key\nhint: set DEPOSITO_ADMIN_TOKEN/);
 });
 
 test("Profiles: the same chosen id at another cluster neither gets the saved secret nor overwrites it", () => {
