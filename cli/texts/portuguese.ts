@@ -3,6 +3,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import type { Texts } from "./english.ts";
 import { portugueseJoining } from "./joining.ts";
+import { portugueseRemotes } from "./remotes.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
 
@@ -425,6 +426,7 @@ export const portuguese: Texts = {
   },
 
   joining: portugueseJoining,
+  remotes: portugueseRemotes,
   menu: {
     role: "Executar como",
     server: "servidor",

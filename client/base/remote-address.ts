@@ -1,0 +1,44 @@
+/** The name and the address of a remote, as operators write them. The server and the command line share these rules. */
+
+/** Where a remote keeps its objects. */
+export interface RemoteAddress {
+  /** The origin of the S3 store, such as `https://s3.example.com`. */
+  readonly url: string;
+  readonly bucket: string;
+  /** Empty, or ending with `/`. */
+  readonly prefix: string;
+}
+
+/** A name must also work as an S3 storage class, which tools write in upper case. So case does not tell names apart. */
+export const remoteNamePattern = /^[A-Za-z][A-Za-z0-9-]{0,31}$/;
+export const remoteNameRule = "must start with a letter, and have at most 32 letters, digits and hyphens";
+/** In a folder's rule, this stands for no remote. */
+export const noRemote = "none";
+
+const bucketPattern = /^[A-Za-z0-9][\w.-]{1,61}[A-Za-z0-9]$/;
+/** Characters that no store escapes or normalizes. */
+const segmentPattern = /^(?!\.\.?$)[\w.=-]+$/;
+const maxPrefixLength = 200;
+
+/** Parses `URL/BUCKET[/PREFIX]`. A `problem` completes "the address …", and never quotes it: it may hold a password. */
+export function parseRemoteAddress(text: string): RemoteAddress | { readonly problem: string } {
+  const [, origin = "", path = ""] = /^(https?:\/\/[^/]+)\/?(.*)$/is.exec(text.trim()) ?? [];
+  const url = URL.canParse(origin) ? new URL(origin) : undefined;
+  if (url === undefined)
+    return { problem: "must be the store's URL and a bucket, such as https://s3.example.com/bucket/prefix" };
+  if (origin.includes("@")) return { problem: "must not contain credentials" };
+  if (/[?#\\]/.test(text)) return { problem: "must not contain ?, # or \\" };
+  const [bucket = "", ...segments] = path.replace(/\/$/, "").split("/");
+  if (!bucketPattern.test(bucket))
+    return { problem: "must name a bucket of 3 to 63 characters after the host: https://s3.example.com/bucket" };
+  const prefix = segments.map((segment) => `${segment}/`).join("");
+  if (prefix.length > maxPrefixLength || !segments.every((segment) => segmentPattern.test(segment)))
+    return {
+      problem: `must have a prefix of at most ${maxPrefixLength} letters, digits and . _ = -, with single slashes`,
+    };
+  return { url: url.origin, bucket, prefix };
+}
+
+export function formatRemoteAddress({ url, bucket, prefix }: RemoteAddress): string {
+  return `${url}/${bucket}/${prefix}`.slice(0, -1);
+}
