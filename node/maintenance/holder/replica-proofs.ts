@@ -38,6 +38,8 @@ export interface ReplicaProofsOptions
   readonly localProver: Pick<LocalProver, "prove">;
 }
 
+type OnProved = (blobIds: readonly BlobId[]) => Promise<void>;
+
 /** Replicas up to this size are proved in batches. Larger ones are proved singly, since each may take long. */
 const smallBytes = 1024 * 1024;
 /**
@@ -75,13 +77,17 @@ export class ReplicaProofs {
     const files = blobIds.flatMap((blobId) => readFileByBlob(replication.catalog, blobId) ?? []);
     const unreferenced = blobIds.filter((blobId) => !files.some(({ blob }) => blob.blobId === blobId));
     if (unreferenced.length > 0) await destroy(unreferenced);
-    await this.#prove(files, node, async (blobs, prover) => {
-      const deletable = blobs.filter((blobId) => {
-        const file = readFileByBlob(replication.catalog, blobId);
-        return file === undefined || this.#isKeptBy(file, prover);
-      });
-      if (deletable.length > 0) await destroy(deletable);
-    });
+    await this.#proveOnNodes(files, node, destroy);
+  }
+
+  /**
+   * Calls `act` for those blobs that a node has just proved, in the same tick as the safety check. A remote's replica
+   * may then be given up. Pass at most `maxBlobsPerRead` blobs.
+   */
+  async whenProvenByNode(blobIds: readonly BlobId[], act: OnProved): Promise<void> {
+    const { catalog } = this.#options.replication;
+    const files = blobIds.flatMap((blobId) => readFileByBlob(catalog, blobId) ?? []);
+    await this.#proveOnNodes(files, undefined, act);
   }
 
   /** Aborts the proofs in flight. */
@@ -90,11 +96,7 @@ export class ReplicaProofs {
   }
 
   /** Asks the eligible present holders of each file one after another, in batches, until one has proved its replica. */
-  async #prove(
-    files: readonly FileRecord[],
-    except: NodeId,
-    onProved: (blobIds: readonly BlobId[], prover: NodeId) => Promise<void>,
-  ): Promise<void> {
+  async #proveOnNodes(files: readonly FileRecord[], except: NodeId | undefined, onProved: OnProved): Promise<void> {
     const eligible = this.#eligibleProvers().map(({ id }) => id);
     const proved = new Set<BlobId>();
     let unproven = files.map((file) => ({
@@ -110,10 +112,19 @@ export class ReplicaProofs {
         for (const blobs of proofBatchesOf(assigned.map(({ blob }) => blob))) {
           const blobIds = await this.#requestProof(node, blobs);
           for (const blobId of blobIds) proved.add(blobId);
-          await onProved(blobIds, node);
+          await this.#actIfKept(blobIds, (file) => this.#isKeptBy(file, node), onProved);
         }
       });
     }
+  }
+
+  /** Reads the records again, since they may have changed during the proof. */
+  async #actIfKept(proved: readonly BlobId[], isKept: (file: FileRecord) => boolean, act: OnProved): Promise<void> {
+    const kept = proved.filter((blobId) => {
+      const file = readFileByBlob(this.#options.replication.catalog, blobId);
+      return file === undefined || isKept(file);
+    });
+    if (kept.length > 0) await act(kept);
   }
 
   /** Returns the blobs that `node` has read completely and found intact. */
