@@ -13,6 +13,7 @@ const layers = [
   "storage",
   "backup",
   "peers",
+  "remote",
   "consensus",
   "maintenance",
   "service",

@@ -27,6 +27,7 @@ import { BlobHolder } from "./maintenance/disk/blob-holder.ts";
 import { FreeSpaceMonitor } from "./maintenance/disk/free-space-monitor.ts";
 import { InvitationKeys } from "./peers/invitations/token.ts";
 import type { PeerClient } from "./peers/types.ts";
+import { Remotes } from "./remote/remotes.ts";
 import { SealedCursors } from "./service/access/sealed-cursors.ts";
 import { SealedSecrets } from "./service/access/sealed-secrets.ts";
 import { endpointOf } from "./service/cluster/node-endpoint.ts";
@@ -356,11 +357,22 @@ async function openApis(
   const { clock, random, network, gcSettings, blobCacheBytes } = environment;
   const { replicated, gossip, streams } = cluster;
   const { holder } = disk;
+  const remotes = new Remotes({
+    ...secretsOf(config),
+    clusterId: () => replicated.roster().clusterId,
+    connect: (settings) => network.remoteStore(settings),
+    deriveKeys: environment.deriveKeys,
+    clock,
+    random,
+    metrics,
+  });
+  resources.defer(() => remotes.close());
   const service = createService({
     self: nodeConfig.id,
     replication: replicated,
     holder,
     peers,
+    remotes,
     gossip,
     clock,
     clients: clientTraffic,

@@ -62,6 +62,12 @@ type InternalCode =
   | "not-a-member" // the other side is not a member of this cluster, or is an older incarnation of a member
   | "catalog-damaged" // a catalog value failed its checksum, or the digests differ
   | "backup-damaged" // a backup is incomplete or fails verification
+  | "remote-unreachable" // a remote is down, slow or throttling
+  | "remote-refused" // a remote refused the credentials, the bucket or the request
+  | "remote-full" // a remote has no space left
+  | "remote-not-found" // a remote has no such object or upload
+  | "remote-damaged" // what a remote returned is cut off, or fails authentication
+  | "remote-foreign" // another cluster owns the remote's prefix
   | "config-invalid"
   | "data-directory-in-use"
   | "data-directory-foreign"

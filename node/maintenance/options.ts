@@ -11,6 +11,7 @@ import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
 import type { Gossip, Replication } from "../consensus/types.ts";
 import type { PeerClient } from "../peers/types.ts";
+import type { Remotes } from "../remote/remotes.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import type { LocalDisk } from "./local-disk.ts";
@@ -21,6 +22,7 @@ export interface MaintenanceOptions {
   /** This node's own disk. */
   readonly holder: LocalDisk;
   readonly peers: PeerClient;
+  readonly remotes: Remotes;
   readonly gossip: Gossip;
   readonly clock: Clock;
   /** Client activity on this node, and the throttles that depend on it. */

@@ -5,6 +5,7 @@
 
 import { type Clock, systemClock } from "../base/clock.ts";
 import { type RandomSource, systemRandom } from "../base/random-source.ts";
+import { deriveKeys } from "../base/sealing.ts";
 import { defaultBlobCacheBytes, defaultGcSettings, type GcSettings } from "../base/settings.ts";
 import { createProcessMetrics, type Metrics } from "../base/telemetry/metrics.ts";
 import { currentLevel } from "../catalog/model/level.ts";
@@ -21,6 +22,8 @@ export interface Environment {
   readonly random: RandomSource;
   readonly network: Network;
   readonly disk: StorageDisk;
+  /** Derives the keys that seal remotes' secrets. It is injected because scrypt runs on another thread. */
+  readonly deriveKeys: typeof deriveKeys;
   readonly newMetrics: () => Metrics;
   /** The highest level that this node supports: that of its build, except in upgrade tests. */
   readonly level: number;
@@ -39,6 +42,7 @@ export const systemEnvironment: Environment = {
   random: systemRandom,
   network: systemNetwork,
   disk: systemDisk,
+  deriveKeys,
   newMetrics: createProcessMetrics,
   level: currentLevel,
   tuning: defaultTuning,

@@ -9,6 +9,7 @@ import { createStartupServer, type StartupServerOptions } from "../api/http/star
 import type { ApiOptions } from "../api/options.ts";
 import type { S3Options } from "../api/s3/exchange.ts";
 import { createS3Server } from "../api/s3/server.ts";
+import { DepositoError } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { createPeerClient, type PeerClientOptions } from "../peers/peer-client.ts";
@@ -16,6 +17,7 @@ import { createPeerPort, type PeerPortOptions } from "../peers/peer-port.ts";
 import type { PeerStreamsOptions } from "../peers/streams/outgoing-stream.ts";
 import { type AcceptingPeerStreams, SocketPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
+import type { RemoteStore, RemoteStoreSettings } from "../remote/types.ts";
 import { createConsoleLoader } from "./console-page.ts";
 import { type ClientPort, closeServer, listen, portNames } from "./listen.ts";
 
@@ -36,6 +38,8 @@ export interface Network {
   openS3Api(address: Address, options: S3Options): Promise<CloseServer>;
   peerClient(options: PeerClientOptions): PeerClient;
   peerStreams(options: PeerStreamsOptions): AcceptingPeerStreams;
+  /** Returns the client of a remote. It connects on its first call. */
+  remoteStore(settings: RemoteStoreSettings): Promise<RemoteStore>;
 }
 
 const pages = { consolePage: createConsoleLoader() };
@@ -69,6 +73,7 @@ export function createNetwork(open: OpenClientPort): Network {
     openS3Api: (address, options) => open(createS3Server(options), "s3", address, options.logger),
     peerClient: (options) => createPeerClient(options),
     peerStreams: (options) => new SocketPeerStreams(options),
+    remoteStore: () => Promise.reject(new DepositoError("remote-unreachable", "this build has no S3 client")),
   };
 }
 

@@ -31,6 +31,7 @@ import { ClientTraffic } from "../../node/maintenance/client-traffic.ts";
 import { BlobHolder } from "../../node/maintenance/disk/blob-holder.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import type { NodeStatus } from "../../node/peers/streams/node-status.ts";
+import type { RemoteStore, RemoteStoreSettings } from "../../node/remote/types.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { createService } from "../../node/service/create-service.ts";
 import type { DepositRequest } from "../../node/service/request/file-requests.ts";
@@ -45,6 +46,8 @@ import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { BlobStore } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import { UploadStore } from "../../node/storage/uploads/upload-store.ts";
+import { MemoryRemote } from "../remote/support/memory-remote.ts";
+import { createTestRemotes } from "../remote/support/test-remotes.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 import { byClientId, grantOf } from "./grants.ts";
 import { InProcessLog, InProcessReplication } from "./in-process-log.ts";
@@ -90,6 +93,8 @@ export class InProcessCluster implements TestNetwork {
   onHello: (address: Address) => Hello = ({ host, port }) => {
     throw new DepositoError("peer-unreachable", `${host}:${port}: no node there`);
   };
+  /** The store behind every remote, unless the option `remoteStore` is given. */
+  readonly remote = new MemoryRemote();
   readonly #down = new Set<NodeId>();
   readonly #folder: string;
   readonly #options: InProcessClusterOptions;
@@ -332,7 +337,16 @@ export class InProcessCluster implements TestNetwork {
       clock,
       logger,
     });
+    const { clusterSecret, otherClusterSecret: otherSecret, remoteStore = () => this.remote } = this.#options;
+    const remotes = createTestRemotes({
+      ...(clusterSecret !== undefined && { secret: clusterSecret, otherSecret }),
+      clusterId: () => this.#log.founding.clusterId,
+      connect: async (settings) => await remoteStore(settings),
+      clock,
+      metrics,
+    });
     const service = createService({
+      remotes,
       self: id,
       replication,
       holder: watchedHolder(id, holder, this),
@@ -417,6 +431,8 @@ export interface InProcessClusterOptions {
   readonly clusterSecret?: string;
   /** A second accepted cluster secret, as during a rotation. */
   readonly otherClusterSecret?: string;
+  /** Returns the store behind a remote. Default: the cluster's `remote`. */
+  readonly remoteStore?: (settings: RemoteStoreSettings) => RemoteStore | Promise<RemoteStore>;
   /** The cluster's level. Default: the current one. */
   readonly level?: number;
   /** The nodes' clock. Default: the cluster's `clock`, which `until` advances. */

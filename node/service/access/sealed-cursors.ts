@@ -8,9 +8,9 @@ import { hkdfSync } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
 import { parseClientId } from "../../base/ids.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
+import { type ClusterSecrets, deriveKeys, seal, unseal } from "../../base/sealing.ts";
 import { parseStoredName } from "../../catalog/model/names.ts";
 import type { FileCursor } from "../types.ts";
-import { type ClusterSecrets, deriveKeys, seal, unseal } from "./sealing.ts";
 
 export interface SealedCursorsOptions extends ClusterSecrets {
   /** Random and never shown to clients. Without it, even the correct secret cannot decrypt a cursor. */

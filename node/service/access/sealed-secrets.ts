@@ -6,9 +6,9 @@
 import { hash } from "node:crypto";
 import type { Sha256 } from "../../base/ids.ts";
 import type { RandomSource } from "../../base/random-source.ts";
+import { type ClusterSecrets, deriveKeys, seal, unseal } from "../../base/sealing.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import type { AccessKey } from "../../catalog/tables/access-keys.ts";
-import { type ClusterSecrets, deriveKeys, seal, unseal } from "./sealing.ts";
 
 export interface SealedSecretsOptions extends ClusterSecrets {
   readonly random: Pick<RandomSource, "secret">;

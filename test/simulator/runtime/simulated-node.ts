@@ -11,6 +11,7 @@ import { runUntilStopped } from "../../../node/node.ts";
 import { decodeRow } from "../../../node/storage/blobs/segments/segment-index.ts";
 import { baseKey, decodeBase, decodeUnchained, entryKey } from "../../../node/storage/log/entry-codec.ts";
 import { decodeSlot, slotBytes } from "../../../node/storage/log/hard-state-slot.ts";
+import { deriveKeysQuickly } from "../../remote/support/test-remotes.ts";
 import { isIntact } from "../../support/encoded-replica.ts";
 import { blobsIn, holdsIntact, indexKeyOf, isRemoved, lastRecordOf, removedIn } from "../../support/segment-records.ts";
 import type { Checks } from "../checkers/checks.ts";
@@ -175,6 +176,7 @@ export class SimulatedNode {
           network: createNetwork(hosts, process),
           disk: this.disk.boot(),
           newMetrics: createMetrics,
+          deriveKeys: deriveKeysQuickly,
           level: this.#level,
           tuning: plan.tuning,
           // As in real clusters, the buffer is small compared with a catalog that outgrows its disk.

@@ -1,11 +1,11 @@
 /**
  * Authenticated encryption ("sealing") with AES-256-GCM, under keys derived from the cluster secret with scrypt. Used
- * for stored client secrets and for pagination cursors.
+ * for stored client secrets, remotes' secrets and pagination cursors.
  */
 
 import { createCipheriv, createDecipheriv, scrypt } from "node:crypto";
 import { promisify } from "node:util";
-import type { RandomSource } from "../../base/random-source.ts";
+import type { RandomSource } from "./random-source.ts";
 
 const algorithm = "aes-256-gcm";
 const keyBytes = 32;

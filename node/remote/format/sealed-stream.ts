@@ -1,0 +1,60 @@
+/**
+ * The format of objects that must open without the catalog, and whose size is not known in advance: backups and `owner`.
+ *
+ *   format 1 (1) | master key's number (2, big-endian) | random salt (32) | blocks (`blocks.ts`)
+ *
+ * The key is derived from the whole header and the object's name. So an object can be written again under the same
+ * name, and does not open under another. The last block is the first that is not full.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { RandomSource } from "../../base/random-source.ts";
+import { blockBytes, deriveKey, openBlock, sealBlock, sealedBlockBytes } from "./blocks.ts";
+import { ByteReader, type Chunks } from "./byte-reader.ts";
+import { type Keyring, newestKey } from "./keyring.ts";
+
+const format = 1;
+const saltBytes = 32;
+const headerBytes = 3 + saltBytes;
+
+/** Seals `chunks` under the newest key, for the object `name`. Yields chunks of any size. */
+export async function* sealStream(
+  keys: Keyring,
+  name: string,
+  chunks: Chunks,
+  random: Pick<RandomSource, "secret">,
+): AsyncGenerator<Uint8Array> {
+  const master = newestKey(keys);
+  const header = Buffer.concat([Buffer.of(format, master.number >> 8, master.number & 0xff), random.secret(saltBytes)]);
+  const key = deriveKey(master.key, header, `stream ${name}`);
+  await using reader = new ByteReader(chunks);
+  yield header;
+  for (let number = 0, isLast = false; !isLast; number++) {
+    const plain = await reader.take(blockBytes);
+    isLast = plain.length < blockBytes;
+    yield* sealBlock(key, number, isLast, plain);
+  }
+}
+
+/**
+ * Yields what `sealStream` sealed. Each block is authenticated before it is yielded; the stream is known to be complete
+ * only once it ends without an error.
+ * @throws {DepositoError} `remote-damaged`, also if the object was sealed under a key that is not in `keys`.
+ */
+export async function* openStream(keys: Keyring, name: string, chunks: Chunks): AsyncGenerator<Uint8Array> {
+  const damaged = (why: string) => new DepositoError("remote-damaged", `the remote's object ${name} ${why}`);
+  await using reader = new ByteReader(chunks);
+  const header = Buffer.from(await reader.take(headerBytes));
+  if (header.length < headerBytes || header[0] !== format) throw damaged("is damaged, or has an unknown format");
+  const keyNumber = header.readUInt16BE(1);
+  const master = keys.find(({ number }) => number === keyNumber);
+  if (master === undefined) throw damaged(`is damaged, or needs key number ${keyNumber}`);
+  const key = deriveKey(master.key, header, `stream ${name}`);
+  for (let number = 0, isLast = false; !isLast; number++) {
+    const sealed = await reader.take(sealedBlockBytes);
+    isLast = sealed.length < sealedBlockBytes;
+    const plain = openBlock(key, number, isLast, sealed);
+    if (plain === undefined) throw damaged(`failed authentication at block ${number}`);
+    if (plain.length > 0) yield plain;
+  }
+}

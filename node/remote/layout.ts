@@ -1,0 +1,38 @@
+/**
+ * The names of the objects under a remote's prefix. None of them says anything about a file.
+ *
+ *   owner             which cluster may write and delete here, and the master keys (`owner.ts`)
+ *   data/<objectId>   sealed blobs, back to back (`format/sealed-blob.ts`)
+ *   backups/<id>      a sealed backup of the catalog (`format/sealed-stream.ts`)
+ */
+
+import { DepositoError } from "../base/errors.ts";
+import type { ObjectPage, RemoteStore } from "./types.ts";
+
+export const ownerKey = "owner";
+export const dataPrefix = "data/";
+export const backupsPrefix = "backups/";
+
+export function dataKey(objectId: string): string {
+  return dataPrefix + objectId;
+}
+
+/**
+ * Lists the objects under `prefix`, page by page.
+ * @throws {DepositoError} `remote-damaged` after `maxPages`, because a hostile store can invent keys forever.
+ */
+export async function* listObjects(
+  store: RemoteStore,
+  prefix: string,
+  signal: AbortSignal,
+  maxPages = 100_000,
+): AsyncGenerator<ObjectPage["objects"]> {
+  let after: string | undefined;
+  for (let pages = 0; pages < maxPages; pages++) {
+    const { objects, isTruncated } = await store.list(prefix, after, signal);
+    yield objects;
+    if (!isTruncated) return;
+    after = objects.at(-1)?.key;
+  }
+  throw new DepositoError("remote-damaged", `the remote's listing of ${prefix} did not end after ${maxPages} pages`);
+}

@@ -1,0 +1,120 @@
+/** A remote with its secrets unsealed: its store, and the operations that need its keys. */
+
+import type { Clock } from "../base/clock.ts";
+import { DepositoError, hasCode } from "../base/errors.ts";
+import type { ClusterId } from "../base/ids.ts";
+import type { RandomSource } from "../base/random-source.ts";
+import type { Chunks } from "./format/byte-reader.ts";
+import { type Keyring, newestKey } from "./format/keyring.ts";
+import {
+  type BlobIdentity,
+  type BlobLocation,
+  type PackedBlob,
+  readPacked,
+  readSealed,
+  sealBlob,
+  type UnpackedBlob,
+} from "./format/sealed-blob.ts";
+import { type Claimant, checkOwner, releaseOwner } from "./owner.ts";
+import type { RemoteTraffic } from "./traffic.ts";
+import type { ByteSpan, RemoteStore } from "./types.ts";
+
+export interface OpenRemoteOptions {
+  readonly store: RemoteStore;
+  readonly traffic: RemoteTraffic;
+  readonly keys: Keyring;
+  readonly clusterId: ClusterId;
+  readonly takeOverFrom: ClusterId | undefined;
+  readonly clock: Clock;
+  readonly random: RandomSource;
+}
+
+export class OpenRemote {
+  /** Applies the rate limit, and counts. */
+  readonly store: RemoteStore;
+  readonly keys: Keyring;
+  readonly #options: OpenRemoteOptions;
+  #ownedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: OpenRemoteOptions) {
+    this.#options = options;
+    this.store = options.traffic.meter(options.store);
+    this.keys = options.keys;
+  }
+
+  /** The number of the key with which new objects are sealed. */
+  get keyNumber(): number {
+    return newestKey(this.keys).number;
+  }
+
+  /** See `sealBlob` in `format/sealed-blob.ts`. */
+  sealBlob(objectId: string, keyNumber: number, blob: BlobIdentity, chunks: Chunks, fromBlock = 0) {
+    return sealBlob(this.#key(keyNumber), objectId, blob, chunks, fromBlock);
+  }
+
+  /** See `readSealed`. */
+  async *readBlob(
+    location: BlobLocation,
+    keyNumber: number,
+    blob: BlobIdentity,
+    range: ByteSpan | undefined,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    try {
+      yield* readSealed(this.store, this.#key(keyNumber), location, blob, range, signal);
+    } catch (error) {
+      if (hasCode(error, "remote-damaged")) this.#options.traffic.noteError("read", error);
+      throw error;
+    }
+  }
+
+  /** See `readPacked`. */
+  readMany<Entry extends PackedBlob>(
+    objectId: string,
+    keyNumber: number,
+    entries: readonly Entry[],
+    signal: AbortSignal,
+  ): AsyncGenerator<UnpackedBlob<Entry>> {
+    return readPacked(this.store, this.#key(keyNumber), objectId, entries, signal);
+  }
+
+  /**
+   * Call this before writing or deleting. A check that began less than `maxAgeMs` ago is not repeated.
+   * @throws {DepositoError} like `checkOwner`.
+   */
+  async requireOwner(signal: AbortSignal, maxAgeMs = 0): Promise<void> {
+    const { clock, random, traffic } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#ownedAtMs < maxAgeMs) return;
+    try {
+      await checkOwner(this.store, this.#claimant, random, signal);
+      this.#ownedAtMs = nowMs;
+      traffic.noteSuccess("own");
+    } catch (error) {
+      this.#ownedAtMs = Number.NEGATIVE_INFINITY;
+      if (hasCode(error, "remote-foreign") || hasCode(error, "remote-damaged")) traffic.noteError("own", error);
+      throw error;
+    }
+  }
+
+  /** Deletes `owner`, unless it names another cluster. */
+  releaseOwner(signal: AbortSignal): Promise<void> {
+    this.#ownedAtMs = Number.NEGATIVE_INFINITY;
+    return releaseOwner(this.store, this.#claimant, signal);
+  }
+
+  get #claimant(): Claimant {
+    const { clusterId, keys, takeOverFrom } = this.#options;
+    return { clusterId, keys, takeOverFrom };
+  }
+
+  #key(keyNumber: number): Uint8Array {
+    const master = this.keys.find(({ number }) => number === keyNumber);
+    if (master !== undefined) return master.key;
+    // The key was rotated after the remote was opened. That says nothing about the object.
+    throw new DepositoError(
+      "remote-unreachable",
+      `this node does not have the remote's key ${keyNumber} yet: try again`,
+    );
+  }
+}

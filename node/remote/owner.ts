@@ -1,0 +1,140 @@
+/**
+ * The `owner` object, which says which cluster may write and delete under a prefix, and holds the master keys.
+ *
+ *   sealed stream of {clusterId, keys} under the newest key | SHA-256 of that (32)
+ *
+ * The checksum needs no key, so it tells a damaged object from another cluster's. Ownership guards against operators'
+ * mistakes; it is not a lock, and a request that is in flight during a take-over still arrives.
+ */
+
+import { hash } from "node:crypto";
+import { DepositoError, hasCode } from "../base/errors.ts";
+import type { ClusterId } from "../base/ids.ts";
+import type { RandomSource } from "../base/random-source.ts";
+import { ByteReader } from "./format/byte-reader.ts";
+import { decodeKeyring, encodeKeyring, type Keyring, type MasterKey, newestKey } from "./format/keyring.ts";
+import { openStream, sealStream } from "./format/sealed-stream.ts";
+import { backupsPrefix, dataKey, dataPrefix, ownerKey } from "./layout.ts";
+import type { RemoteStore } from "./types.ts";
+
+export interface Owner {
+  readonly clusterId: ClusterId;
+  readonly keys: Keyring;
+}
+
+export interface Claimant extends Owner {
+  /** The cluster from whose backup this one was restored, and which it replaces as the owner. */
+  readonly takeOverFrom?: ClusterId | undefined;
+}
+
+const checksumBytes = 32;
+const maxOwnerBytes = 64 * 1024;
+
+/** Proves that objects can be written, read by range, listed and deleted. @throws the errors of `RemoteStore`. */
+export async function probeStore(store: RemoteStore, random: RandomSource, signal: AbortSignal): Promise<void> {
+  const key = dataKey(random.uuid());
+  const bytes = random.secret(64);
+  const isListed = async () => (await store.list(key, undefined, signal)).objects.length > 0;
+  await store.put(key, bytes, signal);
+  try {
+    const read = Buffer.concat(await Array.fromAsync(store.get(key, { offset: 16, length: 32 }, signal)));
+    if (!read.equals(bytes.subarray(16, 48)))
+      throw new DepositoError("remote-damaged", "the remote returned other bytes than were written");
+    if (!(await isListed())) throw new DepositoError("remote-damaged", "the remote does not list what was written");
+  } finally {
+    await store.delete([key], signal);
+  }
+  if (await isListed()) throw new DepositoError("remote-refused", "the remote keeps objects that were deleted");
+}
+
+/** @throws {DepositoError} `remote-foreign` if the prefix is in use, and the errors of `RemoteStore`. */
+export async function requireUnused(store: RemoteStore, signal: AbortSignal): Promise<void> {
+  // Objects without an owner count too, because garbage collection would delete them.
+  for (const prefix of [ownerKey, dataPrefix, backupsPrefix]) {
+    const first = (await store.list(prefix, undefined, signal)).objects[0]?.key;
+    if (prefix === ownerKey ? first === ownerKey : first !== undefined)
+      throw new DepositoError(
+        "remote-foreign",
+        `another cluster or program uses this prefix, since it has "${prefix}": choose another prefix`,
+      );
+  }
+}
+
+/**
+ * Checks that this cluster owns the prefix. Claims it if it has no owner, takes it over from `takeOverFrom`, and writes
+ * the object again if it predates a key rotation.
+ * @throws {DepositoError} `remote-foreign`, and the errors of `RemoteStore`.
+ */
+export async function checkOwner(store: RemoteStore, self: Claimant, random: RandomSource, signal: AbortSignal) {
+  let sealed = await fetchOwner(store, signal);
+  if (sealed === undefined) {
+    await store.put(ownerKey, await encodeOwner(self, random), signal, { ifAbsent: true });
+    // Reading decides, because a retried request finds its own object, and some stores ignore the condition.
+    sealed = await fetchOwner(store, signal);
+  }
+  if (sealed === undefined)
+    throw new DepositoError("remote-damaged", "the remote lost an object that was just written");
+  const owner = await decodeOwner(sealed, self.keys);
+  if (owner === undefined || ![self.clusterId, self.takeOverFrom].includes(owner.clusterId))
+    throw new DepositoError(
+      "remote-foreign",
+      `${owner === undefined ? "another cluster" : `cluster ${owner.clusterId}`} owns the remote, so this cluster does not write or delete there: remove the remote from one of them`,
+    );
+  if (owner.clusterId !== self.clusterId || newestKey(owner.keys).number < newestKey(self.keys).number)
+    await store.put(ownerKey, await encodeOwner(self, random), signal);
+}
+
+/**
+ * Returns the owner and all master keys, or undefined if the prefix has no `owner` object.
+ * @throws {DepositoError} `remote-foreign` if the key does not fit, and the errors of `RemoteStore`.
+ */
+export async function readOwner(store: RemoteStore, recoveryKey: MasterKey, signal: AbortSignal) {
+  const sealed = await fetchOwner(store, signal);
+  if (sealed === undefined) return undefined;
+  const owner = await decodeOwner(sealed, [recoveryKey]);
+  if (owner !== undefined) return owner;
+  throw new DepositoError(
+    "remote-foreign",
+    "the recovery key does not open this remote: it belongs to another remote, or a key rotation has replaced it",
+  );
+}
+
+/** Frees the prefix, unless another cluster owns it. */
+export async function releaseOwner(store: RemoteStore, self: Owner, signal: AbortSignal): Promise<void> {
+  const sealed = await fetchOwner(store, signal);
+  const owner = sealed && (await decodeOwner(sealed, self.keys));
+  if (owner?.clusterId === self.clusterId) await store.delete([ownerKey], signal);
+}
+
+async function fetchOwner(store: RemoteStore, signal: AbortSignal): Promise<Uint8Array | undefined> {
+  try {
+    await using reader = new ByteReader(store.get(ownerKey, undefined, signal));
+    const bytes = await reader.take(maxOwnerBytes);
+    const sealed = bytes.subarray(0, -checksumBytes);
+    if (hash("sha256", sealed, "buffer").equals(bytes.subarray(-checksumBytes))) return sealed;
+  } catch (error) {
+    if (hasCode(error, "remote-not-found")) return undefined;
+    throw error;
+  }
+  throw new DepositoError(
+    "remote-damaged",
+    `the remote's object "${ownerKey}" is damaged: if that persists, delete it, and the cluster writes it again`,
+  );
+}
+
+async function encodeOwner({ clusterId, keys }: Owner, random: RandomSource): Promise<Buffer> {
+  const plain = Buffer.from(JSON.stringify({ clusterId, keys: encodeKeyring(keys) }));
+  const sealed = Buffer.concat(await Array.fromAsync(sealStream(keys, ownerKey, [plain], random)));
+  return Buffer.concat([sealed, hash("sha256", sealed, "buffer")]);
+}
+
+async function decodeOwner(sealed: Uint8Array, keys: Keyring): Promise<Owner | undefined> {
+  try {
+    const plain = Buffer.concat(await Array.fromAsync(openStream(keys, ownerKey, [sealed])));
+    const fields = JSON.parse(plain.toString()) as { readonly clusterId: ClusterId; readonly keys: string };
+    return { clusterId: fields.clusterId, keys: decodeKeyring(fields.keys) };
+  } catch (error) {
+    if (hasCode(error, "remote-damaged")) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,124 @@
+/** One node's traffic with one remote: its rate limit, its counters and its last error. */
+
+import type { Clock } from "../base/clock.ts";
+import { DepositoError, type ErrorCode } from "../base/errors.ts";
+import { sleep } from "../base/flow/abort.ts";
+import type { ByteSpan, RemoteStore } from "./types.ts";
+
+export interface RemoteError {
+  /** Milliseconds since 1970. */
+  readonly at: number;
+  readonly code: ErrorCode;
+  readonly message: string;
+}
+
+type Direction = "sent" | "received";
+/** What a call proves if it succeeds. A store that is full or read-only still serves reads. */
+type Ability = "read" | "write" | "own";
+
+/** Shorter waits are carried over, because timers are too coarse for them. */
+const minWaitMs = 20;
+
+export class RemoteTraffic {
+  /** Calls of the store. Its own retries are not counted. */
+  requests = 0;
+  readonly bytes: Record<Direction, number> = { sent: 0, received: 0 };
+  lastError: RemoteError | undefined;
+  readonly #clock: Clock;
+  #maxBytesPerSecond: number | undefined;
+  /** Each direction has the whole rate, so that uploads do not delay readers. */
+  #paidUntilMs: Record<Direction, number> = { sent: 0, received: 0 };
+  readonly #failures = new Map<Ability, ErrorCode>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Why the remote does not work, until a call of the same kind succeeds. */
+  get failure(): ErrorCode | undefined {
+    return this.#failures.get("own") ?? this.#failures.get("read") ?? this.#failures.get("write");
+  }
+
+  /** Undefined or 0: no limit. */
+  limitTo(maxBytesPerSecond: number | undefined): void {
+    if (maxBytesPerSecond !== this.#maxBytesPerSecond) this.#paidUntilMs = { sent: 0, received: 0 };
+    this.#maxBytesPerSecond = maxBytesPerSecond;
+  }
+
+  noteSuccess(ability: Ability): void {
+    this.#failures.delete(ability);
+    for (const [other, code] of this.#failures) if (code === "remote-unreachable") this.#failures.delete(other);
+  }
+
+  /** A missing or damaged object is a fact about that object, and not a failure of the remote. */
+  noteError(ability: Ability, error: unknown): void {
+    if (!(error instanceof DepositoError) || !error.code.startsWith("remote-") || error.code === "remote-not-found")
+      return;
+    this.lastError = { at: this.#clock.wallMs(), code: error.code, message: error.message };
+    if (error.code !== "remote-damaged") this.#failures.set(ability, error.code);
+  }
+
+  /** Returns a store whose calls are limited and counted. */
+  meter(store: RemoteStore): RemoteStore {
+    const send = async <Result>(bytes: Uint8Array, signal: AbortSignal, call: () => Promise<Result>) => {
+      await this.#admit("sent", bytes.length, signal);
+      const result = await this.#count("write", call);
+      this.bytes.sent += bytes.length;
+      return result;
+    };
+    return {
+      put: (key, bytes, signal, options) => send(bytes, signal, () => store.put(key, bytes, signal, options)),
+      putPart: (key, id, number, bytes, signal) =>
+        send(bytes, signal, () => store.putPart(key, id, number, bytes, signal)),
+      get: (key, range, signal) => this.#receive(store, key, range, signal),
+      delete: (...args) => this.#count("read", () => store.delete(...args)),
+      list: (...args) => this.#count("read", () => store.list(...args)),
+      beginUpload: (...args) => this.#count("read", () => store.beginUpload(...args)),
+      listParts: (...args) => this.#count("read", () => store.listParts(...args)),
+      completeUpload: (...args) => this.#count("write", () => store.completeUpload(...args)),
+      abortUpload: (...args) => this.#count("read", () => store.abortUpload(...args)),
+      listUploads: (...args) => this.#count("read", () => store.listUploads(...args)),
+      close: () => store.close(),
+    };
+  }
+
+  async #count<Result>(ability: Ability, call: () => Promise<Result>): Promise<Result> {
+    this.requests++;
+    try {
+      const result = await call();
+      this.noteSuccess(ability);
+      return result;
+    } catch (error) {
+      this.noteError(ability, error);
+      throw error;
+    }
+  }
+
+  async *#receive(store: RemoteStore, key: string, range: ByteSpan | undefined, signal: AbortSignal) {
+    this.requests++;
+    try {
+      for await (const chunk of store.get(key, range, signal)) {
+        this.noteSuccess("read");
+        this.bytes.received += chunk.length;
+        await this.#admit("received", chunk.length, signal);
+        yield chunk;
+      }
+    } catch (error) {
+      this.noteError("read", error);
+      throw error;
+    }
+  }
+
+  /** Waits until earlier transfers are paid for, so the rate holds on average whatever the size of one transfer. */
+  async #admit(direction: Direction, sizeBytes: number, signal: AbortSignal): Promise<void> {
+    if (!this.#maxBytesPerSecond) return;
+    const paidUntilMs = this.#paidUntilMs;
+    const nowMs = this.#clock.monotonicMs();
+    const waitMs = Math.max(0, paidUntilMs[direction] - nowMs);
+    const costMs = (1000 * sizeBytes) / this.#maxBytesPerSecond;
+    paidUntilMs[direction] = nowMs + waitMs + costMs;
+    if (waitMs >= minWaitMs) await sleep(this.#clock, waitMs, signal);
+    if (signal.aborted) paidUntilMs[direction] -= costMs;
+    signal.throwIfAborted();
+  }
+}

@@ -1,0 +1,94 @@
+/** The `RemoteStore` interface, which the S3 client and the tests' in-memory store implement, and its limits. */
+
+import type { Clock, Random } from "../base/clock.ts";
+
+export interface ByteSpan {
+  readonly offset: number;
+  readonly length: number;
+}
+
+export interface RemoteCredentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string | undefined;
+}
+
+/** Where a remote is, and how to connect to it. */
+export interface RemoteAddress {
+  /** The origin of the store, such as `https://s3.example.com`. */
+  readonly url: string;
+  readonly bucket: string;
+  /** Empty, or a folder in the bucket. A trailing slash is optional. */
+  readonly prefix: string;
+  readonly region: string;
+  /** Whether the bucket is named in the path or in the host name. Default: the host name for Amazon, else the path. */
+  readonly addressing?: "path" | "virtual-host" | undefined;
+  /** PEM certificates that replace the system's trusted authorities for this remote. */
+  readonly caCertificate?: string | undefined;
+}
+
+export interface RemoteStoreSettings extends RemoteAddress {
+  readonly credentials: RemoteCredentials;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export interface ObjectPage {
+  /** In ascending order of their keys. Not empty if `isTruncated`. */
+  readonly objects: readonly { readonly key: string; readonly sizeBytes: number }[];
+  readonly isTruncated: boolean;
+}
+
+export interface UploadedPart {
+  /** Counts from 1. */
+  readonly number: number;
+  readonly etag: string;
+}
+
+export interface ListedPart extends UploadedPart {
+  readonly sizeBytes: number;
+}
+
+export interface ListedUpload {
+  readonly key: string;
+  readonly uploadId: string;
+}
+
+/** Amazon's limits for uploads. Only the last part may be smaller than `minPartBytes`. */
+export const uploadLimits = { minPartBytes: 5 * 1024 ** 2, maxPartBytes: 5 * 1024 ** 3, maxParts: 10_000 } as const;
+
+/**
+ * A prefix in a bucket of an S3 store. Keys are relative to the prefix. The store is untrusted: only the format
+ * (`format/`) proves that bytes are right.
+ *
+ * Each call retries by itself and ends within a deadline. It throws the signal's reason, or a `DepositoError`:
+ * - `remote-unreachable`: the store is down, slow or throttling, or does not speak S3;
+ * - `remote-refused`: the credentials, the bucket or the request were refused;
+ * - `remote-full`: the store has no space, or a quota is used up;
+ * - `remote-not-found`: there is no such object or upload;
+ * - `remote-damaged`: the object is shorter than the range, or parts are not those that were uploaded.
+ */
+export interface RemoteStore {
+  /** Returns false if `ifAbsent` is set and the object exists. Some stores ignore `ifAbsent`. */
+  put(key: string, bytes: Uint8Array, signal: AbortSignal, options?: { readonly ifAbsent?: boolean }): Promise<boolean>;
+  /** Yields exactly the bytes of `range`, which is not empty. Without a range, the caller must bound what it reads. */
+  get(key: string, range: ByteSpan | undefined, signal: AbortSignal): AsyncIterable<Uint8Array>;
+  /** Deletes any number of objects. Keys that do not exist count as deleted. */
+  delete(keys: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Returns up to 1,000 objects whose keys start with `prefix` and sort after `after`. See also `listObjects`. */
+  list(prefix: string, after: string | undefined, signal: AbortSignal): Promise<ObjectPage>;
+  /** Starts a multipart upload, and returns its id. */
+  beginUpload(key: string, signal: AbortSignal): Promise<string>;
+  /** Returns the part's ETag. */
+  putPart(key: string, uploadId: string, number: number, bytes: Uint8Array, signal: AbortSignal): Promise<string>;
+  /** Returns the parts in ascending order. */
+  listParts(key: string, uploadId: string, signal: AbortSignal): Promise<readonly ListedPart[]>;
+  /** `remote-not-found` can also mean that an earlier attempt succeeded: reading the object tells. */
+  completeUpload(key: string, uploadId: string, parts: readonly UploadedPart[], signal: AbortSignal): Promise<void>;
+  /** An upload that does not exist counts as aborted. */
+  abortUpload(key: string, uploadId: string, signal: AbortSignal): Promise<void>;
+  /** Returns up to 1,000 unfinished uploads. MinIO returns them only if `prefix` is a whole key. */
+  listUploads(prefix: string, signal: AbortSignal): Promise<readonly ListedUpload[]>;
+  /** Releases the connections once the calls in flight have ended. */
+  close(): Promise<void>;
+}
