@@ -11,9 +11,10 @@ import { exitWithError } from "./node/exit-with-error.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 import { declareServerCommand, type ServerFlags } from "./server/command.ts";
+import { declareLendCommand, type LendFlags } from "./server/lend/command.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
-const nodeCommands = ["server", "healthcheck", "serve", "check-config", "backup", "restore"];
+const nodeCommands = ["server", "lend", "healthcheck", "serve", "check-config", "backup", "restore"];
 
 /**
  * Creates the program for a command line whose first argument is `first`. Node code and client code are loaded on
@@ -39,6 +40,9 @@ function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
     runOrExit(async () => (await import("./server/server.ts")).server(directories, flags)),
+  );
+  declareLendCommand(program.command("lend")).action((directory: string, flags: LendFlags) =>
+    runOrExit(async () => (await import("./server/lend/lend.ts")).lend(directory, flags)),
   );
   program
     .command("healthcheck [dir]")

@@ -13,7 +13,7 @@ else {
   let args: readonly string[] = process.argv.slice(2);
   if (args[0]?.startsWith("-")) args = (await import("../cli/server/leading-flags.ts")).withServerFirst(args);
   const [command] = args;
-  if (command === "serve" || command === "server") setV8Flags();
+  if (command === "serve" || command === "server" || command === "lend") setV8Flags();
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
   const { useCompileCache } = await import("../cli/process/compile-cache.ts");

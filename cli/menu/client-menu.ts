@@ -15,6 +15,7 @@ import { findSavedSecret } from "../profile/saved-secret.ts";
 import { Session } from "../session.ts";
 import type { Texts } from "../texts/texts.ts";
 import { changeReplicaCount, depositOne, listAll, retrieveOne } from "./actions.ts";
+import { runLendMenu } from "./lend-menu.ts";
 
 /** Typed to register a new client when the prompt defaults to an existing id. */
 const newClient = "-";
@@ -22,7 +23,7 @@ const newClient = "-";
 /** Prompts for the server and the client, then for one action after another until the user quits. */
 export async function runClientMenu(outer: Session): Promise<void> {
   const session = await connect(outer);
-  const { menu, prompts } = session.output.texts;
+  const { menu, lending, prompts } = session.output.texts;
   const { select } = await prompts();
   for (;;) {
     const action = await select({
@@ -32,6 +33,7 @@ export async function runClientMenu(outer: Session): Promise<void> {
         { name: menu.retrieve, value: retrieveOne },
         { name: menu.change, value: changeReplicaCount },
         { name: menu.list, value: listAll },
+        { name: lending.choice, value: runLendMenu },
         { name: menu.quit, value: undefined },
       ],
     });

@@ -87,7 +87,10 @@ async function runServer(session: Session, folder: string, port: number): Promis
   const host = isLocalOnly ? loopback : "";
   const addresses = Object.entries(portOffsets).flatMap(([flag, offset]) => [flag, `${host}:${port + offset}`]);
   output.note(menu.starting);
-  const server = new ServerProcess([folder, ...addresses, ...(isLocalOnly ? ["--advertise", loopback] : [])], token);
+  const server = new ServerProcess(
+    ["server", folder, ...addresses, ...(isLocalOnly ? ["--advertise", loopback] : [])],
+    token,
+  );
   try {
     const urls = await server.untilReady(signal, (...key) =>
       output.result({}, joining.menu.rootKey(...key).split("\n")),

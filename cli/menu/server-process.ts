@@ -1,4 +1,4 @@
-/** Runs `deposito server` as a child of the menu. Its warnings and errors go straight to the terminal. */
+/** Runs `deposito server` or `lend` as a child of the menu. Its warnings and errors go straight to the terminal. */
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -9,6 +9,7 @@ import { defaultCode } from "../local/cluster-process.ts";
 const announcement = z.discriminatedUnion("status", [
   z.object({ status: z.literal("root-key"), rootUser: z.string(), rootPassword: z.string() }),
   z.object({ status: z.literal("ready"), console: z.array(z.string()) }),
+  z.object({ status: z.literal("lending"), url: z.string() }),
 ]);
 
 export class ServerProcess {
@@ -16,10 +17,10 @@ export class ServerProcess {
   readonly #exited = new AbortController();
   readonly #closed: Promise<unknown>;
 
-  /** `token` travels in the environment, because other users can read a process's arguments. */
+  /** `args` begin with the command. `token` travels in the environment, because other users can read a process's arguments. */
   constructor(args: readonly string[], token: string | undefined) {
     const { leash, main } = defaultCode;
-    this.#child = spawn(process.execPath, ["--import", leash, main, "server", ...args, "--json"], {
+    this.#child = spawn(process.execPath, ["--import", leash, main, ...args, "--json"], {
       // A separate process group, so that Ctrl-C reaches only the menu.
       detached: true,
       stdio: ["pipe", "pipe", "inherit"],
@@ -35,7 +36,7 @@ export class ServerProcess {
     return this.#exited.signal;
   }
 
-  /** Returns the URLs of the HTTP API, or undefined if the server exits or `signal` aborts first. */
+  /** Returns the URLs that it serves, or undefined if the server exits or `signal` aborts first. */
   async untilReady(
     signal: AbortSignal,
     onRootKey: (user: string, password: string) => void,
@@ -45,6 +46,7 @@ export class ServerProcess {
     for await (const line of createInterface({ input, signal })) {
       const message = line.startsWith("{") ? announcement.safeParse(JSON.parse(line)).data : undefined;
       if (message?.status === "ready") return message.console;
+      if (message?.status === "lending") return [message.url];
       if (message !== undefined) onRootKey(message.rootUser, message.rootPassword);
     }
     return undefined;

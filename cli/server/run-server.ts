@@ -18,6 +18,8 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   readonly logger: Logger;
   /** Shows lines to the person who started the server. */
   readonly print: (lines: readonly string[]) => void;
+  /** Replaces the preparation of the root key and the buckets. */
+  readonly prepare?: NodeOptions["prepare"];
   /** Called once, when the ports have opened, instead of printing the addresses. */
   readonly onReady?: (() => void) | undefined;
 }
@@ -33,7 +35,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       config,
       nodeId: self.id,
       impliedSettings: ["role", ...(["zone", "machine"] as const).filter((name) => settings[name] === undefined)],
-      prepare: hasPreparation(server) ? (service) => start.prepare(service) : undefined,
+      prepare: options.prepare ?? (hasPreparation(server) ? (service) => start.prepare(service) : undefined),
       onServing: () => start.announce(),
     });
   } finally {

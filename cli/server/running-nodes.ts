@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { serverLayout, stateFolder } from "./directory/server-directory.ts";
 
 export type RunningNode =
-  /** `deposito server` */
+  /** `deposito server` or `deposito lend` */
   | { readonly type: "directory"; readonly directory: string }
   /** `deposito serve` */
   | { readonly type: "file"; readonly config: string; readonly node: string; readonly secrets: string | undefined };
@@ -26,7 +26,7 @@ function nodesOf(folder: string): readonly RunningNode[] {
   const args = at < 0 ? [] : words.slice(at + 1);
   // Flags may precede `server`.
   if (args[0] !== "serve")
-    return args.includes("server")
+    return args.includes("server") || args[0] === "lend"
       ? lockedDirectories(folder).map((directory) => ({ type: "directory", directory }))
       : [];
   const text = { type: "string" } as const;

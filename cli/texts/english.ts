@@ -5,6 +5,7 @@
 
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishJoining } from "./joining.ts";
+import { englishLending } from "./lending.ts";
 import { englishRemotes } from "./remotes.ts";
 
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
@@ -428,6 +429,7 @@ export const english = {
   },
 
   joining: englishJoining,
+  lending: englishLending,
   remotes: englishRemotes,
   menu: {
     role: "Run as",

@@ -3,6 +3,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import type { Texts } from "./english.ts";
 import { portugueseJoining } from "./joining.ts";
+import { portugueseLending } from "./lending.ts";
 import { portugueseRemotes } from "./remotes.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
@@ -426,6 +427,7 @@ export const portuguese: Texts = {
   },
 
   joining: portugueseJoining,
+  lending: portugueseLending,
   remotes: portugueseRemotes,
   menu: {
     role: "Executar como",

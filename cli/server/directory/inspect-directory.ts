@@ -38,10 +38,15 @@ const maxNamed = 3;
 export async function inspectDirectory(
   directory: string,
   { tls, node }: Partial<Pick<ServerSettings, "tls" | "node">> = {},
+  command: "server" | "lend" = "server",
 ): Promise<Inspection> {
   const layout = serverLayout(directory);
   const { root } = layout;
   const stored = findServerDirectory(root);
+  if (stored?.facts.lent !== undefined && command === "server")
+    throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
+  if (stored !== undefined && stored.facts.lent === undefined && command === "lend")
+    throw refusal(`${root} holds a server's data: start it with deposito server, or lend another directory`);
   const ownFiles = [tls?.certificate, tls?.key, node?.file];
   const bucketFolders: string[] = [];
   const foreign: string[] = [];
@@ -55,11 +60,14 @@ export async function inspectDirectory(
     if (name.startsWith(".") || systemEntry.test(name)) continue;
     if (ownFiles.some((file) => `${file}${sep}`.startsWith(`${path}${sep}`))) continue;
     if (!(await isEmptyFolder(entry))) foreign.push(name);
+    else if (command === "lend") continue;
     else if (parsePublicName(name) !== undefined) bucketFolders.push(name);
     else if (stored !== undefined) foreign.push(name);
     else throw refusal(`the empty folder ${path} cannot become a bucket: remove it, or rename it to ${bucketNameRule}`);
   }
   const names = `${foreign.sort().slice(0, maxNamed).join(", ")}${foreign.length > maxNamed ? ` and ${foreign.length - maxNamed} more` : ""}`;
+  if (foreign.length > 0 && stored === undefined && command === "lend")
+    throw refusal(`${root} holds other files (${names}). Nothing was changed. Lend a new or empty directory`);
   if (foreign.length > 0 && stored === undefined)
     throw refusal(
       `${root} holds other files (${names}), which deposito would not serve. ${copyAdvice("deposito sync or mc mirror")}`,

@@ -3,7 +3,8 @@
  * server, such as `healthcheck`, import this file, so it loads none of the node's heavy modules.
  *
  *   DIR/.deposito/server.json      `ServerFacts`. Written last: without it, the directory is blank.
- *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them
+ *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them;
+ *                                  in a lent directory, also the borrower's key
  *   DIR/.deposito/last-start.json  `LastStart`
  *   DIR/.deposito/join-attempt     lets this directory redeem its invitation again (`join/join-attempt.ts`)
  *   DIR/.deposito/lock/            held by the process that uses the directory
@@ -60,6 +61,8 @@ const factsSchema = z.looseObject({
   joinedClusterId: z.string().optional(),
   /** The cluster's settings when this machine joined. `--config` overrides them. */
   inherited: z.record(z.string(), z.unknown()).optional(),
+  /** Set if the directory belongs to `deposito lend`. `url` is the bucket's, as of the latest start. */
+  lent: z.object({ quotaBytes: z.int().min(1), url: z.string() }).optional(),
   /** The machine's other disks. */
   disks: z.array(z.object({ nodeId: z.string(), path: z.string(), peerPort: z.int() })).default([]),
 });

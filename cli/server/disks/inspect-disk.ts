@@ -4,7 +4,12 @@ import { access, constants, readdir, realpath, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
-import { explainAccessError, type ServerDirectory, serverLayout } from "../directory/server-directory.ts";
+import {
+  explainAccessError,
+  findServerDirectory,
+  type ServerDirectory,
+  serverLayout,
+} from "../directory/server-directory.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 
 export interface DiskLocation {
@@ -34,7 +39,7 @@ export async function inspectDisk(path: string, settings: Pick<ServerSettings, "
     const names = existing === layout.root ? await readdir(layout.root) : [];
     const isMarked = names.includes(relative(layout.root, layout.state));
     // Damaged facts are a failure of the disk, not a mistake in the command.
-    if (!isMarked) failure = "foreign";
+    if (!isMarked || findServerDirectory(layout.root)?.facts.lent !== undefined) failure = "foreign";
     const { stored } = await inspectDirectory(layout.root, settings);
     if (stored !== undefined) return { type: "member", location, directory: stored };
     failure = "unwritable";

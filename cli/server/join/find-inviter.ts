@@ -56,9 +56,9 @@ export function findInviter(session: Session, directory: string | undefined, opt
 }
 
 function findRunningServer({ output }: Session): LocalServer | undefined {
-  const servers = findRunningNodes().flatMap((node) =>
-    node.type === "directory" ? [readServerDirectory(node.directory)] : [],
-  );
+  const servers = findRunningNodes()
+    .flatMap((node) => (node.type === "directory" ? [readServerDirectory(node.directory)] : []))
+    .filter(({ facts }) => facts.lent === undefined);
   if (new Set(servers.map(({ facts }) => facts.cluster)).size <= 1) return servers[0];
   const { severalServers, severalServersHint } = output.texts.joining;
   const directories = servers.map(({ layout }) => layout.root).join(", ");

@@ -11,7 +11,7 @@ import { readyLines } from "../../../cli/server/announce.ts";
 import type { ServerFlags } from "../../../cli/server/command.ts";
 import { inspectDirectory } from "../../../cli/server/directory/inspect-directory.ts";
 import { type OpenServer, openServer } from "../../../cli/server/open-server.ts";
-import { runServer } from "../../../cli/server/run-server.ts";
+import { type RunOptions, runServer } from "../../../cli/server/run-server.ts";
 import type { RootKey } from "../../../cli/server/settings/root-key.ts";
 import { readServerSettings } from "../../../cli/server/settings/server-settings.ts";
 import { DepositoClient } from "../../../client/index.ts";
@@ -83,14 +83,32 @@ export class InProcessServer {
   }
 
   /** Stops the server if it runs, starts it, and resolves when it has announced itself. */
-  async start(environment = rootVariables(), flags: ServerFlags = {}): Promise<void> {
+  start(environment = rootVariables(), flags: ServerFlags = {}): Promise<void> {
+    return this.run(
+      () => this.open(environment, flags),
+      (opened, options) =>
+        runServer(opened, {
+          ...options,
+          onReady: () => {
+            options.print(readyLines(opened));
+            options.onReady();
+          },
+        }),
+    );
+  }
+
+  /** Like `start`, with other steps. Resolves when `run` has called `onReady`. */
+  async run(
+    open: () => Promise<OpenServer>,
+    run: (opened: OpenServer, options: RunOptions & { readonly onReady: () => void }) => Promise<void>,
+  ): Promise<void> {
     await this.stop();
-    const opened = await this.open(environment, flags);
+    const opened = await open();
     const { logger, messages } = recordingLogger("info");
     const ready = Promise.withResolvers<void>();
     [this.printed, this.logged, this.#stop] = [[], messages, new AbortController()];
     const print = (lines: readonly string[]) => void this.printed.push(...lines);
-    this.#running = runServer(opened, {
+    this.#running = run(opened, {
       environment: { ...systemEnvironment, newMetrics: createMetrics },
       logger,
       stop: this.#stop.signal,
@@ -99,10 +117,7 @@ export class InProcessServer {
           throw error;
         }),
       print,
-      onReady: () => {
-        print(readyLines(opened));
-        ready.resolve();
-      },
+      onReady: ready.resolve,
     }).catch(ready.reject);
     await ready.promise;
   }

@@ -1,0 +1,75 @@
+/** The menu's way to lend disk space: prompts for the settings, and runs `deposito lend` until the user stops it. */
+
+import { join } from "node:path";
+import { DepositoError } from "../../node/base/errors.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { parseSize } from "../output/format.ts";
+import { shellQuote } from "../output/shell-quote.ts";
+import { dataFolder } from "../profile/app-folders.ts";
+import { findServerDirectory } from "../server/directory/server-directory.ts";
+import { defaultAddresses } from "../server/lend/command.ts";
+import { operatorLine, readLoan } from "../server/lend/loan.ts";
+import { parseBindAddress } from "../server/settings/addresses.ts";
+import type { Session } from "../session.ts";
+import { parseTypedPath } from "./actions.ts";
+import { ServerProcess } from "./server-process.ts";
+
+export async function runLendMenu(session: Session): Promise<void> {
+  const { output, signal } = session;
+  const { menu, lending, joining, prompts } = output.texts;
+  const args = await promptArguments(session).catch((error: unknown) => {
+    throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
+  });
+  output.note(menu.starting);
+  const server = new ServerProcess(["lend", ...args], undefined);
+  const ended = AbortSignal.any([signal, server.exited]);
+  try {
+    const isReady = (await server.untilReady(signal, () => undefined)) !== undefined;
+    if (isReady) {
+      output.note(lending.send);
+      output.result({}, operatorLine(readLoan(args[0])));
+      output.note(lending.keepRunning(["deposito", "lend", ...args].map(shellQuote).join(" ")));
+      const { select } = await prompts();
+      await select({ message: menu.action, choices: [{ name: lending.stop, value: true }] }, { signal: ended }).catch(
+        (error: unknown) => {
+          if (!ended.aborted) throw error;
+        },
+      );
+    }
+    if (!signal.aborted && (!isReady || server.exited.aborted))
+      throw new CommandError("failed", joining.menu.serverExited);
+    output.note(menu.stopping);
+  } finally {
+    await server.stop();
+  }
+}
+
+/** Returns the arguments of `deposito lend`, the directory first. */
+async function promptArguments({ output }: Session): Promise<readonly [string, ...string[]]> {
+  const { lending, prompts } = output.texts;
+  const { input } = await prompts();
+  const folder = parseTypedPath(
+    await input({ message: lending.folder, default: join(dataFolder(process.env), "lent"), required: true }),
+  );
+  const quota = await input({
+    message: lending.quota,
+    default: String(findServerDirectory(folder)?.facts.lent?.quotaBytes ?? "100GiB"),
+    validate: (text) => (parseSize(text.trim()) ?? 0) >= 1 || lending.invalidQuota,
+  });
+  const address = await input({
+    message: lending.address,
+    default: defaultAddresses.address,
+    validate: (text) => (portOf(text) ?? 65_535) < 65_535 || lending.invalidAddress,
+  });
+  const healthAddress = `127.0.0.1:${(portOf(address) ?? 0) + 1}`;
+  return [folder, "--quota", quota.trim(), "--address", address.trim(), "--console-address", healthAddress];
+}
+
+function portOf(address: string): number | undefined {
+  try {
+    return parseBindAddress(address, "").port;
+  } catch (error) {
+    if (error instanceof DepositoError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,58 @@
+/** Reads what a lent directory offers to its borrower, and words it for the lender. */
+
+import { resolve } from "node:path";
+import { sizeText } from "../../output/format.ts";
+import { shellQuote } from "../../output/shell-quote.ts";
+import { findServerDirectory, type ServerDirectory } from "../directory/server-directory.ts";
+import { refusal } from "../refusal.ts";
+
+export const lentBucket = "lent";
+
+/** The names in `secrets.env` of the borrower's key. It is stored there so that it can be shown again. */
+export const keyVariables = { id: "AWS_ACCESS_KEY_ID", secret: "AWS_SECRET_ACCESS_KEY" } as const;
+
+export interface Loan {
+  readonly directory: string;
+  /** The S3 address and the bucket. */
+  readonly url: string;
+  /** A name for the remote, which the operator may change. */
+  readonly name: string;
+  readonly quotaBytes: number;
+  readonly keyId: string;
+  readonly secret: string;
+}
+
+/** Undefined if the directory is not lent, or its key was deleted from `secrets.env`. */
+export function loanOf({ layout, facts, secrets }: ServerDirectory): Loan | undefined {
+  const { [keyVariables.id]: keyId, [keyVariables.secret]: secret } = secrets;
+  if (facts.lent === undefined || keyId === undefined || secret === undefined) return undefined;
+  const name = facts.cluster.replace(/^deposito/, "lent");
+  return { directory: layout.root, name, ...facts.lent, keyId, secret };
+}
+
+/** @throws {DepositoError} `config-invalid` */
+export function readLoan(directory: string): Loan {
+  const stored = findServerDirectory(directory);
+  const loan = stored && loanOf(stored);
+  if (loan !== undefined) return loan;
+  throw refusal(`${resolve(directory)} is not lent: name the directory that deposito lend was given`);
+}
+
+/** The shell command with which the cluster's operator adds the remote. It contains the secret. */
+export function operatorLine({ keyId, secret, name, url }: Loan): string {
+  return `${keyVariables.id}=${keyId} ${keyVariables.secret}=${secret} deposito remote add ${name} ${shellQuote(url)}`;
+}
+
+export function loanLines(loan: Loan, output: "text" | "json"): readonly string[] {
+  const command = operatorLine(loan);
+  if (output === "json") return [JSON.stringify({ status: "lending", ...loan, command })];
+  return [
+    `${loan.directory} lends up to ${sizeText(loan.quotaBytes, "en")} at ${loan.url}`,
+    "",
+    "Send this line to the cluster's operator. It contains the key, so send it like a password:",
+    "",
+    `  ${command}`,
+    "",
+    "Every node of the cluster must reach that address. If they know this machine by another one, start with --advertise.",
+  ];
+}
