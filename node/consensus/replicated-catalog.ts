@@ -394,7 +394,8 @@ export class ReplicatedCatalog implements Replication {
     this.#options.observer?.applied(batch, this.#applier);
     if (batch.members !== undefined) this.#membersChanged(batch.members);
     this.#logMembership.applied(this.#appliedMembership);
-    if (batch.members !== undefined || batch.configurationChanged) this.#clusterListeners.emit();
+    if (batch.members !== undefined || batch.configurationChanged || batch.remotesChanged === true)
+      this.#clusterListeners.emit();
     this.#driver.step({ type: "applied", index: applied });
     this.#requests.applied(results);
     const localTasks = tasks.filter(({ node }) => node === this.#options.self);

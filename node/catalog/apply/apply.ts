@@ -9,6 +9,7 @@
  *
  * The resulting rows do not depend on how the entries are split into batches.
  */
+
 import type { ClientId, CommandId, LogIndex } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { decodeConfiguration } from "../../raft/configuration.ts";
@@ -23,6 +24,7 @@ import { isFileKey, isMembersKey } from "../tables/keys.ts";
 import { type CatalogMeta, metaWrite } from "../tables/meta.ts";
 import type { ChangedRow } from "../tables/overlay.ts";
 import { readClient, readMembers } from "../tables/read-rows.ts";
+import { isRemotesKey } from "../tables/remote-keys.ts";
 import { addFileTotals, addNodeTotals, addToClient, cappedAfter, noncurrentAfter } from "../tables/totals.ts";
 import { decideEncoded, decodeCommitted, type EncodedProposal } from "./decide-encoded.ts";
 import { recordAutomaticRoles } from "./decide-members.ts";
@@ -52,6 +54,8 @@ export interface AppliedEntries {
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether the entries include a Raft configuration entry. */
   readonly configured: boolean;
+  /** Whether a remote was added, changed or removed. */
+  readonly remotesChanged: boolean;
 }
 
 /**
@@ -142,6 +146,7 @@ class ApplyBatch {
       fileRows: changes.filter(({ key }) => isFileKey(key)),
       members: changes.some(({ key }) => isMembersKey(key)) ? readMembers(draft) : undefined,
       configured: this.#configured,
+      remotesChanged: changes.some(({ key }) => isRemotesKey(key)),
     };
   }
 

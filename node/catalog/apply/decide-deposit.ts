@@ -11,8 +11,11 @@ import { expiryTime, isLocked } from "../model/locks.ts";
 import { refuseByFile } from "../model/preconditions.ts";
 import { updateRecord } from "../model/record-updates.ts";
 import type { FileContext, FileRecord, Outcome } from "../model/types.ts";
-import { countPresent, isReadable } from "../placement/holders.ts";
+import { isRetrievable } from "../placement/holders.ts";
+import { hasReplica } from "../placement/remote-replica.ts";
 import { recountHolders, refuseByCount } from "../placement/replica-count.ts";
+import { followRemoteRule } from "../remotes/follow-rule.ts";
+import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { refuseByClient } from "./decide-client.ts";
 import { withAclEpoch } from "./decide-edit.ts";
@@ -52,16 +55,16 @@ export function decideDeposit(draft: Draft, context: FileContext, deposit: Depos
   const refusal =
     refuseByClient(client, deposit) ??
     refuseByUpload(draft, deposit) ??
-    refuseByCount(deposit.replicas, cluster.members) ??
+    refuseByCount(deposit.replicas, cluster.members, remoteByRule(draft, target.rules)) ??
     refuseByFile(deposit.preconditions, current, cluster.level);
   if (refusal !== undefined) return refusal;
   const isSame = current !== undefined && hasSameBytes(current, deposit) && !makesVersion(target, deposit, current);
   if (isSame) {
-    if (isReadable(current.holders, cluster.members) && !replacesCopies(deposit, current, cluster))
+    if (isRetrievable(current, cluster.members) && !replacesCopies(deposit, current, cluster))
       return keepBytes(draft, target, deposit, current);
     if (!isWithBytes(deposit)) return { type: "bytes-needed" };
     // An S3 version's id is its blob id, so fresher copies create a new version. Lost bytes are restored in any case.
-    if (!isProtected(target, current) || (deposit.isNewVersion !== true && countPresent(current.holders) === 0))
+    if (!isProtected(target, current) || (deposit.isNewVersion !== true && !hasReplica(current)))
       return replaceCopies(draft, target, deposit, current);
   }
   const incoming = { sizeBytes: deposit.sizeBytes, partsBytes: deposit.completes?.partsBytes };
@@ -117,11 +120,12 @@ function keepBytes(draft: Draft, target: WriteTarget, deposit: Deposit, current:
 
 /** Keeps the current version, but replaces its blob with the newly deposited copies. */
 function replaceCopies(draft: Draft, target: WriteTarget, deposit: DepositWithBytes, current: FileRecord): Outcome {
-  const updated = redeposited(draft, target, deposit, current);
+  // A replica on a remote is sealed with its blob's id, so the new blob is uploaded again.
+  const { remote: _, ...updated } = redeposited(draft, target, deposit, current);
   const holders = placeCopies(deposit, updated.replicas, draft.cluster.members);
   if ("type" in holders) return holders;
-  const record = { ...updated, blob: blobInfoOf(deposit), holders };
-  const wasLost = !isReadable(current.holders, draft.cluster.members);
+  const record = followRemoteRule(draft, { ...updated, blob: blobInfoOf(deposit), holders }, target.rules);
+  const wasLost = !isRetrievable(current, draft.cluster.members);
   draft.changeFile(current, record);
   deleteUnusedCopies(draft, deposit, holders);
   return { type: "deposited", how: wasLost ? "replaced" : depositOutcomeOf(current, record), record };

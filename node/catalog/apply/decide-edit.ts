@@ -14,9 +14,10 @@ import { originalName } from "../model/names.ts";
 import { refuse, refuseByRecord, refuseMissingFile, refuseOutdatedCommand } from "../model/preconditions.ts";
 import { originOf, updateRecord } from "../model/record-updates.ts";
 import type { CatalogView, ClientTotals, FileAttributes, FileContext, FileRecord, Outcome } from "../model/types.ts";
-import { countPresent } from "../placement/holders.ts";
-import { storingMembers } from "../placement/members.ts";
-import { recountHolders, refuseByCount } from "../placement/replica-count.ts";
+import { hasReplica } from "../placement/remote-replica.ts";
+import { maxReplicaCount, recountHolders, refuseByCount } from "../placement/replica-count.ts";
+import { replicaByRule, withRemoteReplica } from "../remotes/follow-rule.ts";
+import { remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile, readFileByBlob } from "../tables/read-rows.ts";
 import { staysInHistory } from "../versions/write-history.ts";
@@ -50,15 +51,17 @@ export function decideEdit(draft: Draft, context: FileContext, edit: Edit): Outc
   if (file === undefined) return refuseMissingFile();
   if (edit.countsAs !== undefined || (file.ended !== undefined && newName !== name)) return refuseOutdatedCommand();
   const { members, level } = draft.cluster;
+  const rules = edit.replicas === undefined ? {} : rulesOfClient(draft, client, originalName(newName) ?? newName);
+  const remote = remoteByRule(draft, rules);
   const refusal =
-    refuseByCount(edit.replicas, members) ??
+    refuseByCount(edit.replicas, members, remote) ??
     refuseByRecord(edit.preconditions, file, level) ??
     refuseByNewName(draft, edit);
   if (refusal !== undefined) return refusal;
   if (newName !== name) return move(draft, writeTargetOf(draft, context, edit, newName), file, edit);
   if (edit.isByRule !== true) return editInPlace(draft, context.index, file, edit);
   // Since the proposer read the rule, the rule may have changed or the client may have set an explicit replica count.
-  const now = { nowMs: expiryTime(edit), maxReplicas: storingMembers(members).length };
+  const now = { nowMs: expiryTime(edit), maxReplicas: maxReplicaCount(members, remote) };
   const action = dueRuleAction(rulesOfClient(draft, client, name), file, now);
   const isDue = action?.type === "recount" && action.replicas === edit.replicas;
   return isDue ? editInPlace(draft, context.index, file, edit) : { type: "edited", record: file };
@@ -154,7 +157,7 @@ export function refuseMove(
   source: FileRecord,
   { isCopied, pendingTotals }: { readonly isCopied: boolean; readonly pendingTotals?: ClientTotals | undefined },
 ): Outcome | undefined {
-  if (target.current !== undefined && countPresent(source.holders) === 0)
+  if (target.current !== undefined && !hasReplica(source))
     return refuse("precondition-failed", "no node has the bytes of this file any more, so it replaces no other");
   const incoming = { sizeBytes: source.blob.sizeBytes, source: isCopied ? undefined : source };
   return refuseDestruction(source, target.time) ?? refuseOverQuota(target, incoming, pendingTotals);
@@ -162,8 +165,11 @@ export function refuseMove(
 
 function relocate(draft: Draft, target: WriteTarget, source: FileRecord, change: Relocation): Outcome {
   const metadata = metadataAfterMove(draft, target, source, change);
-  const holders = recountHolders(source, metadata.replicas, change.ranking, draft.cluster);
-  const content = { ...metadata, blob: source.blob, holders, createdAt: source.createdAt };
+  const replica = replicaByRule(draft, source.remote, target.rules);
+  const placement = { count: metadata, ranking: change.ranking };
+  const { replicas, cappedFrom, holders, remote } = withRemoteReplica(source, replica, draft.cluster, placement);
+  const { blob, createdAt } = source;
+  const content = { ...metadata, replicas, cappedFrom, blob, holders, remote, createdAt };
   const migrated = migrateVersion(draft, source);
   return {
     type: "edited",

@@ -2,17 +2,19 @@
  * Decides the commands that create and delete buckets and that change the rules, publication or bucket settings of a
  * folder. Applies from cluster level 4 on; `legacy/` has the rules of earlier levels.
  */
+
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import type { Command, CommandOf } from "../commands/command-types.ts";
 import { applyPatch, bucketOf, type Folder } from "../folders/folder.ts";
 import { withHistorySince } from "../folders/history-completeness.ts";
 import { exposes } from "../folders/public-access.ts";
-import { foldersIn, readFolder, rulesIn } from "../folders/read-folders.ts";
+import { foldersIn, readFolder, rulesIn, rulesOf } from "../folders/read-folders.ts";
 import { cancelBucketDeletion, putFolders } from "../folders/write-folders.ts";
 import type { FileName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { Outcome } from "../model/types.ts";
 import { refuseByCount } from "../placement/replica-count.ts";
+import { readRemote, remoteByRule } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { type PublicationChange, type PublicationSettings, readPublicNameOwner } from "../tables/publications.ts";
 import { readClient, readFile, readMembers } from "../tables/read-rows.ts";
@@ -84,11 +86,26 @@ function setRules(draft: Draft, before: Folder, command: CommandOf<"set-rules">)
   const { type: _, clientId: __, folder: ___, provenBy: ____, storesResponse: _____, at: ______, ...change } = command;
   const members = readMembers(draft);
   const rules = applyPatch<Rules>(before.rules, change);
+  const remote = remoteByRule(draft, { remote: rules?.remote ?? inheritedRemote(draft, command) });
   return (
-    refuseByCount(change.replicas ?? undefined, members) ??
-    refuseByCount(change.later?.replicas, members) ??
+    refuseByRemote(draft, change.remote ?? undefined) ??
+    refuseByCount(change.replicas ?? undefined, members, remote) ??
+    refuseByCount(change.later?.replicas, members, remote) ??
     refuseByVersioning(rules, change) ?? [{ ...before, rules: rules && withVersionsKept(rules) }]
   );
+}
+
+/** The remote that the enclosing folders name. They are the proper prefixes of the folder's name. */
+function inheritedRemote(draft: Draft, { clientId, folder }: CommandOf<"set-rules">): Rules["remote"] {
+  return folder === "" ? undefined : rulesOf(draft, { clientId, name: folder.slice(0, -1) as FileName }).remote;
+}
+
+function refuseByRemote(draft: Draft, id: Rules["remote"]): Outcome | undefined {
+  if (id === undefined || id === "none") return undefined;
+  const remote = readRemote(draft, id);
+  if (remote?.state === "active") return undefined;
+  const problem = remote === undefined ? "the remote does not exist" : `the remote ${remote.name} is being removed`;
+  return refuse("precondition-failed", `${problem}: name another one`);
 }
 
 /**
@@ -112,6 +129,10 @@ function setBucketRules(draft: Draft, { clientId, folder, seen, rules }: Command
   const after = new Map<string, Folder>(before.map((row) => [row.prefix, { ...row, rules: undefined }]));
   for (const { folder: prefix, ...folderFields } of rules) {
     if (bucketOf(prefix) !== folder) return refuse("forbidden", `${prefix} is not in the bucket ${folder}`);
+    const isKept =
+      folderFields.remote === undefined || folderFields.remote === readFolder(draft, clientId, prefix)?.rules?.remote;
+    const refusal = isKept ? undefined : refuseByRemote(draft, folderFields.remote);
+    if (refusal !== undefined) return refusal;
     after.set(prefix, { ...after.get(prefix), prefix, rules: folderFields });
   }
   return [...after.values()];

@@ -20,6 +20,7 @@ import {
   storingMembers,
   withSettings,
 } from "../placement/members.ts";
+import { readRemoteByName } from "../remotes/read-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readMembers, readTask } from "../tables/read-rows.ts";
 
@@ -36,6 +37,8 @@ export function decideAddMember(
   const known = members.find(({ id }) => id === info.id);
   if (known !== undefined && isStaying(known))
     return refuse("already-a-member", alreadyMemberMessage(known, info.incarnation));
+  if (readRemoteByName(draft, info.id) !== undefined)
+    return refuse("already-a-member", `a remote is named ${info.id}: give the node another id`);
   // A removal in progress may be waiting for the free space that the new node brings. An automatic node does not change
   // the voters by joining, and may be the one that another change needs.
   const isBlocking = (node: NodeId) =>

@@ -22,7 +22,7 @@ export function decideRaiseCounts(draft: Draft, command: RaiseCounts): Outcome {
     const file = readFileByBlob(draft, blobId);
     const wanted = file && wantedReplicaCount(draft, file, command);
     if (file === undefined || wanted === undefined) continue;
-    const replicas = dueReplicaCount({ replicas: file.replicas, cappedFrom: wanted }, draft.cluster.members);
+    const replicas = dueReplicaCount({ ...file, cappedFrom: wanted }, draft.cluster.members);
     const { cappedFrom: _, ...kept } = file;
     const holders = recountHolders(file, replicas, ranking, draft.cluster);
     draft.changeFile(file, { ...kept, ...defaultCountOf(replicas, wanted), holders });

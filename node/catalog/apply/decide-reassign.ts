@@ -7,6 +7,7 @@ import type { Command, Reassignment } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import type { FileRecord, Outcome } from "../model/types.ts";
 import { moveHolder, reconcileHolders } from "../placement/holders.ts";
+import { nodeReplicaCount } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readFile } from "../tables/read-rows.ts";
 
@@ -18,7 +19,7 @@ export function decideReassign(draft: Draft, { files }: Extract<Command, { type:
     if (record === undefined) continue;
     const holders = reconcileHolders(record, file.ranking, cluster);
     // If the file had no holder, a node that still has the bytes would delete them as an orphaned blob.
-    if (holders.length === 0 && hasFeature(cluster.level, "keepLastHolder")) continue;
+    if (holders.length === 0 && nodeReplicaCount(record) > 0 && hasFeature(cluster.level, "keepLastHolder")) continue;
     draft.changeFile(record, { ...record, holders });
   }
   return { type: "done" };

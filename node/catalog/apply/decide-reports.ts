@@ -15,6 +15,7 @@
  *
  * Reports never change a file's version, because clients see no difference.
  */
+
 import { invariant } from "../../base/invariant.ts";
 import type { Command, ReplicaReport } from "../commands/command-types.ts";
 import type {
@@ -29,6 +30,7 @@ import type {
 } from "../model/types.ts";
 import { isReadable, trimHolders } from "../placement/holders.ts";
 import { memberInEpoch } from "../placement/members.ts";
+import { nodeReplicaCount } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readCluster, readFileByBlob, readLastReport, readMembers, readReplica } from "../tables/read-rows.ts";
 
@@ -85,7 +87,7 @@ function changeHolder(draft: Draft, cluster: ClusterState, row: Replica, holder:
     row.state === "doomed"
       ? [...record.holders, holder]
       : record.holders.map((previous) => (previous.node === holder.node ? holder : previous));
-  draft.changeFile(record, { ...record, holders: trimHolders(holders, record.replicas, cluster) });
+  draft.changeFile(record, { ...record, holders: trimHolders(holders, nodeReplicaCount(record), cluster) });
 }
 
 /**
@@ -104,9 +106,11 @@ function recordOf(draft: Draft, row: Replica): FileRecord {
 
 /**
  * The file that a replica belongs to, if no live node holds that file; otherwise undefined. A replica that is pending
- * deletion may then be the last intact copy, because the others have since been damaged or lost.
+ * deletion may then be the last intact copy, because the others have since been damaged or lost. A cold file
+ * wants no replica on a node.
  */
 export function unreadableFileOf(view: CatalogView, { blob }: Replica): FileRecord | undefined {
   const record = readFileByBlob(view, blob.blobId);
-  return record !== undefined && !isReadable(record.holders, readMembers(view)) ? record : undefined;
+  if (record === undefined || nodeReplicaCount(record) === 0) return undefined;
+  return isReadable(record.holders, readMembers(view)) ? undefined : record;
 }

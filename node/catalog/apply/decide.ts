@@ -39,6 +39,7 @@ import {
 } from "./decide-members.ts";
 import { decideRaiseCounts } from "./decide-raise-counts.ts";
 import { decideMoveReplicas, decideReassign } from "./decide-reassign.ts";
+import { decideRemotes } from "./decide-remotes.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
 import { decideSetRootKey } from "./decide-root-key.ts";
@@ -55,6 +56,7 @@ export type SingleCommand = Exclude<Command, { readonly type: "batch" }>;
  */
 export function decide(draft: Draft, context: DecisionContext & { readonly command: SingleCommand }): Outcome {
   const { index } = context;
+  draft.index = index;
   const { command, actor } = resolveActor(draft, context.command);
   const legacyOutcome = hasFolderAndVersionRows(draft.cluster.level) ? undefined : decideLegacy(draft, index, command);
   if (legacyOutcome !== undefined) return legacyOutcome;
@@ -128,6 +130,8 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideForgetReplicas(draft, command);
     case "forget-member":
       return decideForgetMember(draft, context, command);
+    default:
+      return decideRemotes(draft, index, command);
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Makes a file the current version of a name. Deposits of every kind, copies, moves and reverts all share these steps:
  *
- *   check quota ──► retire the replaced version ──► replica count, default retention, version id, ACL ──► write the row
+ *   check quota ──► retire the replaced version ──► replica count, default retention, version id, ACL, remote ──► write the row
  */
 import { type ClientId, type ReplicaCount, version } from "../../base/ids.ts";
 import { epochForAcl } from "../folders/public-access.ts";
@@ -24,8 +24,9 @@ import type {
   Mutable,
   Outcome,
 } from "../model/types.ts";
-import { countPresent } from "../placement/holders.ts";
+import { mayHaveBytes } from "../placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
+import { followRemoteRule } from "../remotes/follow-rule.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readClient, readFile } from "../tables/read-rows.ts";
 import { defaultReplicaCount, type Rules } from "../tables/rules.ts";
@@ -118,7 +119,7 @@ export function refuseOverQuota(
 /** Refuses a revert that would destroy the current version's bytes. A revert must never lose data. */
 export function refuseLossyRevert(target: WriteTarget): Outcome | undefined {
   const { current, name } = target;
-  if (current === undefined || countPresent(current.holders) === 0) return undefined;
+  if (current === undefined || !mayHaveBytes(current)) return undefined;
   if (asNoncurrent(target, current, "replaced") !== undefined) return undefined;
   return refuse(
     "precondition-failed",
@@ -138,7 +139,8 @@ export function initialReplicaCount(
 ): StoredReplicaCount {
   const defaultValue = defaultReplicaCount(rules, before, defaultReplicas);
   // The previous count is not capped: it may date from a time with more nodes, and those nodes may return.
-  if (defaultValue === before?.replicas)
+  // A default count that includes a remote is capped again, because the new version may not get that remote.
+  if (defaultValue === before?.replicas && (before.remote === undefined || before.hasDefaultCount !== true))
     return pickReplicaCount({ replicas: before.replicas, hasDefaultCount: before.hasDefaultCount });
   return defaultCountOf(cappedReplicaCount(defaultValue, members), defaultValue);
 }
@@ -156,7 +158,9 @@ export function keepsCountOnMove(source: FileRecord, from: Rules, to: Rules): bo
  * The fields of a new version that its command determines. `attributes.isPublic` means that it should be public under
  * its new name.
  */
-export type NewVersion = StoredMetadata & Pick<FileRecord, "blob" | "holders"> & Partial<Pick<FileRecord, "createdAt">>;
+export type NewVersion = StoredMetadata &
+  Pick<FileRecord, "blob" | "holders" | "remote"> &
+  Partial<Pick<FileRecord, "createdAt">>;
 
 /**
  * Makes `content` the current version of the target name. `source` is the version that moves to this name; if `content`
@@ -177,7 +181,7 @@ export function makeCurrent(
     (current === undefined ? (source === undefined ? createdAt : at) : namedAtOf(current));
   const attributes = requested?.retention === undefined ? withDefaultRetention(given, rules, time) : given;
   const { blob, holders, replicas, contentType } = content;
-  const record: Mutable<FileRecord> = {
+  let record: Mutable<FileRecord> = {
     clientId,
     name,
     blob,
@@ -194,6 +198,8 @@ export function makeCurrent(
   if (namedAt !== createdAt) record.namedAt = namedAt;
   if (rules.s3Versions === "enabled") record.s3Version = "own";
   if (attributes?.isPublic === true) record.aclEpoch = epochForAcl(draft, index, clientId, name);
+  if (content.remote !== undefined) record.remote = content.remote;
+  if (rules.remote !== undefined) record = followRemoteRule(draft, record, rules);
   if (current !== undefined) retireVersion(draft, target, current, asNoncurrent(target, current, "replaced"));
   draft.changeFile(isSameBlob(source, record) ? source : undefined, record);
   if (record.s3Version === undefined) displaceNullVersion(draft, target);

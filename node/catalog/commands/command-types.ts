@@ -24,6 +24,7 @@ import type { PublicationChange } from "../tables/publications.ts";
 import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
+import type { RemoteCommand } from "./remote-commands.ts";
 
 /** A copy of a blob that a node has made durable. */
 export interface Copy {
@@ -115,6 +116,7 @@ export type Command =
       "createdAt" | "usedAt" | "isRoot"
     >)
   | SetRootKeyCommand
+  | RemoteCommand
   | {
       readonly type: "remove-key";
       readonly clientId: ClientId;

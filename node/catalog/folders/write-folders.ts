@@ -5,6 +5,7 @@
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
+import { changeRemoteRule } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { folderIndexKey, folderKey, publicNameKey } from "../tables/keys.ts";
 import { encodePublicName } from "../tables/publications.ts";
@@ -23,7 +24,7 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
   const indexes = new Map<string, Set<string>>();
   let count: number | undefined;
   for (const folder of folders) {
-    const added = putRow(draft, clientId, folder);
+    const added = putRow(draft, index, clientId, folder);
     if (added === undefined) continue;
     count = (count ?? client.folders?.count ?? 0) + added;
     if (added === 0) continue;
@@ -42,12 +43,13 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
 }
 
 /** Returns the change in the number of rows; undefined if the row exists neither before nor after. */
-function putRow(draft: Draft, clientId: ClientId, folder: Folder): number | undefined {
+function putRow(draft: Draft, index: LogIndex, clientId: ClientId, folder: Folder): number | undefined {
   const { prefix, publication } = folder;
   const before = readFolderRow(draft, clientId, prefix);
   const value = encodeFolder(folder);
   if (before === undefined && value === undefined) return undefined;
   draft.write(folderKey(clientId, prefix), value);
+  changeRemoteRule(draft, index, before?.rules?.remote, folder.rules?.remote);
   if (before?.publication !== undefined) draft.write(publicNameKey(before.publication.name), undefined);
   if (publication !== undefined) draft.write(publicNameKey(publication.name), encodePublicName(clientId, prefix));
   return Number(value !== undefined) - Number(before !== undefined);

@@ -80,6 +80,8 @@ const featureLevels = {
   machineAwarePlacement: 4,
   /** The catalog records which invitations have been used, and which members are still starting. */
   invitations: 4,
+  /** One of a file's replicas may lie on a remote (`remote-types.ts`). */
+  remotes: 4,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

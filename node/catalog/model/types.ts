@@ -19,6 +19,7 @@ import type {
 } from "../../base/ids.ts";
 import type { Configuration } from "../../raft/types.ts";
 import type { FileName } from "./names.ts";
+import type { RemoteReplica } from "./remote-types.ts";
 
 /**
  * Milliseconds since 1970, from the proposer's wall clock. Clocks differ, so the log index orders events, not this
@@ -148,6 +149,8 @@ export interface FileRecord {
   readonly namedAt?: WallMs | undefined;
   /** The ACL epoch in which the file was made public (`public-access.ts`). */
   readonly aclEpoch?: number | undefined;
+  /** The replica on a remote. It is one of `replicas`; `nodeReplicaCount` says how many are left for `holders`. */
+  readonly remote?: RemoteReplica | undefined;
   /**
    * In placement order. There may be more than `replicas`, because a node keeps its replica until its replacement has
    * one (`holders.ts`).
@@ -348,12 +351,12 @@ export interface ClientTotals {
 export interface CatalogTotals extends FileTotals {
   /** The share of the totals that is noncurrent versions; omitted if there are none. */
   readonly noncurrent?: NoncurrentTotals | undefined;
-  /** How many files have `cappedFrom`, indexed by their replica count; omitted if there are none. */
+  /** How many files have `cappedFrom`, indexed by their count less `remotePlaces`; omitted if there are none. */
   readonly capped?: readonly number[] | undefined;
   readonly nodes: ReadonlyMap<NodeId, NodeTotals>;
 }
 
-/** Totals over all files. Replicas on nodes that are marked `away` count as present. */
+/** Totals over all files. Replicas on remotes, and on nodes that are marked `away`, count as present. */
 export interface FileTotals {
   readonly files: number;
   readonly bytes: number;
@@ -369,7 +372,7 @@ export interface FileTotals {
   readonly short: number;
   /** Files that should have several replicas but have only one. */
   readonly single: number;
-  /** Files without a present replica. */
+  /** Files whose bytes no node and no remote has. */
   readonly none: number;
   /** Present replicas beyond their file's replica count, including those kept until a replacement exists. */
   readonly surplus: number;

@@ -12,10 +12,12 @@
  *   leaving             no               the same, or every node has one       all possible nodes are assigned
  *   lost                no               the file's holders are reconciled     all possible nodes are assigned
  */
+
 import type { NodeId } from "../../base/ids.ts";
 import { hasFeature } from "../model/level.ts";
 import type { ClusterState, FileRecord, Holder, MemberRecord, ReplicaLane } from "../model/types.ts";
 import { isAvailable, placementMembers, storingMembers } from "./members.ts";
+import { intactLocation, nodeReplicaCount } from "./remote-replica.ts";
 import { addsMachine, domainsOf, gainOfMove, spread } from "./spread.ts";
 
 /**
@@ -123,10 +125,12 @@ export function growHolders(
  * are kept (`trimHolders`).
  */
 export function reconcileHolders(
-  { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
+  file: Pick<FileRecord, "holders" | "replicas" | "remote">,
   ranking: readonly NodeId[],
   cluster: ClusterState,
 ): readonly Holder[] {
+  const { holders } = file;
+  const replicas = nodeReplicaCount(file);
   const { members } = cluster;
   const present = holders.filter((holder) => holder.state === "present" && holderStatusOf(holder, members) !== "gone");
   const missing = holders.filter(({ state }) => state === "missing");
@@ -155,10 +159,12 @@ export function withoutMoves(holders: readonly Holder[]): readonly Holder[] {
  * machine is a repair.
  */
 export function moveHolder(
-  { holders, replicas }: Pick<FileRecord, "holders" | "replicas">,
+  file: Pick<FileRecord, "holders" | "replicas" | "remote">,
   { from, to }: { readonly from: NodeId; readonly to: NodeId },
   { members, level }: ClusterState,
 ): readonly Holder[] | undefined {
+  const { holders } = file;
+  const replicas = nodeReplicaCount(file);
   const counted = holders.filter((holder) => holderStatusOf(holder, members) === "counted");
   const isSettled = counted.length === holders.length && counted.length === replicas;
   const mayMove = counted.some(({ node }) => node === from) && !counted.some(({ node }) => node === to);
@@ -179,6 +185,16 @@ export function presentNodes(holders: readonly Holder[]): readonly NodeId[] {
 
 export function countPresent(holders: readonly Holder[]): number {
   return holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), 0);
+}
+
+/** The present replicas on nodes that are reachable and will keep them. */
+export function countSettled(holders: readonly Holder[], members: readonly MemberRecord[]): number {
+  return countPresent(holders.filter((holder) => holderStatusOf(holder, members) === "counted"));
+}
+
+/** Whether an available node or a remote has the file's bytes, according to the catalog. */
+export function isRetrievable(file: Pick<FileRecord, "holders" | "remote">, members: readonly MemberRecord[]): boolean {
+  return isReadable(file.holders, members) || intactLocation(file) !== undefined;
 }
 
 /** Whether an available node has a replica, according to the catalog. */

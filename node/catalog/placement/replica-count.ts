@@ -8,23 +8,32 @@ import { invariant } from "../../base/invariant.ts";
 import type { StoredReplicaCount } from "../model/file-metadata.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
+import type { RemoteId } from "../model/remote-types.ts";
 import type { CatalogTotals, ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "../model/types.ts";
 import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
 import { storingMembers } from "./members.ts";
+import { nodeReplicaCount, remotePlaces } from "./remote-replica.ts";
 
 /**
- * Refuses a count higher than the number of storing members, which excludes those that are draining or being removed.
+ * The highest count that a client may request: one for each storing member, which excludes those that are draining or
+ * being removed, and one for the folder's remote (`remoteByRule`).
  */
+export function maxReplicaCount(members: readonly MemberRecord[], remote: RemoteId | undefined): number {
+  return storingMembers(members).length + (remote === undefined ? 0 : 1);
+}
+
+/** Refuses a count above `maxReplicaCount`. */
 export function refuseByCount(
   replicas: ReplicaCount | undefined,
   members: readonly MemberRecord[],
+  remote?: RemoteId,
 ): Outcome | undefined {
   if (replicas === undefined) return undefined;
-  const max = storingMembers(members).length;
+  const max = maxReplicaCount(members, remote);
   if (replicas <= max) return undefined;
   return refuse(
     "replicas-out-of-range",
-    `${replicas} replicas were requested; 1 to ${max} are possible, the number of nodes that store replicas`,
+    `${replicas} replicas were requested; 1 to ${max} are possible, the number of nodes that store replicas${remote === undefined ? "" : " and the folder's remote"}`,
   );
 }
 
@@ -54,11 +63,12 @@ export function defaultCountOf(replicas: ReplicaCount, wanted: number): StoredRe
  * the leader has raised the file (`apply/decide-raise-counts.ts`), so a file's health is judged by this count.
  */
 export function dueReplicaCount(
-  { replicas, cappedFrom }: Pick<FileRecord, "replicas" | "cappedFrom">,
+  file: Pick<FileRecord, "replicas" | "cappedFrom" | "remote">,
   members: readonly MemberRecord[],
 ): ReplicaCount {
+  const { replicas, cappedFrom } = file;
   if (cappedFrom === undefined) return replicas;
-  return Math.max(replicas, Math.min(cappedFrom, maxDefaultCount(members))) as ReplicaCount;
+  return Math.max(replicas, Math.min(cappedFrom, maxDefaultCount(members) + remotePlaces(file))) as ReplicaCount;
 }
 
 /** How many files have a `dueReplicaCount` above their stored count. */
@@ -84,6 +94,7 @@ export function recountHolders(
   if (replicas === record.replicas) return record.holders;
   const cancelsMoves = hasFeature(cluster.level, "zoneAwareTrimming");
   const holders = cancelsMoves ? withoutMoves(record.holders) : record.holders;
-  const trimmed = trimHolders(holders, replicas, cluster, ranking);
-  return growHolders(trimmed, replicas, { ranking, members: cluster.members, lane: "change" });
+  const wanted = nodeReplicaCount({ replicas, remote: record.remote });
+  const trimmed = trimHolders(holders, wanted, cluster, ranking);
+  return growHolders(trimmed, wanted, { ranking, members: cluster.members, lane: "change" });
 }

@@ -3,7 +3,7 @@
  * through it, and it keeps the derived rows (blobs, tasks, indexes) and the totals consistent with the file records.
  */
 
-import type { BlobId, ClientId, NodeId } from "../../base/ids.ts";
+import { type BlobId, type ClientId, logIndex, type NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { encodeFields } from "../codec/fields.ts";
 import { type FileName, originalName } from "../model/names.ts";
@@ -22,6 +22,7 @@ import type {
   WallMs,
 } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
+import { changeRemoteReplica } from "../remotes/write-remotes.ts";
 import { type AccessKey, encodeAccessKey, encodeKeyId } from "./access-keys.ts";
 import {
   accessKeyKey,
@@ -70,6 +71,8 @@ export class Draft extends Overlay {
   readonly #tasks = new Map<string, TaskRow>();
   /** Totals and counters change with every file, so their rows are written once, at the end. */
   readonly totalsDelta = new TotalsDelta();
+  /** The log index of the command that is being decided. */
+  index = logIndex(0);
 
   #cluster: ClusterState | undefined;
   #lastFile: { readonly record: FileRecord; readonly row: Uint8Array } | undefined;
@@ -181,6 +184,7 @@ export class Draft extends Overlay {
     this.#updateExpiryIndex(before, after);
     if (before !== undefined) this.#scheduleDeletions(before, after);
     if (after !== undefined) this.#scheduleReplicas(before, after);
+    if ((before?.remote ?? after?.remote) !== undefined) changeRemoteReplica(this, this.index, before, after);
     this.totalsDelta.countFile(after, 1);
     this.totalsDelta.countFile(before, -1);
   }

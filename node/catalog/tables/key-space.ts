@@ -8,6 +8,9 @@
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
  *   1C                                  expiry, joiner, node id …      the used invitations that have not been dropped
+ *   1D                                  addresses, keys, backups …     the cluster's remotes, if it has any
+ *   1E                                  index of the change            a due scan of the files for their remotes
+ *   1F remoteId:6                       totals                         a remote with files, objects or rules
  *   20 clientId:16                      secret hash, label, counters   a client
  *   21                                  keyId                          the root key
  *   22 keyId:16                         client, secret hash, rights    an additional access key of a client
@@ -26,13 +29,16 @@
  *   36 clientId:16 name 00 position:7 kind:1    id, time, …            a delete marker or a move
  *   40 node:ASCII 00 blobId:16          blob info, task                a replica that its node must create or delete
  *   44 blobId:16                        info, file, present holders    a blob that belongs to a file
+ *   46 remoteId:6 state:1 blobId:16     size                           a replica to upload or to release
+ *   48 remoteId:6 objectId:16           key number, state, live counts an object on a remote
+ *   4A remoteId:6 objectId:16 offset:6  blobId, sealed size            a blob in an object that a file refers to
  *   50 part of commandId:2              index, id, …                   recent commands with that part, up to level 3
  *   52 slot:2                           index, id, …                   the commands of 64 recent entries (`journal/`)
  *   58 index:4                          index, outcome                 a long or level 3 response, by low index bits
  *   5A slot:2                           index, outcome, …              the stored responses of 16 recent entries
  *   F0                                  applied, digest, totals …      the catalog itself; last, and not in the digest
  *
- * Only `keys.ts` and `version-keys.ts` build or parse keys.
+ * Only `keys.ts`, `version-keys.ts` and `remote-keys.ts` build or parse keys.
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { ClientId } from "../../base/ids.ts";
@@ -50,6 +56,9 @@ export const table = {
   migration: 0x16,
   lastReport: 0x18,
   invitations: 0x1c,
+  remotes: 0x1d,
+  remoteScan: 0x1e,
+  remoteTotals: 0x1f,
   client: 0x20,
   rootKey: 0x21,
   accessKey: 0x22,
@@ -68,6 +77,9 @@ export const table = {
   event: 0x36,
   task: 0x40,
   blob: 0x44,
+  remoteTask: 0x46,
+  remoteObject: 0x48,
+  objectEntry: 0x4a,
   command: 0x50,
   commandJournal: 0x52,
   response: 0x58,

@@ -9,6 +9,7 @@ import { type ByteSlice, isBoolean, RowCursor } from "../codec/row-cursor.ts";
 import { uuidSizeBytes, uuidText } from "../codec/uuid-bytes.ts";
 import { fileAttributes, recordAttributes } from "../model/attributes.ts";
 import type { FileName } from "../model/names.ts";
+import type { RemoteReplica } from "../model/remote-types.ts";
 import {
   type BlobInfo,
   type Checksum,
@@ -52,6 +53,10 @@ const readModifiedAt = (cursor: RowCursor): WallMs | undefined =>
   fileExtras.find("modifiedAt", cursor) ? cursor.integer() : undefined;
 const readCappedFrom = (cursor: RowCursor): ReplicaCount | undefined =>
   fileExtras.find("cappedFrom", cursor) ? (cursor.integer() as ReplicaCount) : undefined;
+const hasRemoteField = (cursor: RowCursor): boolean => fileExtras.find("remote", cursor);
+/** The remote's id and the state code, without the location. */
+const readRemoteKey = (cursor: RowCursor): string | undefined =>
+  hasRemoteField(cursor) && cursor.listLength() > 0 ? `${cursor.integer()}:${cursor.integer()}` : undefined;
 const findAttribute = (name: keyof FileAttributes, cursor: RowCursor): boolean =>
   fileExtras.find("attributes", cursor) && fileAttributes.find(name, cursor);
 const shownAttributes = [...recordAttributes, "retention", "isHeld"] as const;
@@ -153,6 +158,10 @@ export class ListedFile implements FileRecord {
     return this.#optional(readCappedFrom);
   }
 
+  get remote(): RemoteReplica | undefined {
+    return this.#optional(hasRemoteField) === true ? this.#decoded.remote : undefined;
+  }
+
   get origin(): Origin | undefined {
     return this.#optional(hasHistoryFields) === true ? this.#decoded.origin : undefined;
   }
@@ -212,7 +221,10 @@ export class ListedFile implements FileRecord {
     return { bytes: this.#row, from: this.#blobIdOffset, to: this.#blobIdOffset + uuidSizeBytes };
   }
 
-  /** Equal for files with the same replica count and `cappedFrom`, and with the same holders in the same order and state. */
+  /**
+   * Equal for files with the same replica count and `cappedFrom`, the same holders in the same order and state, and the
+   * same remote in the same state.
+   */
   get placementKey(): string {
     const row = this.#row;
     if (scratch.length < row.length) scratch = Buffer.allocUnsafeSlow(2 * row.length);
@@ -230,7 +242,7 @@ export class ListedFile implements FileRecord {
       const to = isBoolean(row[detailOffset]) ? cursor.offset : detailOffset;
       for (let at = from; at < to; at += 1) scratch[length++] = row[at] as number;
     }
-    return `${this.cappedFrom ?? ""} ${scratch.toString("latin1", 0, length)}`;
+    return `${this.cappedFrom ?? ""} ${this.#optional(readRemoteKey) ?? ""} ${scratch.toString("latin1", 0, length)}`;
   }
 
   /** Reads from the list of optional fields; undefined if there is none. */

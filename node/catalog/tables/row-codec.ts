@@ -2,6 +2,7 @@
  * Encodes and decodes the values of the catalog's main tables: clients, files, blobs, tasks and replica reports. A
  * value omits the fields that are already in its key (`keys.ts`).
  */
+
 import { type BlobId, type ClientId, type NodeId, type Version, version } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
@@ -52,6 +53,7 @@ import type {
   WallMs,
 } from "../model/types.ts";
 import { presentNodes } from "../placement/holders.ts";
+import { remoteReplicaField } from "../remotes/remote-codec.ts";
 
 /**
  * The stored codes of tasks. A missing replica is stored as its lane. Code 0 appears only in format 1, where present
@@ -99,6 +101,7 @@ export const fileExtras = new OptionalFields<
     | "namedAt"
     | "aclEpoch"
     | "cappedFrom"
+    | "remote"
   >
 >({
   modifiedAt: { number: 1, level: 2, write: (value) => value, read: integerOf },
@@ -116,6 +119,7 @@ export const fileExtras = new OptionalFields<
   namedAt: { number: 9, level: 4, ...integer },
   aclEpoch: { number: 10, level: 4, ...integer },
   cappedFrom: { number: 11, level: 4, ...verbatim(replicaCountOf) },
+  remote: { number: 12, level: 4, ...remoteReplicaField },
 });
 
 export function encodeClient(client: ClientRecord): Uint8Array {

@@ -7,6 +7,7 @@
  *
  *   28 clientId    [[folder, its rules], …]    sorted by folder, so a subfolder follows its parents
  */
+
 import { hash } from "node:crypto";
 import type { ReplicaCount, Sha256 } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
@@ -14,6 +15,7 @@ import { decodeFields, encodeFields, fieldsOf, flagOf, listOf, replicaCountOf, t
 import { choice, type Field, integer, rowOf, verbatim } from "../codec/layouts.ts";
 import { type Definitions, OptionalFields, type OrNull, orNull, patchFolderList } from "../codec/optional-fields.ts";
 import { isHidden, maxNameBytes } from "../model/names.ts";
+import type { RemoteId } from "../model/remote-types.ts";
 import {
   type CatalogView,
   type ClientRecord,
@@ -21,6 +23,7 @@ import {
   type Retention,
   retentionModes,
 } from "../model/types.ts";
+import { remoteRuleField } from "../remotes/remote-codec.ts";
 import { rulesKey } from "./keys.ts";
 
 /** The rules of a folder. For each kind of rule, the innermost folder that sets it wins. */
@@ -48,6 +51,8 @@ export interface Rules {
   readonly expiresLoneMarkers?: true | undefined;
   /** The bucket's S3 lifecycle configuration in S3's own terms, for the S3 API to read. */
   readonly lifecycle?: string | undefined;
+  /** The remote that holds one replica of each file and version; `none` exempts a subfolder. See `remoteByRule`. */
+  readonly remote?: RemoteId | "none" | undefined;
 }
 const s3Versions = ["enabled", "suspended"] as const;
 export type S3Versions = (typeof s3Versions)[number];
@@ -90,6 +95,7 @@ const definitions: Definitions<Rules> = {
   endUploadsMs: { number: 8, level, ...integer },
   lifecycle: { number: 10, level, ...verbatim((value) => textOf(value, maxLifecycleLength)) },
   expiresLoneMarkers: { number: 12, level: 4, ...verbatim(flagOf) }, // commands use numbers 9, 11 and 13 for other fields
+  remote: { number: 14, level: 4, ...remoteRuleField },
 };
 export const ruleFields = new OptionalFields(definitions);
 /** The same fields in a command, where each may also be null. */

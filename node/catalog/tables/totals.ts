@@ -14,6 +14,7 @@ import type {
   NoncurrentTotals,
   Replica,
 } from "../model/types.ts";
+import { hasReplica, isDamagedOnRemote, remotePlaces } from "../placement/remote-replica.ts";
 
 export const noFileTotals: FileTotals = {
   files: 0,
@@ -37,7 +38,7 @@ export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 export class TotalsDelta {
   files: FileTotals = noFileTotals;
   noncurrent: NoncurrentTotals = noNoncurrentTotals;
-  /** Indexed by replica count, with holes. */
+  /** Indexed like `CatalogTotals.capped`, with holes. */
   readonly capped: number[] = [];
   readonly nodes = new Map<NodeId, Mutable<NodeTotals>>();
   readonly clients = new Map<ClientId, ClientTotals>();
@@ -48,7 +49,10 @@ export class TotalsDelta {
     this.files = addFileTotals(this.files, totalsOf(record), sign);
     if (record.ended !== undefined)
       this.noncurrent = addNoncurrent(this.noncurrent, { files: 1, bytes: record.blob.sizeBytes }, sign);
-    if (record.cappedFrom !== undefined) this.capped[record.replicas] = (this.capped[record.replicas] ?? 0) + sign;
+    if (record.cappedFrom !== undefined) {
+      const nodes = record.replicas - remotePlaces(record);
+      this.capped[nodes] = (this.capped[nodes] ?? 0) + sign;
+    }
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
   }
 
@@ -72,22 +76,26 @@ export class TotalsDelta {
 
 /**
  * One file's contribution to the totals. `wanted` is its replica count, `present` and `missing` count its holders, and
- * `unplaced` is the remainder.
+ * `unplaced` is the remainder. A replica that awaits its upload is missing only if no node stands in for it.
  */
 export function totalsOf(record: FileRecord): FileTotals {
-  const { blob, replicas, holders } = record;
-  const present = holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), 0);
+  const { blob, replicas, holders, remote } = record;
+  const onRemote = remote?.state === "present" ? 1 : 0;
+  const awaited = remote?.state === "missing" && holders.length < replicas ? remote : undefined;
+  const placed = holders.length + onRemote + (awaited === undefined ? 0 : 1);
+  const present = holders.reduce((count, { state }) => (state === "present" ? count + 1 : count), onRemote);
+  const damaged = holders.filter((holder) => holder.state === "missing" && holder.damaged).length;
   return {
     files: 1,
     bytes: blob.sizeBytes,
     wanted: replicas,
     present,
-    missing: holders.length - present,
-    damaged: holders.filter((holder) => holder.state === "missing" && holder.damaged).length,
-    unplaced: Math.max(0, replicas - holders.length),
+    missing: placed - present,
+    damaged: awaited !== undefined && isDamagedOnRemote(awaited) ? damaged + 1 : damaged,
+    unplaced: Math.max(0, replicas - placed),
     short: present < replicas ? 1 : 0,
     single: present === 1 && replicas > 1 ? 1 : 0,
-    none: present === 0 ? 1 : 0,
+    none: present === 0 && !hasReplica(record) ? 1 : 0,
     surplus: Math.max(0, present - replicas),
   };
 }

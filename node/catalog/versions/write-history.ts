@@ -8,7 +8,7 @@ import { type CommandTime, expiryTime, isLocked } from "../model/locks.ts";
 import { type FileName, noncurrentName, originalName } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
 import type { CatalogView, DeleteMarker, FileRecord, VersionEnd, WallMs } from "../model/types.ts";
-import { countPresent } from "../placement/holders.ts";
+import { mayHaveBytes } from "../placement/remote-replica.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readNoncurrentNull } from "../tables/read-rows.ts";
 import type { FileRules } from "../tables/rules.ts";
@@ -77,7 +77,7 @@ export function asNoncurrent(
 ): FileRecord | undefined {
   const { rules, time } = change;
   const s3Version = s3VersionOnceNoncurrent(change, current);
-  const isKept = historyRetentionMs(rules, { s3Version }) > 0 && countPresent(current.holders) > 0;
+  const isKept = historyRetentionMs(rules, { s3Version }) > 0 && mayHaveBytes(current);
   // A locked version is kept even without replicas, because a disk that has its bytes may still come back.
   if (!isKept && !isLocked(current, expiryTime(time))) return undefined;
   return {

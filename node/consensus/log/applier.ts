@@ -28,6 +28,8 @@ export interface AppliedBatch {
   readonly members: readonly MemberRecord[] | undefined;
   /** Whether this batch changed the Raft configuration. */
   readonly configurationChanged: boolean;
+  /** Whether this batch added, changed or removed a remote. */
+  readonly remotesChanged?: boolean;
 }
 
 export interface ApplierOptions extends ApplyLimits {
@@ -144,6 +146,7 @@ export class Applier {
         fileRows: applied.fileRows,
         members: applied.members,
         configurationChanged: applied.configured,
+        remotesChanged: applied.remotesChanged,
       });
       this.#options.retention.applied(this.#meta.applied, depthOf(entries).sizeBytes);
       await this.#flushIfDue(catalog);

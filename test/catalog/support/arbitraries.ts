@@ -46,6 +46,7 @@ import {
 import { rights } from "../../../node/catalog/tables/access-keys.ts";
 import type { FolderRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
+import { anyRemoteRule, remoteCommands } from "./remote-arbitraries.ts";
 
 /** Like `fc.record`, but generates only plain objects, as the decoders do. */
 function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
@@ -279,6 +280,7 @@ const anyRules = {
   endUploadsMs: anyInteger,
   expiresLoneMarkers: fc.constant(true as const),
   lifecycle: anyText,
+  remote: anyRemoteRule,
 };
 
 const anyTrue = fc.constant(true as const);
@@ -297,6 +299,7 @@ const bucketFields = { clientId: anyClientId, folder: anyText };
 const nameFields = { clientId: anyClientId, name: anyName, at: anyInteger };
 
 const commandsOfLevel4: readonly fc.Arbitrary<Command>[] = [
+  ...remoteCommands,
   withOptional(
     {
       type: fc.constant("restore" as const),

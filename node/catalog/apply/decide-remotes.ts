@@ -1,0 +1,156 @@
+/**
+ * Decides the commands that add, change and remove remotes and that list their backups, and passes those about
+ * replicas and objects on to `decide-objects.ts`.
+ */
+
+import type { LogIndex } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
+import type { RemoteCommand } from "../commands/remote-commands.ts";
+import { applyPatch } from "../folders/folder.ts";
+import { refuse } from "../model/preconditions.ts";
+import {
+  maxRemoteBackups,
+  maxRemotes,
+  type RemoteId,
+  type RemoteInfo,
+  type RemoteRecord,
+} from "../model/remote-types.ts";
+import type { Outcome } from "../model/types.ts";
+import {
+  countRemoteFiles,
+  readRemote,
+  readRemoteByName,
+  readRemoteScanDue,
+  readRemotes,
+  readRemoteTotals,
+} from "../remotes/read-remotes.ts";
+import { putRemote, putRemoteScanDue } from "../remotes/write-remotes.ts";
+import type { Draft } from "../tables/draft.ts";
+import { migrationKey } from "../tables/keys.ts";
+import {
+  decideAssignRemote,
+  decideBeginObject,
+  decideFinishObject,
+  decideForgetObjects,
+  decideReleaseRemote,
+  decideReportRemote,
+  decideRetireObjects,
+} from "./decide-objects.ts";
+
+export function decideRemotes(draft: Draft, index: LogIndex, command: RemoteCommand): Outcome {
+  if (command.type === "add-remote") return addRemote(draft, index, command.remote);
+  if (command.type === "assign-remote") return decideAssignRemote(draft, command);
+  if (command.type === "finish-remote-scan") {
+    if (readRemoteScanDue(draft) === command.dueSince) putRemoteScanDue(draft, undefined);
+    return { type: "done" };
+  }
+  const remote = readRemote(draft, command.remoteId);
+  if (remote === undefined)
+    return command.type === "forget-remote"
+      ? { type: "done" }
+      : refuse("precondition-failed", "the remote has been removed");
+  switch (command.type) {
+    case "set-remote":
+      return setRemote(draft, index, remote, command);
+    case "forget-remote":
+      return forgetRemote(draft, index, remote, command);
+    case "note-backup":
+      return noteBackup(draft, index, remote, command);
+    case "begin-object":
+      return decideBeginObject(draft, remote, command);
+    case "finish-object":
+      return decideFinishObject(draft, index, command);
+    case "report-remote":
+      return decideReportRemote(draft, command);
+    case "release-remote":
+      return decideReleaseRemote(draft, command);
+    case "retire-objects":
+      return decideRetireObjects(draft, command);
+    case "forget-objects":
+      return decideForgetObjects(draft, remote, command);
+  }
+}
+
+function addRemote(draft: Draft, index: LogIndex, info: RemoteInfo): Outcome {
+  // The migration marks the capped counts of older records, without which such a file would lose its only local copy.
+  if (draft.get(migrationKey) !== undefined)
+    return refuse("node-busy", "the cluster is converting its catalog after an upgrade: retry when that is done");
+  const { name } = info;
+  if (readRemoteByName(draft, name) !== undefined || draft.cluster.members.some(({ id }) => id === name.toLowerCase()))
+    return refuse("precondition-failed", `a remote or a node is named ${name} already: choose another name`);
+  if (readRemotes(draft).length >= maxRemotes)
+    return refuse("precondition-failed", `a cluster can have ${maxRemotes} remotes: remove one first`);
+  const id = index as number as RemoteId;
+  return putUnlessShared(draft, { ...info, id, state: "active", changedBy: index, backups: [] });
+}
+
+function setRemote(draft: Draft, index: LogIndex, before: RemoteRecord, change: CommandOf<"set-remote">): Outcome {
+  if (change.seen !== undefined && change.seen !== before.changedBy)
+    return refuse("precondition-failed", `the remote ${before.name} was changed meanwhile: try again`);
+  if (before.state === "lost") return refuse("precondition-failed", `the remote ${before.name} has been given up`);
+  const { type: _, remoteId: __, seen: ___, storesResponse: ____, settings: _____, caCertificate, ...fields } = change;
+  const { state = before.state } = change;
+  const outcome = putUnlessShared(draft, {
+    ...(applyPatch(before, fields) ?? before),
+    caCertificate: (caCertificate ?? before.caCertificate) || undefined,
+    settings: applyPatch(before.settings, change.settings ?? {}) ?? before.settings,
+    changedBy: index,
+  });
+  if (outcome.type === "done" && state !== before.state) putRemoteScanDue(draft, index);
+  return outcome;
+}
+
+/** Two remotes in one place would each delete the other's objects as garbage. */
+function putUnlessShared(draft: Draft, remote: RemoteRecord): Outcome {
+  const other = readRemotes(draft).find(
+    ({ id, url, bucket, prefix }) =>
+      id !== remote.id && url === remote.url && bucket === remote.bucket && prefix === remote.prefix,
+  );
+  if (other !== undefined)
+    return refuse("precondition-failed", `the remote ${other.name} uses this bucket and prefix: choose another prefix`);
+  putRemote(draft, remote.id, remote);
+  return { type: "done" };
+}
+
+function forgetRemote(
+  draft: Draft,
+  index: LogIndex,
+  remote: RemoteRecord,
+  { acceptLoss }: CommandOf<"forget-remote">,
+): Outcome {
+  const { id, name } = remote;
+  const totals = readRemoteTotals(draft, id);
+  const files = countRemoteFiles(totals);
+  if (files + totals.objects === 0 && (acceptLoss || remote.state !== "active" || totals.rules === 0))
+    putRemote(draft, id, undefined);
+  else if (!acceptLoss)
+    return refuse(
+      "precondition-failed",
+      `the remote ${name} has ${files} files and ${totals.objects} objects, and ${totals.rules} rules name it: drain it first`,
+    );
+  else if (remote.state !== "lost") {
+    putRemote(draft, id, { ...remote, state: "lost", changedBy: index, backups: [] });
+    putRemoteScanDue(draft, index);
+  }
+  return { type: "done" };
+}
+
+function noteBackup(
+  draft: Draft,
+  index: LogIndex,
+  remote: RemoteRecord,
+  { begin, finish, expire = [] }: CommandOf<"note-backup">,
+): Outcome {
+  const kept = remote.backups.filter(({ id }) => !expire.includes(id));
+  if (finish !== undefined && !kept.some(({ id }) => id === finish.id))
+    return refuse("precondition-failed", "the backup expired before it was finished");
+  const backups = kept.map((backup) => (backup.id === finish?.id ? { ...backup, ...finish } : backup));
+  if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
+    if (remote.state !== "active") return refuse("precondition-failed", `the remote ${remote.name} is being removed`);
+    if (backups.length >= maxRemoteBackups)
+      return refuse("precondition-failed", `a remote can keep ${maxRemoteBackups} backups: keep fewer`);
+    backups.push({ ...begin, index, sizeBytes: undefined });
+  }
+  putRemote(draft, remote.id, { ...remote, backups });
+  return { type: "done" };
+}

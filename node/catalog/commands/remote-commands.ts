@@ -1,0 +1,203 @@
+/** The types and the layouts of the commands about remotes. `apply/decide-remotes.ts` and `decide-objects.ts` decide them. */
+
+import type { BlobId, ClusterId, LogIndex } from "../../base/ids.ts";
+import { flagOf } from "../codec/fields.ts";
+import { bool, choice, type Field, integer, logIndex, optional, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { OptionalFields } from "../codec/optional-fields.ts";
+import type { ObjectId, RemoteBackup, RemoteId, RemoteInfo, RemoteSettings } from "../model/remote-types.ts";
+import { addressings } from "../model/remote-types.ts";
+import type { WallMs } from "../model/types.ts";
+import {
+  blobIdField as blobId,
+  certificateField,
+  clusterIdField,
+  objectIdField as objectId,
+  remoteIdField as remoteId,
+  remoteInfoLayout,
+  remoteText,
+  sealedField,
+} from "../remotes/remote-codec.ts";
+
+export type RemoteSettingsChange = { readonly [Name in keyof RemoteSettings]?: number | undefined };
+
+/** A blob that was written into an object. */
+export interface WrittenBlob {
+  readonly blobId: BlobId;
+  readonly offset: number;
+  /** The object from which the blob was repacked. The entry applies only if the file still refers to that object. */
+  readonly from?: ObjectId | undefined;
+}
+
+/** A blob in the object in which it was looked for. A report about an object that the file has left is ignored. */
+export interface CheckedBlob {
+  readonly blobId: BlobId;
+  readonly objectId: ObjectId;
+}
+
+interface FinishedBackup extends Pick<RemoteBackup, "id" | "fingerprint"> {
+  readonly sizeBytes: number;
+}
+
+interface OfRemote {
+  readonly remoteId: RemoteId;
+}
+
+interface ByOperator {
+  readonly storesResponse?: true | undefined;
+}
+
+export type RemoteCommand =
+  /** The remote's id is the command's log index. */
+  | ({ readonly type: "add-remote"; readonly remote: RemoteInfo } & ByOperator)
+  /** Changes the given fields. */
+  | ({
+      readonly type: "set-remote";
+      /** The command is refused unless this is still the remote's `changedBy`. */
+      readonly seen?: LogIndex | undefined;
+      readonly url?: string | undefined;
+      readonly region?: string | undefined;
+      readonly sealedCredentials?: Uint8Array | undefined;
+      readonly sealedKeys?: Uint8Array | undefined;
+      readonly keyCheck?: string | undefined;
+      readonly bucket?: string | undefined;
+      readonly prefix?: string | undefined;
+      readonly addressing?: RemoteInfo["addressing"];
+      /** An empty string removes the certificate. */
+      readonly caCertificate?: string | undefined;
+      readonly takeOverFrom?: ClusterId | undefined;
+      readonly settings?: RemoteSettingsChange | undefined;
+      readonly state?: "active" | "draining" | undefined;
+    } & OfRemote &
+      ByOperator)
+  /**
+   * Removes a remote that has no files and no objects. The rules that name a draining remote do not hold this up, since
+   * only clients can change them, and they have no effect. With `acceptLoss`, a remote that has files or objects becomes
+   * `lost`; the leader then clears those and proposes this command again.
+   */
+  | ({ readonly type: "forget-remote"; readonly acceptLoss: boolean } & OfRemote & ByOperator)
+  /** Makes each file's remote replica agree with the rules as they are when the command is applied. */
+  | { readonly type: "assign-remote"; readonly blobIds: readonly BlobId[] }
+  /** Ends the scan that was due since `dueSince`. Ignored if a later change has made another one due. */
+  | { readonly type: "finish-remote-scan"; readonly dueSince: LogIndex }
+  /** Creates an object's row before its first byte is sent. Repeating it adds `uploadId` or `blobId` to the row. */
+  | ({
+      readonly type: "begin-object";
+      readonly objectId: ObjectId;
+      readonly keyNumber: number;
+      readonly at: WallMs;
+      readonly uploadId?: string | undefined;
+      readonly blobId?: BlobId | undefined;
+    } & OfRemote)
+  /** Records an object that was read back. `entries` lists all its blobs by offset; those not needed are dead at once. */
+  | ({
+      readonly type: "finish-object";
+      readonly objectId: ObjectId;
+      readonly sizeBytes: number;
+      readonly entries: readonly WrittenBlob[];
+      readonly at: WallMs;
+    } & OfRemote)
+  /** The results of checks. `found` names blobs that were reported lost and have been read intact since. */
+  | ({
+      readonly type: "report-remote";
+      readonly lost: readonly CheckedBlob[];
+      readonly verified: readonly ObjectId[];
+      readonly at: WallMs;
+      readonly found?: readonly CheckedBlob[] | undefined;
+    } & OfRemote)
+  /** Gives up the leaving replicas of those files for which `mayRelease` holds. */
+  | ({ readonly type: "release-remote"; readonly blobIds: readonly BlobId[]; readonly at: WallMs } & OfRemote)
+  /** Marks objects as `deleting`. Refused if a file or a backup may need any of them. */
+  | ({ readonly type: "retire-objects"; readonly objectIds: readonly ObjectId[] } & OfRemote)
+  /** Removes the rows of objects that are `deleting`, or that are dead on a lost remote. */
+  | ({ readonly type: "forget-objects"; readonly objectIds: readonly ObjectId[] } & OfRemote)
+  /**
+   * Keeps the list of a remote's backups. `begin` adds a backup with the command's log index, so the snapshot must be
+   * taken afterwards. `finish` is refused if its backup has expired meanwhile.
+   */
+  | ({
+      readonly type: "note-backup";
+      readonly begin?: Pick<RemoteBackup, "id" | "at"> | undefined;
+      readonly finish?: FinishedBackup | undefined;
+      readonly expire?: readonly string[] | undefined;
+    } & OfRemote);
+
+const level = 4;
+const at = integer;
+const extra = <T>(number: number, field: Field<T>) => ({ number, level, ...field });
+const storesResponse = extra(1, verbatim(flagOf));
+const blobIds = repeated(blobId);
+const objectIds = repeated(objectId);
+const checkedBlobs = repeated(rowOf<CheckedBlob>({ blobId, objectId }));
+const settingsChange = new OptionalFields<RemoteSettingsChange>({
+  maxBytesPerSecond: extra(1, integer),
+  scrubRequestsPerDay: extra(2, integer),
+  scrubBytesPerDay: extra(3, integer),
+  backupEveryMs: extra(4, integer),
+  keepBackups: extra(5, integer),
+});
+
+/** Part of the table in `command-layouts.ts`, where a command's position is its type number. Never reorder. */
+export const remoteCommandLayouts = {
+  "add-remote": { level, fields: { remote: rowOf(remoteInfoLayout) }, extras: { storesResponse } },
+  "set-remote": {
+    level,
+    fields: { remoteId },
+    extras: {
+      storesResponse,
+      seen: extra(2, logIndex),
+      url: extra(3, remoteText),
+      region: extra(4, remoteText),
+      sealedCredentials: extra(5, sealedField),
+      sealedKeys: extra(6, sealedField),
+      keyCheck: extra(7, remoteText),
+      settings: extra<RemoteSettingsChange>(8, {
+        write: (value) => settingsChange.list(value),
+        read: (value) => settingsChange.readList(value),
+      }),
+      state: extra(9, choice(["active", "draining"] as const)),
+      bucket: extra(10, remoteText),
+      prefix: extra(11, remoteText),
+      addressing: extra(12, choice(addressings)),
+      caCertificate: extra(13, certificateField),
+      takeOverFrom: extra(14, clusterIdField),
+    },
+  },
+  "forget-remote": { level, fields: { remoteId, acceptLoss: bool }, extras: { storesResponse } },
+  "assign-remote": { level, fields: { blobIds } },
+  "finish-remote-scan": { level, fields: { dueSince: logIndex } },
+  "begin-object": {
+    level,
+    fields: { remoteId, objectId, keyNumber: integer, at },
+    extras: { uploadId: extra(1, remoteText), blobId: extra(2, blobId) },
+  },
+  "finish-object": {
+    level,
+    fields: {
+      remoteId,
+      objectId,
+      sizeBytes: integer,
+      entries: repeated(rowOf<WrittenBlob>({ blobId, offset: integer, from: optional(objectId) })),
+      at,
+    },
+  },
+  "report-remote": {
+    level,
+    fields: { remoteId, lost: checkedBlobs, verified: objectIds, at },
+    extras: { found: extra(1, checkedBlobs) },
+  },
+  "release-remote": { level, fields: { remoteId, blobIds, at } },
+  "retire-objects": { level, fields: { remoteId, objectIds } },
+  "forget-objects": { level, fields: { remoteId, objectIds } },
+  "note-backup": {
+    level,
+    fields: { remoteId },
+    extras: {
+      begin: extra(1, rowOf<Pick<RemoteBackup, "id" | "at">>({ id: remoteText, at })),
+      finish: extra(
+        2,
+        rowOf<FinishedBackup>({ id: remoteText, sizeBytes: integer, fingerprint: optional(remoteText) }),
+      ),
+      expire: extra(3, repeated(remoteText)),
+    },
+  },
+} as const;

@@ -1,0 +1,158 @@
+/**
+ * The catalog's data types for remotes. A remote is a bucket of an S3 store that holds one replica of each file in the
+ * folders whose rule names it. A file's replica there moves through these states:
+ *
+ *             rule set            finish-object              rule gone, remote drains           release-remote
+ *   (none) ───────────► missing ───────────────► present ──────────────────────────► leaving ───────────────► (none)
+ *                               ◄───────────────         ◄──────────────────────────
+ *                                reported lost                   rule set again
+ */
+
+import type { BlobId, Brand, ClusterId, LogIndex } from "../../base/ids.ts";
+
+/** The index of the log entry that added the remote; never reused. */
+export type RemoteId = Brand<number, "RemoteId">;
+/** An object's name on a remote: a random UUID v4. */
+export type ObjectId = Brand<string, "ObjectId">;
+
+/** Where a sealed blob starts. */
+export interface RemoteLocation {
+  readonly objectId: ObjectId;
+  readonly offset: number;
+}
+
+/**
+ * A file's replica on a remote. One that was reported lost (`damaged`) keeps its location until it has been uploaded
+ * again: the fault may pass, and the copies on the nodes may turn out to be damaged too.
+ */
+export type RemoteReplica = { readonly id: RemoteId } & (
+  | { readonly state: "missing"; readonly damaged: boolean; readonly location?: RemoteLocation | undefined }
+  /** Uploaded, read back and verified. Only in this state does it count as a replica. */
+  | { readonly state: "present"; readonly location: RemoteLocation }
+  /** No rule wants it there. It is kept until the nodes have the file's replicas. */
+  | { readonly state: "leaving"; readonly location: RemoteLocation; readonly damaged?: true | undefined }
+);
+
+/**
+ * - `draining`: it gets no new replicas, and its replicas return to the nodes.
+ * - `lost`: its replicas are given up, even those of files that no node has.
+ */
+export type RemoteState = (typeof remoteStates)[number];
+export const remoteStates = ["active", "draining", "lost"] as const;
+
+export interface RemoteSettings {
+  /** 0 means no limit. */
+  readonly maxBytesPerSecond: number;
+  readonly scrubRequestsPerDay: number;
+  readonly scrubBytesPerDay: number;
+  /** 0 means no backups. */
+  readonly backupEveryMs: number;
+  readonly keepBackups: number;
+}
+
+/** A backup of the catalog that is retained on a remote, or is being written. */
+export interface RemoteBackup {
+  readonly id: string;
+  /** The backup contains at least the log entries up to this one. */
+  readonly index: LogIndex;
+  readonly at: number;
+  /** Undefined while the backup is being written. */
+  readonly sizeBytes: number | undefined;
+  /** Lets the leader tell whether the catalog has changed since the backup. */
+  readonly fingerprint?: string | undefined;
+}
+
+export const addressings = ["path", "virtual-host"] as const;
+
+/** What an operator gives to add a remote. */
+export interface RemoteInfo {
+  /** Unique among remotes and members, ignoring case. */
+  readonly name: string;
+  readonly url: string;
+  readonly bucket: string;
+  readonly prefix: string;
+  readonly region: string;
+  readonly addressing?: (typeof addressings)[number] | undefined;
+  readonly caCertificate?: string | undefined;
+  readonly sealedCredentials: Uint8Array;
+  /** The numbered keys that encrypt objects, sealed so that only nodes can open them. */
+  readonly sealedKeys: Uint8Array;
+  /** Recognises the recovery key without revealing it. */
+  readonly keyCheck: string;
+  /** The cluster whose ownership of the prefix this one may replace, because it was restored from it. */
+  readonly takeOverFrom?: ClusterId | undefined;
+  readonly settings: RemoteSettings;
+}
+
+export interface RemoteRecord extends RemoteInfo {
+  readonly id: RemoteId;
+  readonly state: RemoteState;
+  /** The last log entry that changed anything but `backups`. */
+  readonly changedBy: LogIndex;
+  /** In the order in which they were begun. */
+  readonly backups: readonly RemoteBackup[];
+}
+
+export const objectStates = ["uploading", "stored", "deleting"] as const;
+
+/** An object on a remote: sealed blobs, back to back. */
+export interface RemoteObject {
+  readonly remoteId: RemoteId;
+  readonly objectId: ObjectId;
+  readonly keyNumber: number;
+  /** 0 until the object is stored. */
+  readonly sizeBytes: number;
+  readonly state: (typeof objectStates)[number];
+  /** The store's id of the multipart upload, and the one blob that it carries. Set only until the object is stored. */
+  readonly uploadId?: string | undefined;
+  readonly blobId?: BlobId | undefined;
+  /** The part of `sizeBytes` that files refer to. It counts sealed bytes, so it equals `sizeBytes` until a blob dies. */
+  readonly liveBytes: number;
+  readonly liveBlobs: number;
+  /** The log entry after which no file referred to the stored object. */
+  readonly deadAtIndex?: LogIndex | undefined;
+  readonly createdAt: number;
+  readonly verifiedAt?: number | undefined;
+}
+
+/** A blob in an object that a file refers to. */
+export interface ObjectEntry {
+  readonly offset: number;
+  readonly blobId: BlobId;
+  readonly sealedBytes: number;
+}
+
+/** A replica that the leader must upload (`missing`) or release (`leaving`). */
+export interface RemoteTask {
+  readonly remoteId: RemoteId;
+  readonly state: "missing" | "leaving";
+  readonly blobId: BlobId;
+  readonly sizeBytes: number;
+}
+
+/** What the catalog has on one remote. Files include noncurrent versions, and their bytes are plain bytes. */
+export interface RemoteTotals {
+  readonly presentFiles: number;
+  readonly presentBytes: number;
+  readonly missingFiles: number;
+  readonly missingBytes: number;
+  /** The missing and leaving replicas that were reported lost. */
+  readonly damagedFiles: number;
+  readonly damagedBytes: number;
+  readonly leavingFiles: number;
+  readonly leavingBytes: number;
+  /** The files that have a location on the remote and no replica on a node. */
+  readonly onlyFiles: number;
+  readonly onlyBytes: number;
+  /** Objects in any state. */
+  readonly objects: number;
+  readonly objectBytes: number;
+  /** The part of `objectBytes` that no file refers to. */
+  readonly deadBytes: number;
+  /** The folders whose own rule names the remote. */
+  readonly rules: number;
+}
+
+export const maxRemotes = 64;
+/** The most backups that a remote lists, including those being written. */
+export const maxRemoteBackups = 1024;

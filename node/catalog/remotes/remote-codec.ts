@@ -1,0 +1,162 @@
+/** Encodes the rows about remotes, and the fields that commands share with them. */
+
+import type { BlobId, ClusterId } from "../../base/ids.ts";
+import {
+  choiceOf,
+  clusterIdOf,
+  fieldsOf,
+  idOf,
+  integerOf,
+  listOf,
+  malformed,
+  textOf,
+  uuidField,
+} from "../codec/fields.ts";
+import {
+  choice,
+  type Field,
+  integer,
+  type Layout,
+  logIndex,
+  optional,
+  repeated,
+  rowOf,
+  verbatim,
+} from "../codec/layouts.ts";
+import {
+  addressings,
+  type ObjectEntry,
+  type ObjectId,
+  objectStates,
+  type RemoteBackup,
+  type RemoteId,
+  type RemoteInfo,
+  type RemoteObject,
+  type RemoteRecord,
+  type RemoteReplica,
+  type RemoteSettings,
+  type RemoteTotals,
+  remoteStates,
+} from "../model/remote-types.ts";
+
+const maxSealedBytes = 65_536;
+
+/** A name, an address or an id that a store or an operator chose. */
+export const remoteText = verbatim((value) => textOf(value, 2048));
+export const remoteIdField = verbatim((value) => integerOf(value) as RemoteId);
+export const objectIdField: Field<ObjectId> = { write: uuidField, read: (value) => idOf(value) as string as ObjectId };
+export const blobIdField: Field<BlobId> = { write: uuidField, read: idOf };
+export const sealedField: Field<Uint8Array> = {
+  write: (bytes) => Buffer.from(bytes),
+  read(value) {
+    if (!Buffer.isBuffer(value) || value.length > maxSealedBytes)
+      throw malformed(`at most ${maxSealedBytes} sealed bytes`, value);
+    return value;
+  },
+};
+export const clusterIdField: Field<ClusterId> = { write: uuidField, read: clusterIdOf };
+export const certificateField = verbatim((value) => textOf(value, maxSealedBytes));
+
+const settingsLayout: Layout<RemoteSettings> = {
+  maxBytesPerSecond: integer,
+  scrubRequestsPerDay: integer,
+  scrubBytesPerDay: integer,
+  backupEveryMs: integer,
+  keepBackups: integer,
+};
+
+export const remoteInfoLayout: Layout<RemoteInfo> = {
+  name: remoteText,
+  url: remoteText,
+  bucket: remoteText,
+  prefix: remoteText,
+  region: remoteText,
+  sealedCredentials: sealedField,
+  sealedKeys: sealedField,
+  keyCheck: remoteText,
+  addressing: optional(choice(addressings)),
+  caCertificate: optional(certificateField),
+  takeOverFrom: optional(clusterIdField),
+  settings: rowOf(settingsLayout),
+};
+
+const backupField = rowOf<RemoteBackup>({
+  id: remoteText,
+  index: logIndex,
+  at: integer,
+  sizeBytes: optional(integer),
+  fingerprint: optional(remoteText),
+});
+
+export const remotesRow = repeated(
+  rowOf<RemoteRecord>({
+    id: remoteIdField,
+    state: choice(remoteStates),
+    changedBy: logIndex,
+    ...remoteInfoLayout,
+    backups: repeated(backupField),
+  }),
+);
+
+export const objectRow = rowOf<Omit<RemoteObject, "remoteId" | "objectId">>({
+  keyNumber: integer,
+  sizeBytes: integer,
+  state: choice(objectStates),
+  uploadId: optional(remoteText),
+  blobId: optional(blobIdField),
+  liveBytes: integer,
+  liveBlobs: integer,
+  deadAtIndex: optional(logIndex),
+  createdAt: integer,
+  verifiedAt: optional(integer),
+});
+
+export const entryRow = rowOf<Omit<ObjectEntry, "offset">>({ blobId: blobIdField, sealedBytes: integer });
+
+export const totalsRow = rowOf<RemoteTotals>({
+  presentFiles: integer,
+  presentBytes: integer,
+  missingFiles: integer,
+  missingBytes: integer,
+  damagedFiles: integer,
+  damagedBytes: integer,
+  leavingFiles: integer,
+  leavingBytes: integer,
+  onlyFiles: integer,
+  onlyBytes: integer,
+  objects: integer,
+  objectBytes: integer,
+  deadBytes: integer,
+  rules: integer,
+});
+
+/** A folder's rule. No remote has the id 0, which stands for `none`. */
+export const remoteRuleField: Field<RemoteId | "none"> = {
+  write: (value) => (value === "none" ? 0 : value),
+  read: (value) => (value === 0 ? "none" : remoteIdField.read(value)),
+};
+
+const replicaCodes = ["missing", "present", "leaving", "missing damaged", "leaving damaged"] as const;
+
+/** `[id, state code]`, followed by the object and the offset if the replica has a location. */
+export const remoteReplicaField: Field<RemoteReplica> = {
+  write(replica) {
+    const { id, location } = replica;
+    const isDamaged = replica.state !== "present" && replica.damaged === true;
+    const code = replicaCodes.indexOf(isDamaged ? `${replica.state} damaged` : replica.state);
+    return location === undefined ? [id, code] : [id, code, uuidField(location.objectId), location.offset];
+  },
+  read(value) {
+    const [remoteId, code] = listOf(value);
+    const id = remoteIdField.read(remoteId);
+    const state = choiceOf(code, replicaCodes);
+    if (listOf(value).length === 2 && (state === "missing" || state === "missing damaged"))
+      return { id, state: "missing", damaged: state !== "missing" };
+    const [, , objectId, offset] = fieldsOf(value, 4);
+    const location = { objectId: objectIdField.read(objectId), offset: integerOf(offset) };
+    if (state === "present") return { id, state, location };
+    if (state === "leaving") return { id, state, location };
+    if (state === "leaving damaged") return { id, state: "leaving", location, damaged: true };
+    return { id, state: "missing", damaged: state !== "missing", location };
+  },
+};

@@ -1,0 +1,96 @@
+/** Arbitrary commands about remotes, for the tests of the codec. */
+
+import fc from "fast-check";
+import type { Command } from "../../../node/catalog/commands/command-types.ts";
+import type { RemoteId } from "../../../node/catalog/model/remote-types.ts";
+
+const integer = fc.maxSafeNat();
+const text = fc.string();
+const uuid = fc.uuid({ version: 4 });
+const sealed = fc.uint8Array().map((bytes) => Buffer.from(bytes));
+const addressing = fc.constantFrom("path", "virtual-host");
+const storesResponse = fc.constant(true);
+const remoteId = fc.integer({ min: 1 }).map((id) => id as RemoteId);
+
+type Shape = Record<string, fc.Arbitrary<unknown>>;
+
+const orUndefined = (value: fc.Arbitrary<unknown>) => fc.option(value, { nil: undefined });
+const few = (value: fc.Arbitrary<unknown>) => fc.array(value, { maxLength: 3 });
+const record = (required: Shape, optional: Shape = {}) =>
+  fc.record({ ...required, ...optional }, { requiredKeys: Object.keys(required), noNullPrototype: true });
+const command = (type: Command["type"], required: Shape, optional?: Shape) =>
+  record({ type: fc.constant(type), ...required }, optional) as fc.Arbitrary<unknown> as fc.Arbitrary<Command>;
+
+const settings = {
+  maxBytesPerSecond: integer,
+  scrubRequestsPerDay: integer,
+  scrubBytesPerDay: integer,
+  backupEveryMs: integer,
+  keepBackups: integer,
+};
+const address = { url: text, bucket: text, prefix: text, region: text };
+const secrets = { sealedCredentials: sealed, sealedKeys: sealed, keyCheck: text };
+const checkedBlobs = few(record({ blobId: uuid, objectId: uuid }));
+
+export const anyRemoteRule: fc.Arbitrary<RemoteId | "none"> = fc.oneof(remoteId, fc.constant("none" as const));
+
+export const remoteCommands: readonly fc.Arbitrary<Command>[] = [
+  command(
+    "add-remote",
+    {
+      remote: record({
+        name: text,
+        ...address,
+        ...secrets,
+        addressing: orUndefined(addressing),
+        caCertificate: orUndefined(text),
+        takeOverFrom: orUndefined(uuid),
+        settings: record(settings),
+      }),
+    },
+    { storesResponse },
+  ),
+  command(
+    "set-remote",
+    { remoteId },
+    {
+      ...address,
+      ...secrets,
+      storesResponse,
+      addressing,
+      seen: integer,
+      caCertificate: text,
+      takeOverFrom: uuid,
+      settings: record({}, settings),
+      state: fc.constantFrom("active", "draining"),
+    },
+  ),
+  command("forget-remote", { remoteId, acceptLoss: fc.boolean() }, { storesResponse }),
+  command("assign-remote", { blobIds: few(uuid) }),
+  command("finish-remote-scan", { dueSince: integer }),
+  command(
+    "begin-object",
+    { remoteId, objectId: uuid, keyNumber: integer, at: integer },
+    { uploadId: text, blobId: uuid },
+  ),
+  command("finish-object", {
+    remoteId,
+    objectId: uuid,
+    sizeBytes: integer,
+    entries: few(record({ blobId: uuid, offset: integer, from: orUndefined(uuid) })),
+    at: integer,
+  }),
+  command("report-remote", { remoteId, lost: checkedBlobs, verified: few(uuid), at: integer }, { found: checkedBlobs }),
+  command("release-remote", { remoteId, blobIds: few(uuid), at: integer }),
+  command("retire-objects", { remoteId, objectIds: few(uuid) }),
+  command("forget-objects", { remoteId, objectIds: few(uuid) }),
+  command(
+    "note-backup",
+    { remoteId },
+    {
+      begin: record({ id: text, at: integer }),
+      finish: record({ id: text, sizeBytes: integer, fingerprint: orUndefined(text) }),
+      expire: few(text),
+    },
+  ),
+];
