@@ -16,6 +16,7 @@ import {
   newSecret,
 } from "./connection/response-checks.ts";
 import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
+import { Remotes } from "./operations/remotes.ts";
 import type {
   AddNodeRequest,
   ClientEdit,
@@ -43,10 +44,14 @@ export interface RootKeyOptions extends ConnectionOptions {
 
 /** A client for operators. A call resolves once its change has started; `cluster()` shows the progress. */
 export class OperatorClient extends ClusterView {
+  /** The S3 buckets that hold encrypted replicas. */
+  readonly remotes: Remotes;
+
   constructor(options: OperatorOptions | RootKeyOptions) {
     const authorization =
       "adminToken" in options ? bearer(options.adminToken) : basic(options.clientId, options.secret);
     super(new Connection(options, authorization));
+    this.remotes = new Remotes(this.connection);
   }
 
   /** Issues a token with which one machine can join, by `deposito server DIR --join TOKEN`. */

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { remoteNamePattern, remoteNameRule } from "./base/remote-address.ts";
 
 const maxDays = 36_500;
 const days = z.number().min(0).max(maxDays);
@@ -26,6 +27,10 @@ const rules = {
   endUploadsAfterDays: days.meta({
     description: "Abort S3 multipart uploads that are still unfinished after this many days; 0 means never",
   }),
+  remote: z.string().regex(remoteNamePattern, remoteNameRule).meta({
+    description:
+      "The remote that holds one replica of each file and version; `none` overrides a parent folder's remote. `GET /v1/remotes` lists the names",
+  }),
 };
 
 /** The rules of a folder. For each kind of rule, the longest matching prefix that sets it wins. */
@@ -45,17 +50,19 @@ export const rulesEdit = z
     deleteAfterDays: rules.deleteAfterDays.nullable().optional(),
     keepVersionsDays: rules.keepVersionsDays.nullable().optional(),
     endUploadsAfterDays: rules.endUploadsAfterDays.nullable().optional(),
+    remote: rules.remote.nullable().optional(),
   })
   .meta({ id: "RulesEdit" });
 export type RulesEdit = z.infer<typeof rulesEdit>;
 
 const nonNegativeInt = z.int().min(0);
+const filesAndBytes = z.object({ files: nonNegativeInt, bytes: nonNegativeInt });
 
 /** The response to `PATCH /v1/rules?dryRun=true`: the effect that the rules would have on the existing files. */
 export const rulesPlan = z
   .object({
     files: nonNegativeInt.meta({ description: "The number of files in the folder" }),
-    deleted: z.object({ files: nonNegativeInt, bytes: nonNegativeInt }),
+    deleted: filesAndBytes,
     recounted: z
       .object({ files: nonNegativeInt, bytesToCopy: nonNegativeInt, bytesToFree: nonNegativeInt })
       .meta({ description: "Files whose replica count would change" }),
@@ -76,6 +83,21 @@ export const rulesPlan = z
     uploads: nonNegativeInt
       .optional()
       .meta({ description: "Unfinished S3 multipart uploads that would be aborted. Omitted by older nodes" }),
+    remote: z
+      .object({
+        uploaded: filesAndBytes.meta({ description: "Files and versions that would be copied to a remote" }),
+        returned: filesAndBytes.meta({ description: "Those that would leave a remote" }),
+        onlyThere: filesAndBytes.meta({ description: "Those that would have no replica on any node" }),
+        coldOn: z
+          .string()
+          .optional()
+          .meta({
+            description:
+              "The remote that would hold the only replica of files, now or later, because the folder's count is 1",
+          }),
+      })
+      .optional()
+      .meta({ description: "The effect on remotes. Omitted if there is none" }),
   })
   .meta({ id: "RulesPlan" });
 export type RulesPlanJson = z.infer<typeof rulesPlan>;

@@ -5,6 +5,7 @@
 
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { allRules, folderRules, rulesPlan } from "../connection/response-checks.ts";
+import type { RemoteNames } from "../remotes-wire.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../rules-wire.ts";
 
 /** The rules of the client's folders. These calls require the client's own secret. */
@@ -19,6 +20,13 @@ export class Rules {
   /** Lists every folder that has rules. */
   async list(options: Abortable = {}): Promise<readonly FolderRulesJson[]> {
     return (await this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules)).folders;
+  }
+
+  /** Lists the names that a rule's `remote` can have. */
+  async remotes(options: Abortable = {}): Promise<readonly string[]> {
+    const request = { method: "GET", path: "/v1/remotes", ...options };
+    const { remotes } = await this.#connection.requestJson<RemoteNames>(request, { remotes: "list" });
+    return remotes.map(({ name }) => name);
   }
 
   /**

@@ -118,7 +118,11 @@ export interface ApiConfig {
   readonly corsOrigins?: readonly string[];
   readonly trustedProxies?: readonly string[];
   /** `url` is the public S3 URL, if it differs from this node's own address. */
-  readonly s3?: { readonly url?: string | undefined; readonly domains?: readonly string[] };
+  readonly s3?: {
+    readonly url?: string | undefined;
+    readonly domains?: readonly string[];
+    readonly storageClasses?: Readonly<Record<string, number>>;
+  };
   readonly limits: Pick<Limits, "maxFileBytes" | "uploadIdleMs">;
 }
 

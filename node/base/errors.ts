@@ -30,6 +30,8 @@ export type ProblemCode =
   | "node-not-found"
   | "client-not-found"
   | "key-not-found"
+  | "remote-unknown"
+  | "remote-unusable"
   | "name-taken"
   | "limit-reached"
   | "already-a-member"

@@ -54,6 +54,7 @@ import { BlobCache, withBlobCache } from "./read/blob-cache.ts";
 import { list } from "./read/list.ts";
 import { retrieve, withTrafficTracking } from "./read/retrieve.ts";
 import { usage } from "./read/usage.ts";
+import { remoteOperations } from "./remotes/operations.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
 import { Grant } from "./request/grant.ts";
 import { forbidden, withDepositPermissions } from "./request/permissions.ts";
@@ -130,6 +131,7 @@ export function createService(node: ServiceOptions): RunningService {
     storedDeposit: (request) => storedDeposit(options, request),
     uploads,
     rules: ruleOperations(folders),
+    remotes: remoteOperations(options),
     versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
     retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),
     record: async (grant, name) => readRecord(options.replication.catalog, grant, name),

@@ -23,6 +23,7 @@ import type { RuleOperations } from "./folders/rules.ts";
 import type { FileHealth, HealthView } from "./health/types.ts";
 import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
+import type { RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
 import type { Credentials, Grant } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
@@ -100,6 +101,7 @@ export interface Service extends KeyOperations, BatchOperations {
   readonly uploads: ClientUploads;
   readonly buckets: BucketOperations;
   readonly rules: RuleOperations;
+  readonly remotes: RemoteOperations;
   readonly versions: VersionOperations;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
   record(grant: Grant, name: FileName): Promise<FileRecord>;

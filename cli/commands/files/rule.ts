@@ -1,9 +1,10 @@
 /**
- * `deposito rule set|ls|remove`: manages per-folder lifecycle rules for replica counts, expiry, version retention and
- * unfinished uploads.
+ * `deposito rule set|ls|remove`: manages per-folder lifecycle rules for replica counts, remotes, expiry, version
+ * retention and unfinished uploads.
  */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { noRemote } from "../../../client/base/remote-address.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
@@ -24,6 +25,7 @@ interface SetOptions extends ChangeOptions {
   readonly after?: readonly string[];
   readonly versions?: string;
   readonly uploads?: string;
+  readonly remote?: string;
 }
 
 const maxDays = 36_500;
@@ -44,6 +46,7 @@ const kinds = {
   delete: "deleteAfterDays",
   versions: "keepVersionsDays",
   uploads: "endUploadsAfterDays",
+  remote: "remote",
 } as const;
 
 export function addRule(program: Command): void {
@@ -62,6 +65,7 @@ export function addRule(program: Command): void {
       .description(
         "Changes the given rules of a folder and keeps the others. Rules also apply to existing files.\n" +
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
+          "  deposito rule set photos/ --remote offsite --after 30d replicas=1\n" +
           "Rules do not change a replica count that was set explicitly. Time units are s, m (minutes), h and d.",
       )
       .option("-r, --replicas <count>", "the replica count of files without an explicit count", integerParser(1))
@@ -81,6 +85,10 @@ export function addRule(program: Command): void {
         "abort unfinished S3 multipart uploads after this time; 0 means never",
         validateDuration,
       )
+      .option(
+        "--remote <name>",
+        "keep one replica of each file on this remote; none overrides a parent folder's remote",
+      )
       .option(...dryRun)
       .option(...force),
     {
@@ -88,6 +96,7 @@ export function addRule(program: Command): void {
       "--after": "always",
       "--versions": "always",
       "--uploads": "always",
+      "--remote": "always",
       "--dry-run": "always",
       "--force": "always",
     },
@@ -118,13 +127,13 @@ export function addRule(program: Command): void {
 }
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
-  const { replicas, after = [], versions, uploads } = options;
+  const { replicas, after = [], versions, uploads, remote } = options;
   const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
   // Some programs read 6m as six months. Here it is six minutes, and such a rule would delete everything almost at
   // once.
   const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
   const warnings = minutes.map((count) => session.output.texts.meansMinutes(Number(count)));
-  await change(session, { folder, replicas, ...parseAfterRules(after), ...times }, options, warnings);
+  await change(session, { folder, replicas, remote, ...parseAfterRules(after), ...times }, options, warnings);
 }
 
 async function remove(
@@ -139,14 +148,16 @@ async function remove(
     throw new CommandError("usage", `unknown kind of rule: ${unknown}`, `use one of ${Object.keys(kinds).join(", ")}`);
   // An S3 lifecycle rule may have a prefix that does not end with a slash, so an exact match comes first.
   const existing = await session.client().rules.list({ signal: session.signal });
-  const edit = {
-    folder: existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder),
-    ...Object.fromEntries(removed.map((name) => [kinds[name as keyof typeof kinds], null])),
-  };
-  await change(session, edit, options);
+  const prefix = existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder);
+  // A node from before remotes refuses the field.
+  const hasRemote = existing.some((entry) => entry.folder === prefix && entry.remote !== undefined);
+  const fields = removed
+    .filter((name) => name !== "remote" || hasRemote)
+    .map((name) => kinds[name as keyof typeof kinds]);
+  await change(session, { folder: prefix, ...Object.fromEntries(fields.map((field) => [field, null])) }, options);
 }
 
-/** On a terminal, a change that deletes data or has `warnings` needs a confirmation. */
+/** On a terminal, a change that deletes data, leaves files only on a remote or has `warnings` needs a confirmation. */
 async function change(
   session: Session,
   edit: RulesEdit,
@@ -160,11 +171,15 @@ async function change(
     const plan = await rules.plan(edit, { signal });
     const lines = describePlan(plan, edit, output);
     if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
-    const isRisky = warnings.length > 0 || describeDeletions(plan, edit, output).length > 0;
+    const isCold = (plan.remote?.onlyThere.files ?? 0) > 0;
+    const isRisky = warnings.length > 0 || isCold || describeDeletions(plan, edit, output).length > 0;
     if (isRisky && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
   }
   const changed = await rules.set(edit, { signal });
   output.result(changed, await tableOf([changed], output));
+  const { remote = noRemote, replicas, later } = changed;
+  if (remote !== noRemote && (replicas === 1 || later?.replicas === 1))
+    output.note(output.texts.remotes.coldRule(remote));
 }
 
 /** @throws {CommandError} `usage` */
@@ -201,15 +216,18 @@ function parseAfterRule(age: string, action: string): Partial<RulesEdit> | undef
 function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
   const { columns, replicasAfterAge } = output.texts;
   const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
+  const ifRemotes = (cell: string) => (folders.some(({ remote }) => remote !== undefined) ? [cell] : []);
+  const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
   return output.table(
-    [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads],
-    folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays }) => [
+    [...head, ...ifRemotes(output.texts.remotes.column)],
+    folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays, remote }) => [
       folder || "/",
       String(replicas ?? "-"),
       later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
       age(deleteAfterDays),
       age(keepVersionsDays),
       age(endUploadsAfterDays),
+      ...ifRemotes(remote ?? "-"),
     ]),
   );
 }
@@ -240,5 +258,12 @@ function describePlan(plan: RulesPlanJson, edit: RulesEdit, output: Output): rea
   if (recounted.files > 0)
     lines.push(texts.wouldChangeReplicas(recounted.files, size(recounted.bytesToCopy), size(recounted.bytesToFree)));
   if (kept > 0) lines.push(texts.wouldKeepCount(kept));
+  if (plan.remote !== undefined) {
+    const { uploaded, returned, onlyThere, coldOn } = plan.remote;
+    if (uploaded.files > 0) lines.push(texts.remotes.wouldUpload(uploaded.files, size(uploaded.bytes)));
+    if (returned.files > 0) lines.push(texts.remotes.wouldReturn(returned.files, size(returned.bytes)));
+    if (onlyThere.files > 0) lines.push(texts.remotes.wouldBeCold(onlyThere.files, size(onlyThere.bytes)));
+    if (coldOn !== undefined) lines.push(texts.remotes.coldRule(coldOn));
+  }
   return lines.length === 0 ? [texts.wouldAffectNone(files)] : lines;
 }

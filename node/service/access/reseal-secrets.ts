@@ -1,23 +1,26 @@
 /**
- * A background task for rotating the cluster secret. It re-encrypts (reseals) the stored secrets of all clients and
- * access keys under the new cluster secret, so that the operator can remove the old one.
+ * A background task for rotating the cluster secret. It re-encrypts (reseals) the stored secrets of all clients,
+ * access keys and remotes under the new cluster secret, so that the operator can remove the old one.
  */
 
-import { DepositoError } from "../../base/errors.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import { sleep, unlessAborted } from "../../base/flow/abort.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { type KeyId, readAccessKey } from "../../catalog/tables/access-keys.ts";
 import { accessKeyRange, parseAccessKeyKey } from "../../catalog/tables/keys.ts";
+import type { SealedRemoteSecrets } from "../../remote/secrets.ts";
 import type { ServiceOptions } from "../options.ts";
 import { listClients } from "./client-admin.ts";
 import type { SealedRow } from "./sealed-secrets.ts";
 
-type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "clock" | "logger" | "onFatal">;
+type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "remotes" | "clock" | "logger" | "onFatal">;
 
 /** Does nothing unless a rotation is in progress. Resolves when all secrets are resealed or `signal` aborts. */
 export async function resealSecrets(options: Options, signal: AbortSignal): Promise<void> {
-  const { sealedSecrets, replication, clock, logger, onFatal } = options;
-  if (sealedSecrets?.isRotating !== true) return;
+  const { remotes, replication, clock, logger, onFatal } = options;
+  if (!remotes.isRotating) return;
   while (!signal.aborted) {
     try {
       await unlessAborted(signal, replication.barrier());
@@ -34,13 +37,40 @@ export async function resealSecrets(options: Options, signal: AbortSignal): Prom
 }
 
 async function resealAll(options: Options, signal: AbortSignal): Promise<number> {
-  let count = await resealKeys(options, signal);
+  let count = await resealRemotes(options);
+  if (options.sealedSecrets === undefined) return count;
+  count += await resealKeys(options, signal);
   for (let after: ClientRecord["clientId"] | undefined; !signal.aborted; ) {
     const { clients, next } = await listClients(options, { after, limit: pageSize });
     const sealed = await Promise.all(clients.map((client) => resealOne(options, client)));
     count += sealed.filter(Boolean).length;
     if (next === undefined) break;
     after = next;
+  }
+  return count;
+}
+
+/** @throws {DepositoError} if a remote was changed meanwhile. */
+async function resealRemotes({ replication, remotes, logger }: Options): Promise<number> {
+  let count = 0;
+  for (const remote of readRemotes(replication.catalog).filter(({ state }) => state !== "lost")) {
+    const secrets = await remotes.secrets();
+    let sealed: SealedRemoteSecrets | undefined;
+    try {
+      sealed = secrets.reseal(remote);
+    } catch (error) {
+      // Keeping the old secret would not help this remote, so it does not hold the rotation up.
+      logger.warn({ remote: remote.name, err: asExpectedError(error) }, "neither cluster secret opens this remote");
+    }
+    if (sealed === undefined) continue;
+    const outcome = await replication.propose({
+      type: "set-remote",
+      remoteId: remote.id,
+      seen: remote.changedBy,
+      ...sealed,
+    });
+    if (outcome.type === "refused") throw refusalError(outcome);
+    count += 1;
   }
   return count;
 }

@@ -11,7 +11,8 @@ import { uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-n
 import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
-import { storingMembers } from "../../catalog/placement/members.ts";
+import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
@@ -20,6 +21,7 @@ import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
 import type { ServiceOptions } from "../options.ts";
 import { versionRefOf } from "../versions/list-versions.ts";
+import { type RemotePlan, RemotePlanner } from "./remote-plan.ts";
 
 /** The immediate effects of changing a folder's rules. */
 export interface RulesPlan {
@@ -36,6 +38,8 @@ export interface RulesPlan {
   readonly versions: { readonly deleted: number; readonly bytes: number; readonly shortened: number };
   /** Unfinished multipart uploads that are aborted. */
   readonly uploads: number;
+  /** Undefined if the change has nothing to do with a remote. */
+  readonly remote: RemotePlan | undefined;
 }
 
 export interface PlanRequest {
@@ -51,23 +55,34 @@ type Options = ServiceOptions & { readonly throttle: Throttle };
 
 /** @throws {DepositoError} `upload-aborted` once the client has disconnected */
 export async function planRules(options: Options, request: PlanRequest): Promise<RulesPlan> {
+  const planner = new RemotePlanner(options.replication.catalog);
   return {
-    ...(await planFiles(options, request)),
-    versions: await planVersions(options, request),
+    ...(await planFiles(options, request, planner)),
+    versions: await planVersions(options, request, planner),
     uploads: await planUploads(options, request),
+    remote: planner.finish(rulesFor(request.after, request.folder)),
   };
 }
 
-async function planFiles(options: Options, request: PlanRequest): Promise<Omit<RulesPlan, "versions" | "uploads">> {
-  const now = { nowMs: options.clock.wallMs(), maxReplicas: storingMembers(options.replication.members()).length };
+async function planFiles(
+  options: Options,
+  request: PlanRequest,
+  planner: RemotePlanner,
+): Promise<Omit<RulesPlan, "versions" | "uploads" | "remote">> {
+  const { replication } = options;
+  const nowMs = options.clock.wallMs();
   const removed = { files: 0, bytes: 0 };
   const recounted = { files: 0, bytesToCopy: 0, bytesToFree: 0 };
   let [files, kept] = [0, 0];
   for await (const file of recordsUnder(options, request, request.folder)) {
     const { sizeBytes } = file.blob;
-    const work = dueRuleAction(rulesFor(request.after, file.name), file, now);
+    const rules = rulesFor(request.after, file.name);
+    const maxReplicas = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
+    const work = dueRuleAction(rules, file, { nowMs, maxReplicas });
     files += 1;
-    const isForbidden = work?.type === "recount" && work.replicas < file.replicas && isLocked(file, now.nowMs);
+    const isForbidden = work?.type === "recount" && work.replicas < file.replicas && isLocked(file, nowMs);
+    if (work?.type !== "remove")
+      planner.add(file, rules, work?.type === "recount" && !isForbidden ? work.replicas : undefined);
     if (work?.type === "keep" || isForbidden) kept += 1;
     if (work?.type === "remove") {
       removed.files += 1;
@@ -82,7 +97,11 @@ async function planFiles(options: Options, request: PlanRequest): Promise<Omit<R
   return { files, removed, recounted, kept };
 }
 
-async function planVersions(options: Options, request: PlanRequest): Promise<RulesPlan["versions"]> {
+async function planVersions(
+  options: Options,
+  request: PlanRequest,
+  planner: RemotePlanner,
+): Promise<RulesPlan["versions"]> {
   const nowMs = options.clock.wallMs();
   const versions = { deleted: 0, bytes: 0, shortened: 0 };
   for await (const version of recordsUnder(options, request, noncurrentPrefixOf(request.folder))) {
@@ -90,7 +109,10 @@ async function planVersions(options: Options, request: PlanRequest): Promise<Rul
     if (expiresAt <= nowMs) {
       versions.deleted += 1;
       versions.bytes += version.blob.sizeBytes;
-    } else if (expiresAt < expiryOf(version, request.before)) versions.shortened += 1;
+      continue;
+    }
+    if (expiresAt < expiryOf(version, request.before)) versions.shortened += 1;
+    planner.add(version, rulesFor(request.after, versionRefOf(version).name), undefined);
   }
   return versions;
 }

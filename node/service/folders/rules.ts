@@ -3,12 +3,21 @@
  * in a folder. Lists, changes and previews rules, and resolves the rules that apply to a file.
  */
 
+import { DepositoError } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { storingMembers } from "../../catalog/placement/members.ts";
-import { type FolderRules, patchRules, type Rules, type RulesChange, rulesDigest } from "../../catalog/tables/rules.ts";
+import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
+import {
+  type FolderRules,
+  patchRules,
+  type Rules,
+  type RulesChange,
+  rulesDigest,
+  rulesFor,
+} from "../../catalog/tables/rules.ts";
 import { parseCount } from "../placement/replica-count.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
@@ -44,7 +53,7 @@ export interface RuleOperations {
   replace(grant: Grant, bucket: string, change: BucketRulesChange, context?: SettingContext): Promise<void>;
   /** Returns the rules that apply to a file, according to the local catalog. */
   of(file: Pick<FileRecord, "clientId" | "name">): Rules;
-  /** Returns the replica count that the file's rules set, capped at the number of nodes that store replicas. */
+  /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
   replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
 }
 
@@ -62,8 +71,10 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
     replace: (grant, bucket, change, context = {}) => replaceRules(options, grant, bucket, change, context),
     of: (file) => rulesOf(options.replication.catalog, file),
     replicasOf(file) {
-      const { replicas } = rulesOf(options.replication.catalog, file);
-      return replicas && Math.min(replicas, storingMembers(options.replication.members()).length);
+      const { replication } = options;
+      const rules = rulesOf(replication.catalog, file);
+      const max = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
+      return rules.replicas && Math.min(rules.replicas, max);
     },
   };
 }
@@ -82,10 +93,21 @@ function bucketRules({ replication }: FolderOptions, grant: Grant, bucket: strin
 
 /** @throws the same errors as `RuleOperations.set` */
 async function checkChange(options: FolderOptions, grant: Grant, folder: string, change: RulesChange): Promise<void> {
+  const { catalog } = options.replication;
   const members = options.replication.members();
-  parseCount(change.replicas ?? undefined, members);
-  parseCount(change.later?.replicas, members);
-  await buildRulesCommand(options, grant, bucketOf(folder), (rules) => patchRules(rules, folder, change));
+  const bucket = bucketOf(folder);
+  const enclosing = [...new Set(["", bucket])].flatMap((each) => bucketRules(options, grant, each));
+  const remote = remoteByRule(catalog, rulesFor(patchRules(enclosing, folder, change), folder));
+  if (typeof change.remote === "number" && remote === undefined)
+    throw new DepositoError("precondition-failed", "the remote is being removed: name another one");
+  if (change.remote === "none" && isLegacyLevel(options))
+    throw new DepositoError(
+      "remote-unknown",
+      "remotes need cluster level 4: an operator must finish the upgrade first",
+    );
+  parseCount(change.replicas ?? undefined, members, remote);
+  parseCount(change.later?.replicas, members, remote);
+  await buildRulesCommand(options, grant, bucket, (rules) => patchRules(rules, folder, change));
 }
 
 /** Builds the command that changes a bucket's rules, and checks the limits. */
@@ -123,7 +145,9 @@ async function replaceRules(
     const outcome = await proposeOnce(options.replication, command, context, grant);
     if (outcome.type !== "refused") return;
     // Retry after a concurrent change of the rules or the level; this node has applied that change by now.
-    if (outcome.code !== "precondition-failed" && !(isForLevel3 && !isLegacyLevel(options)))
+    const isStale =
+      command.type === "set-bucket-rules" && command.seen !== rulesDigest(bucketRules(options, grant, bucket));
+    if (!(isForLevel3 ? outcome.code === "precondition-failed" || !isLegacyLevel(options) : isStale))
       throw refusalError(outcome);
   }
 }
@@ -140,6 +164,13 @@ export async function setRules(
   const { clientId } = grant;
   await checkChange(options, grant, folder, change);
   const time = isLegacyLevel(options) ? {} : { at: options.clock.wallMs() };
-  await proposeSetting(replication, { type: "set-rules", clientId, folder, ...change, ...time }, context, grant);
+  // Below level 4 no folder has a remote to remove, and the log cannot carry the field.
+  const remote = isLegacyLevel(options) ? undefined : change.remote;
+  await proposeSetting(
+    replication,
+    { type: "set-rules", clientId, folder, ...change, remote, ...time },
+    context,
+    grant,
+  );
   return { folder, ...readFolder(replication.catalog, clientId, folder)?.rules };
 }

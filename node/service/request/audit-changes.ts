@@ -21,7 +21,12 @@ export interface AuditChange {
     | "set-bucket"
     | "delete-bucket"
     | "add-key"
-    | "remove-key";
+    | "remove-key"
+    | "add-remote"
+    | "set-remote"
+    | "rotate-remote-key"
+    | "drain-remote"
+    | "give-up-remote";
   readonly name?: string;
   /** The source or target name of a move. */
   readonly from?: string;

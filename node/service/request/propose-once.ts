@@ -24,6 +24,7 @@ import { proposeAs } from "./propose.ts";
 type SettingCommand = FolderCommand | CommandOf<"replace-rules" | "remove-key">;
 export type SettingContext = Partial<Pick<RequestContext, "isAborted" | "idempotency">>;
 export type MemberCommand = CommandOf<"add-member" | "remove-member" | "drain-member" | "set-member">;
+export type RemoteAdminCommand = CommandOf<"add-remote" | "set-remote" | "forget-remote">;
 
 /** Provides the stored response of a retried request, and the id for its next command. */
 type Idempotency = Pick<RequestIdempotency, "storedResponse" | "next">;
@@ -69,7 +70,7 @@ export function memberChangeIdempotency(key: string, fingerprint: readonly unkno
  */
 export async function proposeOnce(
   replication: Pick<Replication, "catalog" | "propose">,
-  command: SettingCommand | MemberCommand,
+  command: SettingCommand | MemberCommand | RemoteAdminCommand,
   { isAborted, idempotency }: Pick<Requester, "isAborted"> & { readonly idempotency?: Idempotency | undefined },
   grant: Grant | "operator",
 ): Promise<Outcome> {

@@ -70,10 +70,17 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   ),
   "key-not-found": permanent(404, "There is no such key", "GET /v1/keys lists the client's keys."),
   "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
+  "remote-unknown": permanent(404, "There is no such remote", "GET /v1/remotes lists the names of the remotes."),
+  // Not 5xx, which clients would retry on every node.
+  "remote-unusable": permanent(
+    422,
+    "The remote's store cannot be used",
+    "The detail names the step that failed and its cause. Check the address, the region, the bucket and the key's permissions, and that every node can reach the store.",
+  ),
   "name-taken": permanent(
     409,
     "The name is taken",
-    "Choose another public name for the folder, or another id for the key.",
+    "Choose another public name for the folder, another id for the key, or another name for the remote.",
   ),
   "limit-reached": permanent(
     409,

@@ -4,12 +4,20 @@
  * folder rules.
  */
 
-import type { AgedReplicaCount, FolderRules, Rules } from "../../../catalog/tables/rules.ts";
+import type { RemoteId } from "../../../catalog/model/remote-types.ts";
+import type { AgedReplicaCount, FolderRules } from "../../../catalog/tables/rules.ts";
 
 export const durationKinds = ["removeAfterMs", "keepFormerMs", "endUploadsMs"] as const;
 export const ruleKinds = [...durationKinds, "later"] as const;
+/** A change of the storage class. See `remote-transitions.ts` for one to a remote. */
+export interface Transition extends AgedReplicaCount {
+  readonly remote?: RemoteId;
+}
+export interface TransitionRules extends FolderRules {
+  readonly later?: Transition | undefined;
+}
 /** The kinds of folder rule that an S3 lifecycle configuration can express. */
-export type LifecycleActions = Pick<Rules, (typeof ruleKinds)[number]>;
+export type LifecycleActions = Pick<TransitionRules, (typeof ruleKinds)[number]>;
 
 /** For each kind of rule, the minimum over all rules that apply to a folder. */
 interface Minimums extends LifecycleActions {
@@ -74,12 +82,16 @@ function mergeMinimums(minimums: Minimums, rule: LifecycleActions): Minimums {
 
 /**
  * S3 prefers the cheaper storage class, so a transition supersedes every other one that is neither earlier nor cheaper.
+ * A remote is cheaper than a single replica on a node.
  */
-function mergeTransition({ later: previous, isOneTransition = false }: Minimums, next: AgedReplicaCount): Minimums {
-  if (previous === undefined || (next.afterMs <= previous.afterMs && next.replicas <= previous.replicas))
-    return { later: next, isOneTransition: true };
+function mergeTransition({ later: previous, isOneTransition = false }: Minimums, next: Transition): Minimums {
+  const supersedes = (one: Transition, other: Transition) =>
+    one.afterMs <= other.afterMs &&
+    one.replicas <= other.replicas &&
+    (one.remote !== undefined || other.remote === undefined);
+  if (previous === undefined || supersedes(next, previous)) return { later: next, isOneTransition: true };
+  if (supersedes(previous, next)) return { later: previous, isOneTransition };
   const afterMs = Math.min(previous.afterMs, next.afterMs);
   const replicas = next.replicas < previous.replicas ? next.replicas : previous.replicas;
-  const isUnchanged = afterMs === previous.afterMs && replicas === previous.replicas;
-  return { later: { afterMs, replicas }, isOneTransition: isOneTransition && isUnchanged };
+  return { later: { afterMs, replicas }, isOneTransition: false };
 }

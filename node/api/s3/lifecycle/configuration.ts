@@ -6,6 +6,7 @@
 import { type FolderRules, maxLifecycleLength } from "../../../catalog/tables/rules.ts";
 import { S3Error } from "../errors.ts";
 import type { XmlFields } from "../xml/writer.ts";
+import type { TransitionRules } from "./combine-rules.ts";
 
 export interface LifecycleConfiguration {
   readonly rules: readonly LifecycleRule[];
@@ -14,13 +15,18 @@ export interface LifecycleConfiguration {
    * apply to objects of every size.
    */
   readonly leastSize?: string | undefined;
+  /**
+   * The folders that got their remote from a transition, and lose it with the transition. A remote that a folder had
+   * before stays.
+   */
+  readonly remoteFolders?: readonly string[];
 }
 
 export interface LifecycleRule {
   /** The rule as the client sent it, with a generated `ID` if it had none. Returned unchanged to S3 clients. */
   readonly told: S3Rule;
   /** The folder rules that this rule translates to. Undefined if the rule is disabled. */
-  readonly asks: FolderRules | undefined;
+  readonly asks: TransitionRules | undefined;
 }
 
 /** A `Rule` element, with S3's XML element names as keys. */

@@ -11,14 +11,23 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type FolderRules, foreverMs, patchRules, type RulesChange } from "../../../catalog/tables/rules.ts";
+import type { RemoteName } from "../../../service/remotes/types.ts";
 import { S3Error } from "../errors.ts";
-import { combineRules, type LifecycleActions, pickKinds, ruleKinds, walkFolders } from "./combine-rules.ts";
+import {
+  combineRules,
+  type LifecycleActions,
+  pickKinds,
+  ruleKinds,
+  type TransitionRules,
+  walkFolders,
+} from "./combine-rules.ts";
 import {
   findConfiguration,
   type LifecycleConfiguration,
   type S3Rule,
   serializeConfiguration,
 } from "./configuration.ts";
+import { joinRemotes, splitRemotes } from "./remote-transitions.ts";
 
 export const dayMs = 86_400_000;
 
@@ -27,25 +36,35 @@ export const dayMs = 86_400_000;
  * undefined configuration deletes the existing one.
  */
 export function withConfiguration(
-  allRules: readonly FolderRules[],
+  storedRules: readonly FolderRules[],
   bucket: string,
   configuration: LifecycleConfiguration | undefined,
 ): readonly FolderRules[] {
-  const previous = requestedActions(findConfiguration(allRules, bucket));
+  const replaced = findConfiguration(storedRules, bucket);
+  const previous = requestedActions(replaced);
+  const allRules = joinRemotes(storedRules, previous);
   const next = requestedActions(configuration);
   const removals = expressibleRules(allRules, bucket).map(({ folder, keepFormerMs, ...actions }) => {
     // Keep the retention time of noncurrent versions, unless the previous lifecycle configuration set it.
     const isOwn = keepFormerMs !== undefined && previous.get(folder)?.keepFormerMs === keepFormerMs;
     const kept = isOwn ? defaultNoncurrentMs(allRules, bucket, folder) : undefined;
-    return [folder, { ...removalChange(actions), keepFormerMs: kept }] as const;
+    const remote = actions.later?.remote;
+    const losesRemote =
+      remote !== undefined &&
+      remote === previous.get(folder)?.later?.remote &&
+      replaced?.remoteFolders?.includes(folder);
+    return [folder, { ...removalChange(actions), keepFormerMs: kept, ...(losesRemote && { remote: null }) }] as const;
   });
   const markers = markerChanges(allRules, bucket, configuration);
   const rules = dropOrphanedExceptions(withChanges(allRules, [...removals, ...next, ...markers]), bucket, next);
   // Store an empty configuration if rules remain. Otherwise a retention time for noncurrent versions that was set
   // outside S3 would be reported as a lifecycle rule.
   const isNeeded = configuration !== undefined || expressibleRules(rules, bucket).length > 0;
-  const lifecycle = isNeeded ? serializeConfiguration(configuration ?? { rules: [] }) : null;
-  return patchRules(rules, bucket, { lifecycle });
+  const remoteFolders = rules
+    .filter(({ later, remote }: TransitionRules) => later?.remote !== undefined && later.remote !== remote)
+    .map(({ folder }) => folder);
+  const stored = { rules: [], ...configuration, ...(remoteFolders.length > 0 && { remoteFolders }) };
+  return patchRules(splitRemotes(rules), bucket, { lifecycle: isNeeded ? serializeConfiguration(stored) : null });
 }
 
 /** Replaces all of the bucket's rules for expired delete markers, since only a lifecycle configuration creates them. */
@@ -104,8 +123,17 @@ function removalChange(rules: LifecycleActions): RulesChange {
  * Returns the bucket's rules in S3's form. A rule is returned as it was put, unless its folder's rules have since been
  * changed outside S3; then it is rebuilt from the folder's rules.
  */
-export function toS3Rules(allRules: readonly FolderRules[], bucket: string): readonly S3Rule[] {
-  const configuration = findConfiguration(allRules, bucket);
+export function toS3Rules(
+  storedRules: readonly FolderRules[],
+  bucket: string,
+  remotes: readonly RemoteName[] = [],
+): readonly S3Rule[] {
+  const configuration = findConfiguration(storedRules, bucket);
+  // A transition to a remote that was removed only lowers the count.
+  const withoutRemoved = storedRules.map((rules) =>
+    remotes.some(({ id }) => id === rules.remote) ? rules : { ...rules, remote: undefined },
+  );
+  const allRules = joinRemotes(withoutRemoved, requestedActions(configuration));
   const existing = new Map(expressibleRules(allRules, bucket).map((entry) => [entry.folder, entry]));
   const isUnchanged = (actions: LifecycleActions, folder: string) =>
     ruleKinds.every((kind) => {
@@ -124,7 +152,7 @@ export function toS3Rules(allRules: readonly FolderRules[], bucket: string): rea
   });
   const unchanged = stored.filter(({ asks }) => asks === undefined || !changed.has(asks.folder));
   const others = [...existing.values()].filter(({ folder }) => changed.has(folder));
-  return [...unchanged.map(({ told }) => told), ...others.map((rules) => toS3Rule(rules, bucket))];
+  return [...unchanged.map(({ told }) => told), ...others.map((rules) => toS3Rule(rules, bucket, remotes))];
 }
 
 /**
@@ -197,14 +225,16 @@ function defaultNoncurrentMs(allRules: readonly FolderRules[], bucket: string, f
 function toS3Rule(
   { folder, removeAfterMs, later, keepFormerMs, endUploadsMs }: LifecycleActions & Pick<FolderRules, "folder">,
   bucket: string,
+  remotes: readonly RemoteName[],
 ): S3Rule {
+  const remoteClass = remotes.find(({ id }) => id === later?.remote)?.name.toUpperCase();
   const days = (ms: number | undefined, name: string) => (ms === undefined ? undefined : { [name]: ms / dayMs });
   return {
     ID: folder.slice(-maxRuleIdLength),
     Filter: { Prefix: folder.slice(bucket.length) },
     Status: "Enabled",
     Expiration: days(removeAfterMs, "Days"),
-    Transition: later && { Days: later.afterMs / dayMs, StorageClass: `REPLICAS_${later.replicas}` },
+    Transition: later && { Days: later.afterMs / dayMs, StorageClass: remoteClass ?? `REPLICAS_${later.replicas}` },
     NoncurrentVersionExpiration: days(keepFormerMs, "NoncurrentDays"),
     AbortIncompleteMultipartUpload: days(endUploadsMs, "DaysAfterInitiation"),
   };

@@ -6,14 +6,21 @@
 import type { ReplicaCount } from "../../../base/ids.ts";
 import type { S3Settings } from "../../../base/settings.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
-import { type AgedReplicaCount, type FolderRules, foreverMs } from "../../../catalog/tables/rules.ts";
+import { foreverMs } from "../../../catalog/tables/rules.ts";
+import type { RemoteName } from "../../../service/remotes/types.ts";
 import { S3Error } from "../errors.ts";
 import { replicasOfClass } from "../object/attributes.ts";
+import type { Transition, TransitionRules } from "./combine-rules.ts";
 import type { LifecycleRule } from "./configuration.ts";
 import type { LifecycleDocument, RuleElement } from "./document.ts";
 import { dayMs, maxRuleIdLength } from "./folder-rules.ts";
 
 const maxDays = foreverMs / dayMs;
+
+/** What a transition's storage class can name. */
+interface StorageClasses extends S3Settings {
+  readonly remotes?: readonly RemoteName[];
+}
 
 /** The explanation for each unsupported element, by name. */
 const unsupportedReasons: Readonly<Record<string, string>> = {
@@ -33,7 +40,7 @@ const unsupportedReasons: Readonly<Record<string, string>> = {
 export function parseLifecycleRules(
   { Rule: rules = [] }: LifecycleDocument,
   bucket: string,
-  settings: S3Settings,
+  settings: StorageClasses,
 ): readonly LifecycleRule[] {
   if (rules.length === 0) throw malformed("at least one Rule is needed");
   const ids = new Set<string>();
@@ -69,7 +76,7 @@ function isEnabled({ Status }: RuleElement): boolean {
   throw malformed("the Status of a Rule must be Enabled or Disabled");
 }
 
-function toFolderRules(rule: RuleElement, bucket: string, settings: S3Settings): FolderRules {
+function toFolderRules(rule: RuleElement, bucket: string, settings: StorageClasses): TransitionRules {
   const {
     Expiration: expiration,
     NoncurrentVersionExpiration: noncurrent,
@@ -120,16 +127,20 @@ function parsePrefix({ Prefix, Filter }: RuleElement): string {
 
 function parseTransition(
   { Transition: [transition, ...more] = [] }: RuleElement,
-  settings: S3Settings,
-): AgedReplicaCount | undefined {
+  settings: StorageClasses,
+): Transition | undefined {
   if (more.length > 0) throw new S3Error("NotImplemented", "more than one Transition in a Rule is not supported");
   if (transition === undefined) return undefined;
   requireOnly("Transition", transition, ["Days", "StorageClass"]);
   const name = transition.StorageClass ?? "";
-  const replicas = replicasOfClass(name, settings);
+  const remote = settings.remotes?.find((each) => each.name.toUpperCase() === name.toUpperCase())?.id;
+  const replicas = remote === undefined ? replicasOfClass(name, settings) : 1;
   if (replicas === undefined)
-    throw invalid(`a Transition to ${name || "no StorageClass"} does not specify a replica count; use REPLICAS_<n>`);
-  return { afterMs: parseDaysAsMs("Transition", transition, "Days", 0), replicas: replicas as ReplicaCount };
+    throw invalid(
+      `a Transition to ${name || "no StorageClass"} does not specify a replica count; use REPLICAS_<n> or the name of a remote`,
+    );
+  const afterMs = parseDaysAsMs("Transition", transition, "Days", 0);
+  return { afterMs, replicas: replicas as ReplicaCount, ...(remote !== undefined && { remote }) };
 }
 
 function parseDaysAsMs<Name extends string>(

@@ -157,6 +157,7 @@ export function replicasOfClass(name: string, { storageClasses }: S3Settings): n
 
 function parseReplicaCount(text: string): number {
   if (/^\d{1,3}$/.test(text)) return Number(text);
-  const message = "The storage class you specified is not valid: use STANDARD, or REPLICAS_<n> for n replicas";
+  const message =
+    "The storage class you specified is not valid: use STANDARD, or REPLICAS_<n> for n replicas. Only a lifecycle transition can name a remote";
   throw new S3Error("InvalidStorageClass", message);
 }

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { noRemote } from "../../../../../client/base/remote-address.ts";
 import {
   type AllRules,
   allRules,
@@ -20,6 +21,7 @@ import type { ReplicaCount } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { type FolderRules, keepsOnlyVersions, type RulesChange } from "../../../../catalog/tables/rules.ts";
 import type { RulesPlan } from "../../../../service/folders/rules-plan.ts";
+import type { RemoteName } from "../../../../service/remotes/types.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { jsonHeaders, sendJson } from "../../../response.ts";
@@ -34,6 +36,7 @@ const dayMs = 86_400_000;
 /** `GET` and `PATCH /v1/rules`. */
 export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
   const path = "/v1/rules";
+  const rulesJson = (rules: FolderRules) => folderRulesJson(rules, service.remotes.names());
   return [
     {
       method: "get",
@@ -63,17 +66,24 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
             z.union([folderRules, rulesPlan]),
           ),
         },
-        problems: ["invalid-name", "invalid-header", "replicas-out-of-range", "precondition-failed", "limit-reached"],
+        problems: [
+          "invalid-name",
+          "invalid-header",
+          "replicas-out-of-range",
+          "precondition-failed",
+          "limit-reached",
+          "remote-unknown",
+        ],
       },
       async handle(exchange, grant) {
         const { dryRun } = readQuery(exchange, editQuery);
-        const { folder, ...edit } = await readJson(exchange, rulesEdit, config.limits);
+        const { folder, remote, ...edit } = await readJson(exchange, rulesEdit, config.limits);
         // A prefix without a trailing slash is accepted only if an S3 lifecycle configuration has already given it a
         // rule. Such a prefix need not be a valid name.
         if (folder.endsWith("/")) parseFileName(folder);
         if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
-        const change = changeOf(edit);
+        const change = { ...changeOf(edit), remote: remote == null ? remote : service.remotes.resolve(remote) };
         const fingerprint = JSON.stringify([folder, change]);
         const context = requestContextOf(exchange, grant, {
           name: parseFileName("rules"),
@@ -99,7 +109,7 @@ function changeOf({
   deleteAfterDays,
   keepVersionsDays,
   endUploadsAfterDays,
-}: Omit<RulesEdit, "folder">): RulesChange {
+}: Omit<RulesEdit, "folder" | "remote">): RulesChange {
   return {
     // The casts are safe: the schema accepts only positive integers.
     replicas: replicas as ReplicaCount | null | undefined,
@@ -114,7 +124,9 @@ function msOf<T extends number | null | undefined>(days: T): T {
   return (typeof days === "number" ? Math.round(days * dayMs) : days) as T;
 }
 
-function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
+function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly RemoteName[]): FolderRulesJson {
+  // A rule that names a removed remote acts like `none`.
+  const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
   const { replicas, later, removeAfterMs, endUploadsMs } = rules;
   // While S3 versioning is suspended, the rules of the enclosing folders decide how long newly noncurrent versions are
   // kept.
@@ -127,9 +139,10 @@ function rulesJson({ folder, ...rules }: FolderRules): FolderRulesJson {
     ...(removeAfterMs !== undefined && { deleteAfterDays: removeAfterMs / dayMs }),
     ...(keepFormerMs !== undefined && { keepVersionsDays: keepFormerMs / dayMs }),
     ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
+    ...(remote !== undefined && { remote }),
   };
 }
 
-function planJson({ files, removed, recounted, kept, versions, uploads }: RulesPlan): RulesPlanJson {
-  return { files, deleted: removed, recounted, kept, versions, uploads };
+function planJson({ files, removed, recounted, kept, versions, uploads, remote }: RulesPlan): RulesPlanJson {
+  return { files, deleted: removed, recounted, kept, versions, uploads, remote };
 }

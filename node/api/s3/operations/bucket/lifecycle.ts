@@ -29,7 +29,7 @@ export async function getLifecycle(options: S3Options, exchange: S3Exchange): Pr
   await requireBucket(options, exchange);
   const { bucket, grant } = exchange;
   const allRules = bucket === allFilesBucket ? [] : await options.service.rules.list(grant, prefixOf(bucket));
-  const Rule = toS3Rules(allRules, prefixOf(bucket));
+  const Rule = toS3Rules(allRules, prefixOf(bucket), options.service.remotes.names());
   if (Rule.length === 0)
     throw new S3Error("NoSuchLifecycleConfiguration", "The lifecycle configuration does not exist", {
       BucketName: bucket,
@@ -42,8 +42,9 @@ export async function putLifecycle(options: S3Options, exchange: S3Exchange): Pr
   await requireLifecycleBucket(options, exchange);
   const document = await readDocument(options, exchange, lifecycleDocument, requireChangeRules);
   const leastSize = exchange.request.headers[minSizeHeader];
+  const classes = { ...options.settings, remotes: options.service.remotes.names() };
   const configuration = {
-    rules: parseLifecycleRules(document, prefixOf(exchange.bucket), options.settings),
+    rules: parseLifecycleRules(document, prefixOf(exchange.bucket), classes),
     ...(typeof leastSize === "string" && { leastSize }),
   };
   await changeLifecycle(options, exchange, configuration);

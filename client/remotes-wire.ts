@@ -1,0 +1,126 @@
+/** JSON schemas of the HTTP API for remotes: buckets of other S3 stores that hold encrypted replicas. */
+
+import { z } from "zod";
+import { remoteNamePattern, remoteNameRule } from "./base/remote-address.ts";
+
+const count = z.int().min(0);
+const filesAndBytes = z.object({ files: count, bytes: count });
+const name = z.string().regex(remoteNamePattern, remoteNameRule);
+const address = z
+  .string()
+  .max(600)
+  .meta({ description: "`URL/BUCKET[/PREFIX]`", example: "https://s3.example.com/offsite/deposito" });
+const region = z.string().regex(/^[\w-]{1,64}$/, "must be a region such as eu-central-1");
+const credentials = z
+  .strictObject({
+    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,256}$/, "must be printable ASCII without spaces, commas or slashes"),
+    secretAccessKey: z.string().regex(/^[ -~]{1,256}$/, "must be 1 to 256 printable ASCII characters"),
+  })
+  .meta({
+    description: "A permanent key that may write, read, list and delete under the prefix. It is never returned",
+  });
+
+const settings = z.object({
+  maxBytesPerSecond: count.meta({ description: "Each node's rate limit for transfers; 0 means none" }),
+  scrubRequestsPerDay: count.meta({ description: "How many requests the scrub may send in a day; 0 turns it off" }),
+  scrubBytesPerDay: count.meta({ description: "How many bytes the scrub may read in a day; 0 turns it off" }),
+  backupEverySeconds: count
+    .max(365 * 86_400)
+    .meta({ description: "How often a metadata backup is written there; 0 means never" }),
+  keepBackups: z.int().min(1).max(100).meta({ description: "How many metadata backups are kept there" }),
+});
+
+/** The body of `POST /v1/cluster/remotes`. */
+export const addRemoteRequest = z
+  .strictObject({ name, address, region: region.optional(), credentials, ...settings.partial().shape })
+  .meta({ id: "AddRemoteRequest" });
+export type AddRemoteRequest = z.infer<typeof addRemoteRequest>;
+
+/** The body of `PATCH /v1/cluster/remotes/{remote}`. Omitted fields are unchanged. */
+export const remoteEdit = z
+  .strictObject({
+    address: address.optional().meta({ description: "Where the remote's existing objects are reached from now on" }),
+    region: region.optional(),
+    credentials: credentials.optional(),
+    rotateKey: z
+      .literal(true)
+      .optional()
+      .meta({ description: "Encrypt new objects with a new key, which replaces the recovery key" }),
+    takeOver: z
+      .literal(true)
+      .optional()
+      .meta({ description: "After a restore: become the owner, so that the previous cluster stops writing there" }),
+    ...settings.partial().shape,
+  })
+  .meta({ id: "RemoteEdit" });
+export type RemoteEdit = z.infer<typeof remoteEdit>;
+
+export const remoteEntry = z
+  .object({
+    name,
+    address,
+    region: z.string(),
+    state: z.enum(["active", "draining", "lost"]).meta({ description: "`lost`: given up, and about to be forgotten" }),
+    keyCheck: z.string().meta({ description: "A fingerprint of the recovery key" }),
+    ...settings.shape,
+    stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
+    pending: filesAndBytes.meta({ description: "Those that are still to be uploaded" }),
+  })
+  .meta({ id: "Remote" });
+export type RemoteJson = z.infer<typeof remoteEntry>;
+
+export const addedRemote = z
+  .object({
+    ...remoteEntry.shape,
+    recoveryKey: z.string().meta({ description: "Opens the remote without the cluster. It is returned only once" }),
+  })
+  .meta({ id: "AddedRemote" });
+export type AddedRemote = z.infer<typeof addedRemote>;
+
+export const changedRemote = z
+  .object({
+    ...remoteEntry.shape,
+    recoveryKey: addedRemote.shape.recoveryKey.optional().meta({ description: "The new one, after `rotateKey`" }),
+    needsOldKey: z
+      .literal(true)
+      .optional()
+      .meta({ description: "The remote has not got the new key yet. Keep both recovery keys until a backup succeeds" }),
+  })
+  .meta({ id: "ChangedRemote" });
+export type ChangedRemote = z.infer<typeof changedRemote>;
+
+export const remoteList = z.object({ remotes: z.array(remoteEntry) }).meta({ id: "RemoteList" });
+export type RemoteList = z.infer<typeof remoteList>;
+
+/** The response to `GET /v1/remotes`: all that a client learns there. */
+export const remoteNames = z.object({ remotes: z.array(z.object({ name })) }).meta({ id: "RemoteNames" });
+export type RemoteNames = z.infer<typeof remoteNames>;
+
+export const remoteVerificationPage = z
+  .object({
+    files: count.meta({ description: "The files and versions that were checked" }),
+    bytes: count,
+    damagedFiles: count.meta({ description: "Those whose replica there is missing or wrong" }),
+    next: z.string().nullable().meta({ description: "Send it as `after` to continue; null at the end" }),
+  })
+  .meta({ id: "RemoteVerificationPage" });
+export type VerificationPage = z.infer<typeof remoteVerificationPage>;
+export type RemoteVerification = Omit<VerificationPage, "next">;
+
+export const remoteBackup = z.object({ name, at: z.iso.datetime(), bytes: count }).meta({ id: "RemoteBackup" });
+export type RemoteBackup = z.infer<typeof remoteBackup>;
+
+/** The response to `DELETE /v1/cluster/remotes/{remote}`. It describes the remote as it was before the request. */
+export const remoteRemoval = z
+  .object({
+    name,
+    state: z.enum(["active", "draining", "lost", "removed"]).meta({ description: "The state after the request" }),
+    stored: filesAndBytes.meta({ description: "The files and versions that have a replica there" }),
+    onlyThere: filesAndBytes.meta({ description: "Those of them that no node holds" }),
+    neededBytes: count.meta({ description: "The most space that the nodes need to take the replicas back" }),
+    freeBytes: count.meta({ description: "The space that the nodes have for replicas" }),
+    ruleCount: count.meta({ description: "How many folder rules name the remote" }),
+    rules: z.array(z.object({ clientId: z.string(), folder: z.string() })).meta({ description: "The first of them" }),
+  })
+  .meta({ id: "RemoteRemoval" });
+export type RemoteRemoval = z.infer<typeof remoteRemoval>;

@@ -1,0 +1,98 @@
+/**
+ * Adds a remote: tries the store, commits the record, and then claims the prefix. In this order, a request that breaks
+ * off leaves no `owner` object whose key nobody has.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import type { RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import { readRemoteByName, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
+import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { MembershipContext } from "../request/propose-once.ts";
+import { findRemote, summaryOf } from "./find-remote.ts";
+import { changeOnce } from "./operator-request.ts";
+import { inStep, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
+import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
+
+const defaultSettings: RemoteSettings = {
+  maxBytesPerSecond: 0,
+  scrubRequestsPerDay: 1000,
+  scrubBytesPerDay: 2 ** 30,
+  backupEveryMs: 15 * 60_000,
+  keepBackups: 3,
+};
+/** `none` exempts a folder. S3 tools give the others a meaning as storage classes. */
+const reservedNames = ["none", "standard", "glacier"];
+
+export async function addRemote(
+  options: ServiceOptions,
+  { credentials, ...request }: NewRemote,
+  context: MembershipContext,
+): ReturnType<RemoteOperations["add"]> {
+  const { replication, remotes, random, logger } = options;
+  const { name, url, bucket, prefix, region = "us-east-1" } = request;
+  await changeOnce(replication, context, ["add-remote", request], async () => {
+    const address = { url, bucket, prefix, region };
+    requireFreeName(options, name);
+    refuseOverlap(options, address);
+    await tryStore(options, { address, credentials }, requireEmpty);
+    const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
+    const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
+    const settings = { ...defaultSettings, ...request.settings };
+    return { type: "add-remote", remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings } };
+  });
+  const record = findRemote(replication.catalog, name);
+  const remote = await inStep("open the remote", () => remotes.open(record));
+  try {
+    await inStep("claim the prefix", () => withDeadline(options, (signal) => remote.requireOwner(signal)));
+  } catch (error) {
+    if (await undo(options, record)) throw error;
+  }
+  logger.info({ remote: name, url, bucket, prefix }, "added a remote");
+  return { ...summaryOf(replication.catalog, record), recoveryKey: formatRecoveryKey(remote.keys) };
+}
+
+/** Returns false if the remote is in use already. It then stays, and its operator needs the recovery key. */
+async function undo(options: ServiceOptions, record: RemoteRecord): Promise<boolean> {
+  const { replication, remotes } = options;
+  const remote = await remotes.open(record);
+  const outcome = await replication.propose({ type: "forget-remote", remoteId: record.id, acceptLoss: false });
+  if (outcome.type === "refused") return false;
+  // Only the response to the claim may have been lost. If the store is still down, the error to report is the first.
+  await withDeadline(options, (signal) => remote.releaseOwner(signal), 5000).catch(() => undefined);
+  remotes.forget(record.id);
+  return true;
+}
+
+function requireFreeName({ replication }: ServiceOptions, name: string): void {
+  if (!hasFeature(readLevel(replication.catalog), "remotes"))
+    throw new DepositoError(
+      "node-mismatch",
+      "remotes need cluster level 4: upgrade every node, and then run deposito node raise-level",
+    );
+  const lowerCase = name.toLowerCase();
+  const refuse = (cause: string) => new DepositoError("name-taken", `${cause}: choose another name`);
+  if (reservedNames.includes(lowerCase)) throw refuse(`${name} has a meaning in rules or as an S3 storage class`);
+  if (replication.members().some(({ id }) => id === lowerCase)) throw refuse(`a node is named ${lowerCase}`);
+  if (readRemoteByName(replication.catalog, name) !== undefined)
+    throw new DepositoError("name-taken", `a remote is named ${name}: choose another name, or use deposito remote set`);
+}
+
+/** A remote's garbage collection would delete the objects of another one inside its prefix. */
+export function refuseOverlap({ replication }: ServiceOptions, place: RemotePlace, self?: RemoteRecord): void {
+  const other = readRemotes(replication.catalog).find(
+    ({ id, url, bucket, prefix }) =>
+      id !== self?.id &&
+      url === place.url &&
+      bucket === place.bucket &&
+      (prefix.startsWith(place.prefix) || place.prefix.startsWith(prefix)),
+  );
+  if (other !== undefined)
+    throw new DepositoError(
+      "remote-unusable",
+      `this prefix overlaps that of the remote ${other.name}: choose another one`,
+    );
+}

@@ -1,0 +1,86 @@
+/** Changes a remote's address, credentials, settings, key or owner. What could cut the cluster off is tried first. */
+
+import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
+import type { CommandOf } from "../../catalog/commands/command-types.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
+import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
+import { type Owner, readOwner } from "../../remote/owner.ts";
+import type { RemoteStore } from "../../remote/types.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { MembershipContext } from "../request/propose-once.ts";
+import { refuseOverlap } from "./add-remote.ts";
+import { findRemote, summaryOf } from "./find-remote.ts";
+import { changeOnce } from "./operator-request.ts";
+import { inStep, tryStore, withDeadline } from "./try-store.ts";
+import type { RemoteChange, RemoteOperations } from "./types.ts";
+
+type Fields = Omit<CommandOf<"set-remote">, "type" | "remoteId">;
+
+export async function changeRemote(
+  options: ServiceOptions,
+  name: string,
+  change: RemoteChange,
+  context: MembershipContext,
+): ReturnType<RemoteOperations["set"]> {
+  const { replication, remotes, logger } = options;
+  const { address, region, credentials, rotateKey, takeOver, settings } = change;
+  const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
+  await changeOnce(replication, context, fingerprint, async () => {
+    const before = findRemote(replication.catalog, name);
+    const needsTrial = (address ?? region ?? credentials ?? rotateKey ?? takeOver) !== undefined;
+    const tried = needsTrial ? await tryChange(options, before, change) : {};
+    return { type: "set-remote", remoteId: before.id, settings, ...tried };
+  });
+  const record = findRemote(replication.catalog, name);
+  const summary = summaryOf(replication.catalog, record);
+  if (!rotateKey && !takeOver) return summary;
+  const remote = await inStep("open the remote", () => remotes.open(record));
+  const claim = inStep("write the remote's owner", () =>
+    withDeadline(options, (signal) => remote.requireOwner(signal)),
+  );
+  if (!rotateKey) return await claim.then(() => summary);
+  // The new key is committed, so the operator must get it whatever the store does.
+  const error = await claim.catch(asExpectedError);
+  if (error !== undefined) logger.warn({ remote: name, err: error }, "the remote has not got its new key yet");
+  return { ...summary, rotation: { recoveryKey: formatRecoveryKey(remote.keys), ...(error && { needsOldKey: true }) } };
+}
+
+/** Returns the command's fields, which apply only to the record as it was tried. */
+async function tryChange(options: ServiceOptions, before: RemoteRecord, change: RemoteChange): Promise<Fields> {
+  const { remotes, random } = options;
+  const { address, region = before.region, rotateKey, takeOver } = change;
+  const secrets = await remotes.secrets();
+  const { keys, credentials } = await inStep("open the remote", async () => ({
+    keys: secrets.openKeys(before.sealedKeys),
+    credentials: change.credentials ?? secrets.openCredentials(before.sealedCredentials),
+  }));
+  if (address !== undefined) refuseOverlap(options, address, before);
+  const trial = { address: { ...before, ...address, region }, credentials, mayBeFull: true };
+  const owner = await tryStore(options, trial, async (store, signal) => {
+    const needsOwner = (address ?? takeOver ?? rotateKey) !== undefined;
+    return needsOwner ? await inStep("read the remote's owner", () => findOwner(store, keys, signal)) : undefined;
+  });
+  if (address !== undefined && owner === undefined)
+    throw new DepositoError("remote-unusable", "the remote's objects are not at this address: copy them there first");
+  const newKeys = rotateKey && rotateKeyring(keys, random);
+  return {
+    seen: before.changedBy,
+    ...address,
+    region,
+    ...(change.credentials && { sealedCredentials: secrets.sealCredentials(credentials) }),
+    ...(newKeys && { sealedKeys: secrets.sealKeys(newKeys), keyCheck: keyCheckOf(newKeys) }),
+    ...(takeOver && owner && { takeOverFrom: owner.clusterId }),
+  };
+}
+
+/** `owner` is sealed under an older key until the last rotation has reached the remote. */
+async function findOwner(store: RemoteStore, keys: Keyring, signal: AbortSignal): Promise<Owner | undefined> {
+  for (const key of keys.slice(-2).reverse())
+    try {
+      return await readOwner(store, key, signal);
+    } catch (error) {
+      if (!hasCode(error, "remote-foreign")) throw error;
+    }
+  throw new DepositoError("remote-foreign", "it belongs to another remote, or another cluster has rotated its key");
+}

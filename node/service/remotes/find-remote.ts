@@ -1,0 +1,26 @@
+/** Looks up remotes in the local catalog. */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readRemoteByName, readRemotes, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import type { RemoteSummary } from "./types.ts";
+
+/** @throws {DepositoError} `remote-unknown`, which lists the names */
+export function findRemote(catalog: CatalogView, name: string): RemoteRecord {
+  const remote = readRemoteByName(catalog, name);
+  if (remote !== undefined) return remote;
+  const names = readRemotes(catalog).map((each) => each.name);
+  const others =
+    names.length === 0 ? "an operator adds one with deposito remote add" : `use one of ${names.join(", ")}`;
+  throw new DepositoError("remote-unknown", `no remote is named '${name.slice(0, 64)}': ${others}`);
+}
+
+export function summaryOf(catalog: CatalogView, record: RemoteRecord): RemoteSummary {
+  const totals = readRemoteTotals(catalog, record.id);
+  return {
+    record,
+    stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
+    pending: { files: totals.missingFiles, bytes: totals.missingBytes },
+  };
+}

@@ -1,0 +1,108 @@
+/** Starts and cancels the removal of a remote, and reports what it takes. The leader carries it out. */
+
+import type { ClientId } from "../../base/ids.ts";
+import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
+import { decodeFolder } from "../../catalog/folders/folder.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { storingMembers } from "../../catalog/placement/members.ts";
+import { readRemote, readRemoteByName, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { prefixRange, table } from "../../catalog/tables/key-space.ts";
+import { textAfterClient } from "../../catalog/tables/keys.ts";
+import type { Row } from "../../catalog/tables/read-rows.ts";
+import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
+import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { MembershipContext } from "../request/propose-once.ts";
+import { findRemote, summaryOf } from "./find-remote.ts";
+import { changeOnce } from "./operator-request.ts";
+import type { RemoteSummary, Removal, RemovalRequest } from "./types.ts";
+
+const maxListedRules = 100;
+
+export async function removeRemote(options: ServiceOptions, name: string, request: RemovalRequest): Promise<Removal> {
+  const { replication, logger } = options;
+  const { isDryRun = false, acceptLoss = false } = request;
+  await replication.barrier();
+  const record = isDryRun ? findRemote(replication.catalog, name) : readRemoteByName(replication.catalog, name);
+  // Without a record, only the retry of a removal that has finished gets a response.
+  const removal = record === undefined ? emptyRemoval(name) : await describeRemoval(options, record);
+  if (isDryRun) return removal;
+  await changeOnce(replication, request, ["remove-remote", name, acceptLoss], () => {
+    const { id: remoteId, state } = findRemote(replication.catalog, name);
+    return acceptLoss || state === "lost"
+      ? { type: "forget-remote", remoteId, acceptLoss: true }
+      : { type: "set-remote", remoteId, state: "draining" };
+  });
+  if (acceptLoss) logger.warn({ remote: name, lostFiles: removal.onlyThere.files }, "gave up a remote");
+  else logger.info({ remote: name }, "draining a remote");
+  return { ...removal, state: (record && readRemote(replication.catalog, record.id)?.state) ?? "removed" };
+}
+
+export async function cancelRemoval(
+  { replication }: ServiceOptions,
+  name: string,
+  context: MembershipContext,
+): Promise<RemoteSummary> {
+  await changeOnce(replication, context, ["keep-remote", name], () => ({
+    type: "set-remote",
+    remoteId: findRemote(replication.catalog, name).id,
+    state: "active",
+  }));
+  return summaryOf(replication.catalog, findRemote(replication.catalog, name));
+}
+
+function emptyRemoval(name: string): Removal {
+  const none = { files: 0, bytes: 0 };
+  return {
+    name,
+    state: "removed",
+    stored: none,
+    onlyThere: none,
+    neededBytes: 0,
+    freeBytes: 0,
+    ruleCount: 0,
+    rules: [],
+  };
+}
+
+async function describeRemoval(options: ServiceOptions, record: RemoteRecord): Promise<Removal> {
+  const { replication, gossip, self, limits } = options;
+  const totals = readRemoteTotals(replication.catalog, record.id);
+  const nodes = storingMembers(replication.members());
+  let freeBytes = 0;
+  let assignedBytes = 0;
+  for (const { id } of nodes) {
+    const free = id === self ? options.freeBytes() : gossip.of(id)?.status.freeBytes;
+    freeBytes += Math.max(0, usableBytesOf(free ?? 0, limits));
+    assignedBytes += replication.totals().nodes.get(id)?.missingBytes ?? 0;
+  }
+  return {
+    name: record.name,
+    state: record.state,
+    stored: summaryOf(replication.catalog, record).stored,
+    onlyThere: { files: totals.onlyFiles, bytes: totals.onlyBytes },
+    // A single node cannot take a second replica. Leaving replicas are assigned to nodes already.
+    neededBytes: nodes.length === 1 ? totals.onlyBytes : totals.presentBytes + assignedBytes,
+    freeBytes,
+    ruleCount: totals.rules,
+    rules: await findRules(options, record, Math.min(totals.rules, maxListedRules)),
+  };
+}
+
+async function findRules(
+  { replication, clients }: ServiceOptions,
+  { id }: RemoteRecord,
+  count: number,
+): Promise<Removal["rules"]> {
+  if (count === 0) return [];
+  const found: Removal["rules"][number][] = [];
+  const read = ({ key, value }: Row) => {
+    const folder = textAfterClient(key);
+    const isNamed = decodeFolder(folder, value).rules?.remote === id;
+    return isNamed ? { clientId: uuidText(Buffer.from(key), 1) as ClientId, folder } : undefined;
+  };
+  const scan = { signal: new AbortController().signal, range: prefixRange(Buffer.of(table.folder)), read };
+  for await (const page of throttledScan({ replication, throttle: clients.urgentThrottle }, scan))
+    if (found.push(...page) >= count) break;
+  return found.slice(0, count);
+}

@@ -1,0 +1,90 @@
+/** The `RemoteOperations` interface, with its requests and results. */
+
+import type { ClientId } from "../../base/ids.ts";
+import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model/remote-types.ts";
+import type { RemoteCredentials } from "../../remote/types.ts";
+import type { MembershipContext } from "../request/propose-once.ts";
+
+export type RemoteName = Pick<RemoteRecord, "id" | "name">;
+export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;
+export type SettingsChange = Partial<RemoteSettings>;
+
+interface FilesAndBytes {
+  readonly files: number;
+  readonly bytes: number;
+}
+
+export interface NewRemote extends RemotePlace {
+  readonly name: string;
+  readonly region?: string | undefined;
+  readonly credentials: RemoteCredentials;
+  readonly settings?: SettingsChange;
+}
+
+export interface RemoteChange {
+  readonly address?: RemotePlace | undefined;
+  readonly region?: string | undefined;
+  readonly credentials?: RemoteCredentials | undefined;
+  readonly rotateKey?: true | undefined;
+  readonly takeOver?: true | undefined;
+  readonly settings?: SettingsChange;
+}
+
+export interface RemoteSummary {
+  readonly record: RemoteRecord;
+  /** Files and versions that have a replica there, and those that wait for their upload. */
+  readonly stored: FilesAndBytes;
+  readonly pending: FilesAndBytes;
+}
+
+export interface KeyRotation {
+  readonly recoveryKey: string;
+  /** Set if the remote's `owner` object is still sealed under the previous key. */
+  readonly needsOldKey?: true;
+}
+
+export interface RemovalRequest extends MembershipContext {
+  readonly isDryRun?: boolean;
+  readonly acceptLoss?: boolean;
+}
+
+/** The state after a request to remove a remote, and the remote's contents before it. */
+export interface Removal {
+  readonly name: string;
+  readonly state: RemoteRecord["state"] | "removed";
+  readonly stored: FilesAndBytes;
+  readonly onlyThere: FilesAndBytes;
+  /** The most space that the nodes need to take the replicas back, and the space that they have. */
+  readonly neededBytes: number;
+  readonly freeBytes: number;
+  readonly ruleCount: number;
+  /** The first of the folders whose rule names the remote. */
+  readonly rules: readonly { readonly clientId: ClientId; readonly folder: string }[];
+}
+
+export interface VerifiedPage extends FilesAndBytes {
+  readonly damagedFiles: number;
+  readonly next: string | undefined;
+}
+
+/**
+ * All but the first two are for operators, and pass the read barrier. Names ignore case. Operations throw
+ * `remote-unknown` for a wrong name, and `remote-unusable` if the store fails.
+ */
+export interface RemoteOperations {
+  /** All that clients may know of the remotes. */
+  names(): readonly RemoteName[];
+  /** Returns the value of a folder's rule for a name, or for `none`. */
+  resolve(name: string): RemoteId | "none";
+  list(): Promise<readonly RemoteSummary[]>;
+  /** A retry with the same idempotency key returns the recovery key again. @throws `name-taken`, `node-mismatch` */
+  add(remote: NewRemote, context?: MembershipContext): Promise<RemoteSummary & { readonly recoveryKey: string }>;
+  set(
+    name: string,
+    change: RemoteChange,
+    context?: MembershipContext,
+  ): Promise<RemoteSummary & { readonly rotation?: KeyRotation }>;
+  /** Starts to drain the remote, or gives it up. The leader does the rest. */
+  remove(name: string, request?: RemovalRequest): Promise<Removal>;
+  cancelRemoval(name: string, context?: MembershipContext): Promise<RemoteSummary>;
+}
