@@ -5,7 +5,7 @@ import { z } from "zod";
 const count = z.int().nonnegative();
 
 const domainCost = z.object({
-  name: z.string().meta({ description: "The machine, or the id of the node that uses the disk" }),
+  name: z.string().meta({ description: "The machine, the remote, or the id of the node that uses the disk" }),
   files: count.meta({ description: "Files and noncurrent versions that have no readable replica elsewhere" }),
   bytes: count.meta({ description: "The size of those files. For a client, it is rounded down" }),
   stopsCluster: z.boolean().meta({ description: "Whether the remaining voters would lack a majority" }),
@@ -15,7 +15,8 @@ export type DomainCostJson = z.infer<typeof domainCost>;
 export const failureCost = z
   .object({
     costsNothing: z.boolean().meta({
-      description: "Whether the cluster is known to survive the loss of any one disk or machine with all its files",
+      description:
+        "Whether the cluster is known to survive the loss of any one disk, machine or remote with all its files",
     }),
     isExact: z.boolean().meta({
       description: "False until this node has counted the files after its start. The lists then cover only the quorum",
@@ -25,6 +26,9 @@ export const failureCost = z
     }),
     machines: z.array(domainCost).meta({ description: "The machines whose loss would cost something, worst first" }),
     disks: z.array(domainCost).meta({ description: "The disks whose loss would cost something, worst first" }),
+    remotes: z.array(domainCost).optional().meta({
+      description: "The remotes whose loss would cost something, worst first. Omitted if there is no such remote",
+    }),
   })
   .meta({ description: "What the loss of one disk or one machine would cost. Omitted by older nodes" });
 export type FailureCostJson = z.infer<typeof failureCost>;

@@ -50,6 +50,7 @@ export type {
 } from "./operations/versions.ts";
 export { OperatorClient, type OperatorOptions, type RootKeyOptions } from "./operator-client.ts";
 export type { PublicFolderJson } from "./publish-wire.ts";
+export type { RemoteStatusJson } from "./remote-status-wire.ts";
 export type {
   AddedRemote,
   AddRemoteRequest,

@@ -21,7 +21,7 @@ export const whatIfQuery = z.strictObject({
     .regex(/^[^,\p{Cc}]{1,300}(,[^,\p{Cc}]{1,300})*$/u, "must be a comma-separated list of node ids and machines")
     .meta({
       description:
-        "The nodes and machines that would be switched off. Write `machine:NAME` for a machine whose name is also a node's id",
+        "The nodes, machines and remotes that would be switched off. Write `machine:NAME` or `remote:NAME` if names are the same",
       example: "n2,n3",
     }),
 });
@@ -30,6 +30,7 @@ export const whatIfQuery = z.strictObject({
 export const whatIf = z
   .object({
     nodes: z.array(z.string()).meta({ description: "The given nodes, and all nodes of the given machines" }),
+    remotes: z.array(z.string()).optional().meta({ description: "The given remotes. Omitted if there are none" }),
     majority: z.boolean().meta({
       description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
     }),

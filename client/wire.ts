@@ -7,6 +7,7 @@
 import { z } from "zod";
 import { failureCost } from "./failure-cost-wire.ts";
 import { chosenKeyFields, keyDetailFields, rootFlag } from "./keys-wire.ts";
+import { remoteStatus } from "./remote-status-wire.ts";
 
 const time = z.iso
   .datetime()
@@ -98,13 +99,14 @@ export type RotatedSecret = z.infer<typeof rotatedSecret>;
 
 const placedReplica = z.object({
   node: nodeId,
+  remote: z.boolean().optional().meta({ description: "True if the holder is a remote. `node` is then its name" }),
   state: z.enum(["present", "missing", "damaged", "away"]).meta({
     description:
       "`present`: stored durably on the node; `missing`: still to be created; `damaged`: found corrupt or absent, and to be re-created; `away`: stored on a node that is unreachable",
   }),
   verifiedAt: time.optional().meta({
     description:
-      "The replica was last verified in full after this time. Omitted if it has not been verified since it was created",
+      "The replica was last verified in full after this time. Omitted if it has not been verified since it was created, and for a remote",
   }),
 });
 
@@ -118,7 +120,7 @@ const colocated = z.boolean().optional().meta({
 });
 const remedy = z.enum(["wait", "add-node", "return-node", "deposit"]).meta({
   description:
-    "How to make the file safe; omitted if it is safe. `wait`: replicas are being created; `add-node`: too few nodes can accept a replica, so add a node, free up space or lower the replica count; `return-node`: bring an unreachable node back; `deposit`: deposit the bytes again",
+    "How to make the file safe; omitted if it is safe. `wait`: replicas are being created; `add-node`: too few nodes can accept a replica, so add a node, free up space or lower the replica count; `return-node`: bring an unreachable node or remote back; `deposit`: deposit the bytes again",
 });
 
 /** File metadata other than the replica count and media type. Requests and records use the same fields. */
@@ -607,7 +609,7 @@ export const clusterStatus = z
       damaged: nonNegativeInt.meta({
         description: "The subset of `missing` that was found corrupt or absent on its node",
       }),
-      away: nonNegativeInt.meta({ description: "Replicas that are stored on unreachable nodes" }),
+      away: nonNegativeInt.meta({ description: "Replicas that are stored on unreachable nodes or remotes" }),
       unplaced: nonNegativeInt.meta({
         description: "Replicas that cannot be assigned because there are too few nodes",
       }),
@@ -631,6 +633,7 @@ export const clusterStatus = z
       }),
     }),
     failureCost: failureCost.optional(),
+    remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
     }),

@@ -397,6 +397,7 @@ async function openApis(
     onFatal: fatal,
   });
   late.scrub = () => service.scrub();
+  late.remotes = remotes;
   const { snapshots } = replicated;
   const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });

@@ -1,13 +1,14 @@
 /**
  * Formats the output of `deposito status`: leader, quorum, replica health, the cost of a failure, certificate expiry
- * and a table of the nodes.
+ * and tables of the nodes and remotes.
  */
 
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
-import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
+import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import type { ClusterNodeJson, ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
-import { sizeText } from "./format.ts";
+import { sizeText, timeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */
@@ -38,7 +39,30 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     [...head, ...more],
     nodes.map((node) => nodeRow(node, leader, output)),
   );
-  return [...lines, "", ...table];
+  const { remotes = [] } = status;
+  return [...lines, "", ...table, ...(remotes.length === 0 ? [] : ["", ...(await remoteTable(remotes, output))])];
+}
+
+function remoteTable(remotes: readonly RemoteStatusJson[], output: Output): Promise<readonly string[]> {
+  const { remoteStatus: labels, locale } = output.texts;
+  const rows = remotes.map((remote) => {
+    const { name, state, draining, files, bytes, backlog, damaged, lastBackupAt, lastError } = remote;
+    const colour = isFailing(remote) ? "red" : state === "up" && !draining ? "green" : "yellow";
+    const pending = backlog.files === 0 ? "0" : `${backlog.files} (${sizeText(backlog.bytes, locale)})`;
+    return [
+      name,
+      output.styled(colour, remoteStateText(remote, labels)),
+      files,
+      sizeText(bytes, locale),
+      damaged === 0 ? pending : `${pending}, ${output.styled("red", labels.damaged(damaged))}`,
+      lastBackupAt === null ? "-" : timeText(lastBackupAt),
+      lastError === null ? "-" : `${timeText(lastError.at)}: ${lastError.message ?? lastError.code}`,
+    ];
+  });
+  return output.table(
+    Object.values(labels.columns).map((title) => title.toLowerCase()),
+    rows,
+  );
 }
 
 function quorumText({ nodes, failureCost }: ClusterStatusJson, output: Output): string {

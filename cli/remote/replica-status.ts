@@ -1,7 +1,7 @@
 /** Describes a file's replica health for CLI output, and implements `--wait` by polling until all replicas exist. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { fileLabelKey } from "../../client/display/state-labels.ts";
+import { fileLabelKey, type RemedyKey, remedyKey } from "../../client/display/state-labels.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { CommandError } from "../errors/command-error.ts";
 import type { WaitOptions } from "../options/common-options.ts";
@@ -16,12 +16,16 @@ export function presentReplicas({ placement }: Pick<FileRecordJson, "placement">
   return placement.filter(({ state }) => state === "present").length;
 }
 
-export type Remedy = NonNullable<FileRecordJson["remedy"]>;
+export type Remedy = RemedyKey;
 
 /** Returns the file's health, followed by the remedy if there is one. */
-export function stateText(file: Pick<FileRecordJson, "state" | "colocated" | "remedy">, texts: Texts): string {
+export function stateText(
+  file: Pick<FileRecordJson, "state" | "colocated" | "remedy" | "placement">,
+  texts: Texts,
+): string {
   const label = texts.fileStates[fileLabelKey(file)];
-  return file.remedy === undefined ? label : `${label}: ${texts.remedies[file.remedy]}`;
+  const remedy = remedyKey(file);
+  return remedy === undefined ? label : `${label}: ${texts.remedies[remedy]}`;
 }
 
 /**

@@ -66,6 +66,7 @@ export const english = {
     wait: "replication is in progress; check again later",
     "add-node": "too few nodes can take replicas: add a node, free some space, or lower the replica count",
     "return-node": "start the nodes that are down; deposito status shows them",
+    "return-remote": "a remote that holds a replica cannot be read; deposito status shows its last error",
     deposit: "no node has the data any more: upload the file again with deposito put",
   },
   confirmReplacing: (paths: readonly string[]) =>

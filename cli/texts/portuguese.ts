@@ -64,6 +64,7 @@ export const portuguese: Texts = {
     "add-node":
       "não há nós suficientes para receber réplicas: adicione um nó, libere espaço ou reduza o número de réplicas",
     "return-node": "inicie os nós parados; deposito status mostra quais são",
+    "return-remote": "um remoto que guarda uma réplica não pode ser lido; deposito status mostra seu último erro",
     deposit: "nenhum nó tem mais os dados: envie o arquivo novamente com deposito put",
   },
   confirmReplacing: (paths) =>

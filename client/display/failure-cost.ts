@@ -9,6 +9,7 @@ const en = {
   noDisk: "losing any one disk costs nothing",
   machine: (name: string) => `losing the machine ${name}`,
   disk: (node: string) => `losing the disk of ${node}`,
+  remote: (name: string) => `losing the remote ${name}`,
   files: (count: number) => (count === 1 ? "1 file" : `${count.toLocaleString("en")} files`),
   loses: (files: string) => `would lose ${files}`,
   stops: "would stop the cluster",
@@ -22,6 +23,7 @@ const pt: FailureCostLabels = {
   noDisk: "a perda de um disco qualquer não custa nada",
   machine: (name) => `a perda da máquina ${name}`,
   disk: (node) => `a perda do disco de ${node}`,
+  remote: (name) => `a perda do remoto ${name}`,
   files: (count) => (count === 1 ? "1 arquivo" : `${count.toLocaleString("pt")} arquivos`),
   loses: (files) => `custaria ${files}`,
   stops: "pararia o cluster",
@@ -30,15 +32,16 @@ const pt: FailureCostLabels = {
 
 export const failureCostLabels = { en, pt };
 
-/** Names the worst machine, then a machine that stops the cluster if the worst does not, then the worst disk. */
+/** Names the worst machine, then a machine that stops the cluster if the worst does not, the worst disk and remote. */
 export function failureCostText(
-  { costsNothing, isExact, machines, disks }: FailureCostJson,
+  { costsNothing, isExact, machines, disks, remotes = [] }: FailureCostJson,
   nodes: readonly Pick<ClusterNodeJson, "machine">[],
   labels: FailureCostLabels,
   sizeText: (bytes: number) => string,
 ): string {
   const [worst] = machines;
-  if (!isExact || worst === undefined) return costsNothing ? labels.nothing : labels.counting;
+  const [remote] = remotes;
+  if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
   const effectOf = ({ files, bytes, stopsCluster }: DomainCostJson) => {
     if (files === 0) return labels.stops;
     // A client sees rounded sizes, in which small ones are zero.
@@ -46,10 +49,13 @@ export function failureCostText(
     return stopsCluster ? labels.losesAndStops(lost) : labels.loses(lost);
   };
   const named = new Set([worst, machines.find(({ stopsCluster }) => stopsCluster) ?? worst]);
-  const clauses = [...named].map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
+  const clauses = [...named].flatMap((machine) =>
+    machine ? `${labels.machine(machine.name)} ${effectOf(machine)}` : [],
+  );
   const [disk] = disks;
-  if (nodes.filter(({ machine }) => machine === worst.name).length > 1)
+  if (worst !== undefined && nodes.filter(({ machine }) => machine === worst.name).length > 1)
     clauses.push(disk === undefined ? labels.noDisk : `${labels.disk(disk.name)} ${effectOf(disk)}`);
+  if (remote !== undefined) clauses.push(`${labels.remote(remote.name)} ${effectOf(remote)}`);
   const sentence = clauses.join("; ");
   return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
 }

@@ -5,15 +5,25 @@
 
 import type { FileRecordJson } from "../wire.ts";
 import { failureCostLabels } from "./failure-cost.ts";
+import { remoteStatusLabels } from "./remote-status.ts";
 
 /** The key of a file's label in `fileStates`. */
 export function fileLabelKey({ state, colocated }: Pick<FileRecordJson, "state" | "colocated">) {
   return colocated === true ? "colocated" : state;
 }
 
+export type RemedyKey = NonNullable<FileRecordJson["remedy"]> | "return-remote";
+
+/** The key of a file's remedy in `remedies`. Released programs know no remedy for a remote, so the API has none. */
+export function remedyKey({ remedy, placement }: Pick<FileRecordJson, "remedy" | "placement">): RemedyKey | undefined {
+  const isRemoteAway = placement.some(({ remote, state }) => remote === true && state === "away");
+  return remedy === "return-node" && isRemoteAway ? "return-remote" : remedy;
+}
+
 export const stateLabels = {
   en: {
     failureCost: failureCostLabels.en,
+    remoteStatus: remoteStatusLabels.en,
     fileStates: {
       safe: "safe",
       colocated: "replicas on the same machine",
@@ -42,6 +52,7 @@ export const stateLabels = {
   },
   pt: {
     failureCost: failureCostLabels.pt,
+    remoteStatus: remoteStatusLabels.pt,
     fileStates: {
       safe: "seguro",
       colocated: "com réplicas na mesma máquina",

@@ -222,3 +222,50 @@ tests:
             exp_annotations:
               summary: The certificate of n1 expires in 7d 23h 26m 40s.
               description: Replace the file with a renewed certificate; the node reloads it automatically.
+  - name: the remote attic fails in every way, while cloud is only busy, and idle has nothing new to back up
+    interval: 1m
+    input_series:
+      - { series: 'deposito_remote_state{job="depot", instance="n1", remote="attic", state="unreachable"}', values: "1x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="present"}', values: "9 10x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="backlog"}', values: "4x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="attic", state="damaged"}', values: "2x200" }
+      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="attic"}', values: "20000+60x200" }
+      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="attic"}', values: "900x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="idle", state="present"}', values: "10x200" }
+      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="idle"}', values: "90000+60x200" }
+      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="idle"}', values: "900x200" }
+      - { series: 'deposito_remote_state{job="depot", instance="n1", remote="cloud", state="up"}', values: "1x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="present"}', values: "10+5x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="backlog"}', values: "4x200" }
+      - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="damaged"}', values: "0x200" }
+      - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="cloud"}', values: "600x200" }
+      - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="cloud"}', values: "900x200" }
+    alert_rule_test:
+      - eval_time: 3h
+        alertname: DepositoRemoteFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: attic }
+            exp_annotations:
+              summary: The remote attic is unreachable, refuses access or is full.
+              description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
+      - eval_time: 3h
+        alertname: DepositoRemoteBacklog
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: attic }
+            exp_annotations:
+              summary: No upload to the remote attic finishes, although files wait.
+              description: Check `deposito status` for errors, and the remote's rate limit. The waiting files are only on the nodes.
+      - eval_time: 3h
+        alertname: DepositoRemoteDamaged
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: attic }
+            exp_annotations:
+              summary: The remote attic has lost or damaged replicas.
+              description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
+      - eval_time: 3h
+        alertname: DepositoRemoteBackupLate
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: attic }
+            exp_annotations:
+              summary: The remote attic has had no metadata backup for hours, although its files changed.
+              description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.

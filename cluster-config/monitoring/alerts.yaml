@@ -88,3 +88,35 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           description: Replace the file with a renewed certificate; the node reloads it automatically.
+      - alert: DepositoRemoteFailing
+        expr: max by (job, remote) (deposito_remote_state{state=~"unreachable|refused|full"}) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "The remote {{ $labels.remote }} is unreachable, refuses access or is full."
+          description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
+      - alert: DepositoRemoteBacklog
+        expr: >
+          min by (job, remote) (deposito_remote_files{state="backlog"}) > 0
+          unless max by (job, remote) (changes(deposito_remote_files{state="present"}[30m])) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "No upload to the remote {{ $labels.remote }} finishes, although files wait."
+          description: Check `deposito status` for errors, and the remote's rate limit. The waiting files are only on the nodes.
+      - alert: DepositoRemoteDamaged
+        expr: max by (job, remote) (deposito_remote_files{state="damaged"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The remote {{ $labels.remote }} has lost or damaged replicas."
+          description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
+      - alert: DepositoRemoteBackupLate
+        # An unchanged catalog is not backed up again, so age alone is no fault.
+        expr: >
+          min by (job, remote) (deposito_remote_backup_age_seconds) > 6 * 3600
+          and max by (job, remote) (changes(deposito_remote_files{state="present"}[5h] offset 1h)) > 0
+          and max by (job, remote) (deposito_remote_backup_interval_seconds) < 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "The remote {{ $labels.remote }} has had no metadata backup for hours, although its files changed."
+          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.

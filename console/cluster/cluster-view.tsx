@@ -6,6 +6,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
+import { isFailing } from "../../client/display/remote-status.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
 import { bytes, count, list } from "../format.ts";
 import { cluster, connection } from "../state/cluster.ts";
@@ -13,6 +14,7 @@ import type { Text } from "../text/en.ts";
 import { text } from "../text/text.ts";
 import { Events } from "./events.tsx";
 import { Nodes } from "./nodes.tsx";
+import { Remotes } from "./remotes.tsx";
 import { Traffic } from "./traffic.tsx";
 import { DrainBlockers, UnsafeFiles } from "./unsafe-files.tsx";
 import { WhatIf } from "./what-if.tsx";
@@ -40,6 +42,7 @@ export function ClusterView() {
       </section>
       <Totals status={status} />
       <Nodes status={status} />
+      <Remotes status={status} />
       <UnsafeFiles status={status} />
       <DrainBlockers status={status} />
       <WhatIf status={status} />
@@ -64,8 +67,8 @@ export interface Health {
 
 /** Summarizes the cluster status in sentences, most severe first. */
 export function healthOf(status: ClusterStatusJson, text: Text): Health {
-  const { health: strings } = text;
-  const { leader, term, nodes, files, replicas, failureCost, trouble } = status;
+  const { health: strings, remoteStatus } = text;
+  const { leader, term, nodes, files, replicas, failureCost, trouble, remotes = [] } = status;
   const { short, colocated = 0 } = files;
   const findings: (readonly [Tone, string])[] = [];
   if (leader === null) findings.push(["bad", strings.noLeader]);
@@ -76,9 +79,13 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
+  for (const { name, state } of remotes.filter(isFailing))
+    findings.push(["warn", remoteStatus.failing(name, remoteStatus.states[state])]);
   if (short > colocated) findings.push(["warn", strings.short(short - colocated)]); // after its likely cause
   if (colocated > 0) findings.push(["warn", strings.colocated(colocated)]);
   if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
+  const backlog = remotes.reduce((sum, remote) => sum + remote.backlog.files, 0);
+  if (backlog > 0) findings.push(["busy", remoteStatus.uploading(backlog)]);
   if (findings.length === 0)
     findings.push(["good", files.total === 0 ? strings.empty : strings.fullyReplicated(files.total)]);
   const [[tone, headline] = ["good", ""] as const, ...others] = findings;

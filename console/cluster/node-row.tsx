@@ -95,7 +95,7 @@ interface CellProps {
   readonly children: ComponentChildren;
 }
 
-function Cell({ name, note, children }: CellProps) {
+export function Cell({ name, note, children }: CellProps) {
   return (
     <td data-name={name}>
       {children}

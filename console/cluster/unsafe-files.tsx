@@ -5,7 +5,7 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
-import { fileLabelKey } from "../../client/display/state-labels.ts";
+import { fileLabelKey, remedyKey } from "../../client/display/state-labels.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -97,7 +97,7 @@ function FileTable({ title, files, error }: FileTableProps) {
   const [isExpanded, setExpanded] = useState(false);
   const { unsafe: strings, file: fileStrings, fileStates } = text.value;
   if (files.length === 0) return <ErrorMessage error={error} />;
-  const remedies = [...new Set(files.flatMap(({ remedy }) => remedy ?? []))];
+  const remedies = [...new Set(files.flatMap((file) => remedyKey(file) ?? []))];
   return (
     <section>
       <h2 class="section-head">{title}</h2>

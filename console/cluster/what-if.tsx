@@ -1,6 +1,6 @@
 /**
- * The "what if" panel on the Cluster page. The user selects nodes or whole machines, and sees which files would become
- * unreachable or at risk if they went offline.
+ * The "what if" panel on the Cluster page. The user selects nodes, whole machines or remotes, and sees which files would
+ * become unreachable or at risk if they went offline.
  */
 
 import { useState } from "preact/hooks";
@@ -15,10 +15,16 @@ import { text } from "../text/text.ts";
 
 const maxNames = 10;
 
-export function WhatIf({ status: { nodes } }: { readonly status: ClusterStatusJson }) {
+export function WhatIf({ status: { nodes, remotes = [] } }: { readonly status: ClusterStatusJson }) {
   const strings = text.value.access.whatIf;
   const [selected, setSelected] = useState<readonly string[]>([]);
-  const off = nodes.map(({ id }) => id).filter((id) => selected.includes(id));
+  const remoteChoices = remotes.map(({ name }) => ({
+    label: text.value.remoteStatus.named(name),
+    ids: [`remote:${name}`],
+  }));
+  const off = [...nodes.map(({ id }) => id), ...remoteChoices.flatMap(({ ids }) => ids)].filter((id) =>
+    selected.includes(id),
+  );
   const { data, error, key } = useQuery(off.join(), async (signal) =>
     off.length === 0 ? undefined : await statusClient.value?.whatIf(off, { signal }),
   );
@@ -32,6 +38,7 @@ export function WhatIf({ status: { nodes } }: { readonly status: ClusterStatusJs
   const choices = [
     ...nodes.map(({ id }) => ({ label: id, ids: [id] })),
     ...machines.filter(({ ids }) => ids.length > 1),
+    ...remoteChoices,
   ];
   return (
     <details class="what-if">

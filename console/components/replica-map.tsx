@@ -1,8 +1,9 @@
 /**
- * The replica map: a row of small squares, one for each node, that shows where a file's replicas are and in what state.
- * Used by the file list, the file details and the Cluster page.
+ * The replica map: a row of small squares, one for each node and a circle for each remote, that shows where a file's
+ * replicas are and in what state. Used by the file list, the file details and the Cluster page.
  */
 
+import { holderText } from "../../client/display/remote-status.ts";
 import type { FileRecordJson } from "../../client/index.ts";
 import { cluster } from "../state/cluster.ts";
 import type { FileHealth } from "../state/files/entries.ts";
@@ -12,13 +13,19 @@ import { text } from "../text/text.ts";
 type Replica = FileRecordJson["placement"][number];
 export type ReplicaState = Replica["state"];
 
-/** In a cluster with more nodes than this, the map shows one square for each replica instead of one for each node. */
+/** In a cluster with more holders than this, the map shows one mark for each replica instead of one for each holder. */
 const maxColumns = 9;
 
-/** Returns the ids of the nodes that get a column, in cluster order. Empty if there are more than `maxColumns`. */
+/** The cluster's nodes, then its remotes. No remote has the name of a node. */
+function holderNames(): readonly string[] {
+  const { nodes = [], remotes = [] } = cluster.value ?? {};
+  return [...nodes.map(({ id }) => id), ...remotes.map(({ name }) => name)];
+}
+
+/** Returns the names of the holders that get a column. Empty if there are more than `maxColumns`. */
 export function mapColumns(): readonly string[] {
-  const nodes = cluster.value?.nodes ?? [];
-  return nodes.length > maxColumns ? [] : nodes.map(({ id }) => id);
+  const names = holderNames();
+  return names.length > maxColumns ? [] : names;
 }
 
 /** Returns a file's replicas in the node order that the whole console uses. */
@@ -27,7 +34,7 @@ export function placementOf<Item extends Pick<Replica, "node">>({
 }: {
   readonly placement: readonly Item[];
 }) {
-  const order = (cluster.value?.nodes ?? []).map(({ id }) => id);
+  const order = holderNames();
   return placement.toSorted((one, other) => order.indexOf(one.node) - order.indexOf(other.node));
 }
 
@@ -43,8 +50,14 @@ export function replicaStateLabels(
 }
 
 /** One square: filled if the replica is present, hollow while it is being created. */
-export function ReplicaMark({ state }: { readonly state: ReplicaState | "none" }) {
-  return <span class={`mark ${state}`} aria-hidden="true" />;
+export function ReplicaMark({
+  state,
+  isRemote = false,
+}: {
+  readonly state: ReplicaState | "none";
+  readonly isRemote?: boolean;
+}) {
+  return <span class={isRemote ? `mark remote ${state}` : `mark ${state}`} aria-hidden="true" />;
 }
 
 export function ReplicaMap({ record }: { readonly record: FileHealth }) {
@@ -52,10 +65,14 @@ export function ReplicaMap({ record }: { readonly record: FileHealth }) {
   const placement = placementOf(record);
   const columns = mapColumns();
   const present = placement.filter(({ state }) => state === "present").length;
-  const { fileStates } = text.value;
+  const { fileStates, remoteStatus } = text.value;
   const states = replicaStateLabels(record, text.value);
   const stateLabels = fileState === "safe" ? [] : [fileStates[fileState]];
-  const label = [...stateLabels, ...placement.map(({ node, state }) => `${node}: ${states[state]}`)].join(", ");
+  const label = [
+    ...stateLabels,
+    ...placement.map((replica) => `${holderText(replica, remoteStatus)}: ${states[replica.state]}`),
+  ].join(", ");
+  const remote = placement.find((replica) => replica.remote === true)?.node;
   const marks =
     columns.length === 0
       ? placement.map(({ node, state }) => [node, state] as const)
@@ -63,7 +80,7 @@ export function ReplicaMap({ record }: { readonly record: FileHealth }) {
   return (
     <span class="map" role="img" aria-label={label} title={label}>
       {marks.map(([node, state]) => (
-        <ReplicaMark key={node} state={state} />
+        <ReplicaMark key={node} state={state} isRemote={node === remote} />
       ))}
       <span class={`map-count ${fileState}`} aria-hidden="true">
         {fileState === "lost" ? fileStates.lost : `${present}/${replicas}`}

@@ -9,6 +9,7 @@ import type { FileName } from "../catalog/model/names.ts";
 import { readAccessKey } from "../catalog/tables/access-keys.ts";
 import { readFile, readFileByBlob } from "../catalog/tables/read-rows.ts";
 import { clusterClock } from "../consensus/cluster-clock.ts";
+import { currentRemotes } from "../maintenance/health/remote-state.ts";
 import { RiskCounter } from "../maintenance/health/risk-counter.ts";
 import { createReplicaMaintenance } from "../maintenance/replica-maintenance.ts";
 import { ownerOf } from "../storage/uploads/upload-record.ts";
@@ -79,6 +80,7 @@ export function createService(node: ServiceOptions): RunningService {
     ...options,
     cluster: options.replication,
     isSilent: (node) => currentNodes(options).isSilent(node),
+    remotes: () => currentRemotes(replication, gossip),
     throttle: urgentThrottle,
   });
   const status = () => clusterStatus(options, riskCounter);

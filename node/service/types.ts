@@ -20,6 +20,7 @@ import type { FileState } from "../maintenance/health/file-state.ts";
 import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../raft/types.ts";
+import type { RemoteStatus } from "./cluster/remote-status.ts";
 import type { FailureCost } from "./health/failure-cost.ts";
 import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
@@ -201,6 +202,7 @@ export interface ClusterStatus {
   /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
   readonly failureCost: FailureCost;
+  readonly remotes: readonly RemoteStatus[];
   /** Describes a known problem that only an operator can fix, and how to fix it. */
   readonly trouble: string | undefined;
 }

@@ -214,6 +214,7 @@ function buildLocalStatus(
 ): NodeStatus {
   const { term, last, applied, lostAcks } = replicated.raft();
   const freeBytes = disk.freeBytes();
+  const remotes = late.remotes?.states() ?? [];
   const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(nodeConfig.id));
   return {
     node: nodeConfig.id,
@@ -234,6 +235,7 @@ function buildLocalStatus(
     checkpoint: replicated.checkpoints.latest,
     scrub: late.scrub?.(),
     door: late.requestStats?.report(),
+    ...(remotes.length > 0 && { remotes }),
     consensus: replicated.consensus(),
   };
 }

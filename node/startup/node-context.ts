@@ -15,6 +15,7 @@ import type { BlobHolder } from "../maintenance/disk/blob-holder.ts";
 import type { Hello } from "../peers/calls/hello.ts";
 import type { PeerPortOptions } from "../peers/peer-port.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
+import type { Remotes } from "../remote/remotes.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { Service } from "../service/service.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
@@ -70,6 +71,8 @@ export interface LateBindings {
   isCompared: boolean;
   /** The scrub's progress. Undefined until the service exists. */
   scrub: (() => ScrubProgress) | undefined;
+  /** Absent until the service exists. */
+  remotes?: Pick<Remotes, "states">;
   /** The API's request statistics. Undefined until the API opens. */
   requestStats: RequestLatencies | undefined;
   /** Set when the catalog is damaged. Requests in flight are then cut off instead of drained. */

@@ -5,6 +5,8 @@
 
 import { once } from "node:events";
 import type { Command } from "commander";
+import { isFailing } from "../../../client/display/remote-status.ts";
+import { remedyKey } from "../../../client/display/state-labels.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../errors/exit-codes.ts";
 import { toFailure } from "../../errors/failure.ts";
@@ -30,7 +32,7 @@ export function addStatus(program: Command): void {
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
       .description(
-        "Shows the leader, the quorum, each node's role and usage, how many files lack replicas, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
+        "Shows the leader, the quorum, each node's role and usage, each remote's state and backlog, how many files lack replicas, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
       )
       .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
       .option(
@@ -71,9 +73,12 @@ function hasUnsafeFiles({ files }: ClusterStatusJson): boolean {
 
 function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts): readonly string[] {
   const { lost, unreadable } = status.files;
+  const isRemoteAway = status.remotes?.some(({ state }) => state === "unreachable" || state === "refused") === true;
+  const isNodeAway = !isRemoteAway || status.nodes.some(({ state }) => state !== "up");
   return [
     ...(lost > 0 ? [remedies.deposit] : []),
-    ...(unreadable > lost ? [remedies["return-node"]] : []),
+    ...(unreadable > lost && isNodeAway ? [remedies["return-node"]] : []),
+    ...(unreadable > lost && isRemoteAway ? [remedies["return-remote"]] : []),
     ...(hasUnsafeFiles(status) ? [listUnsafeHint] : []),
   ];
 }
@@ -81,7 +86,8 @@ function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts
 /** The exit reason for `--check`. Files that are still being counted are not known to be safe. */
 function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
   if (status.files.lost > 0) return "unsafe";
-  return hasUnsafeFiles(status) || !status.files.isExact || status.trouble !== null ? "unavailable" : "done";
+  const needsAttention = status.trouble !== null || status.remotes?.some(isFailing) === true;
+  return hasUnsafeFiles(status) || !status.files.isExact || needsAttention ? "unavailable" : "done";
 }
 
 /** Lists the client's own unsafe files by name and, for an operator, those of other clients without names. */
@@ -93,7 +99,8 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
   const account =
     clientId === undefined || adminToken === undefined ? undefined : await session.client().account({ signal });
   const printFile = (file: UnsafeFileJson) => {
-    if (file.remedy !== undefined) remedies.add(file.remedy);
+    const remedy = remedyKey(file);
+    if (remedy !== undefined) remedies.add(remedy);
     output.result(file, unsafeFileText(file, output));
   };
   if (clientId !== undefined || adminToken === undefined)

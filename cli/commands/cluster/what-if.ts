@@ -17,7 +17,8 @@ export function addWhatIf(program: Command): void {
       .description(
         "Shows whether the cluster would keep its quorum without these nodes, and which files would be unavailable or have " +
           "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if any file would be " +
-          "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. So " +
+          "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. A remote's name " +
+          "works too, or remote:NAME. So " +
           "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
       ),
   ).action((nodes: string[], options: CommonOptions) =>

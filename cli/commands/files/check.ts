@@ -4,7 +4,7 @@
  */
 
 import type { Command } from "commander";
-import { fileLabelKey } from "../../../client/display/state-labels.ts";
+import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
 import { findLocalFiles, searchOptionsFor } from "../../fs/local-files.ts";
 import { copyLinksOption, withCommonOptions } from "../../options/common-options.ts";
 import { type Remedy, reportRemedies } from "../../remote/replica-status.ts";
@@ -56,7 +56,7 @@ async function check(session: Session, paths: readonly string[], options: CheckO
       const finding = isUnsafe ? record.state : compared;
       const remedy = isUnsafe ? record.remedy : undefined;
       counts[isUnsafe ? "unsafe" : compared] += 1;
-      if (remedy !== undefined) remedies.add(remedy);
+      if (isUnsafe && remedy !== undefined) remedies.add(remedyKey(record) ?? remedy);
       const text = isUnsafe ? texts.fileStates[fileLabelKey(record)] : texts.findings[compared];
       const styledText = output.styled(finding === "same" ? "dim" : "red", text);
       output.result({ path: file.path, name: file.name, finding, remedy }, `${styledText}  ${file.path}`);

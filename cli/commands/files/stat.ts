@@ -1,6 +1,7 @@
 /** `deposito stat`: shows a file's metadata, its health, and the node and state of each replica. */
 
 import type { Command } from "commander";
+import { holderText } from "../../../client/display/remote-status.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { sizeText, timeText } from "../../output/format.ts";
@@ -47,10 +48,10 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
   ] as const;
   const width = Math.max(...rows.map(([label]) => label.length));
   const lines = rows.map(([label, value]) => `  ${output.styled("dim", label.padEnd(width))}  ${value}`);
-  const placement = record.placement.map(({ node, state, verifiedAt }) => [
-    node,
+  const placement = record.placement.map(({ state, verifiedAt, ...holder }) => [
+    holderText(holder, texts.remoteStatus),
     output.styled(state === "present" ? "green" : "yellow", replicaStates[state]),
-    verifiedAt === undefined ? texts.notVerifiedYet : timeText(verifiedAt),
+    verifiedAt !== undefined ? timeText(verifiedAt) : holder.remote === true ? "-" : texts.notVerifiedYet,
   ]);
   const table = await output.table([columns.node, columns.replica, columns.verified], placement);
   const description = record.description === undefined ? [] : [`  ${record.description}`];

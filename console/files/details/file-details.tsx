@@ -2,7 +2,8 @@
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
-import { fileLabelKey } from "../../../client/display/state-labels.ts";
+import { holderText } from "../../../client/display/remote-status.ts";
+import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
 import { DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -64,7 +65,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         <h3>{strings.placement}</h3>
         {record.remedy !== undefined && (
           <p class={`file-state ${record.state}`}>
-            <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[record.remedy]}
+            <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[remedyKey(record) ?? record.remedy]}
           </p>
         )}
         <ReplicaCountEditor key={record.replicas} record={record} />
@@ -119,10 +120,10 @@ export function Placement({ record }: { readonly record: FileRecordJson }) {
   const states = replicaStateLabels(record, text.value);
   return (
     <ul class="placement">
-      {placementOf(record).map(({ node, state, verifiedAt }) => (
+      {placementOf(record).map(({ node, remote, state, verifiedAt }) => (
         <li key={node} data-node={node} data-state={state}>
-          <ReplicaMark state={state} />
-          <strong>{node}</strong>
+          <ReplicaMark state={state} isRemote={remote === true} />
+          <strong>{holderText({ node, remote }, text.value.remoteStatus)}</strong>
           <span>{states[state]}</span>
           {state === "present" && (
             <span class="dim" title={verifiedAt === undefined ? undefined : dateTime(verifiedAt)}>

@@ -6,7 +6,7 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { mapColumns } from "../../components/replica-map.tsx";
-import { connection } from "../../state/cluster.ts";
+import { cluster, connection } from "../../state/cluster.ts";
 import type { SortOrder } from "../../state/files/entries.ts";
 import { type Listing, listing, listingError, rows, sortOrder } from "../../state/files/listing.ts";
 import { cursor, selectedEntries, setSelection } from "../../state/files/selection.ts";
@@ -117,8 +117,8 @@ function Head() {
         <th scope="col" class="replicas">
           <span class="map map-head">
             {mapColumns().map((id) => (
-              <span key={id} aria-hidden="true">
-                {id.length > 2 ? id.slice(-2) : id}
+              <span key={id} aria-hidden="true" title={id}>
+                {cluster.value?.remotes?.some(({ name }) => name === id) ? id.slice(0, 2) : id.slice(-2)}
               </span>
             ))}
             <span>{columns.replicas}</span>

@@ -7,7 +7,7 @@ import type { FileRecordJson, RecordPage } from "../../../client/index.ts";
 
 /** A file's replica placement and health. Files with equal values share one object, to save memory. */
 export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
-  readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "state">[];
+  readonly placement: readonly Pick<FileRecordJson["placement"][number], "node" | "remote" | "state">[];
 }
 
 /** The fields of a file that the list needs. An entry takes a fifth of the memory of a full record. */
@@ -89,7 +89,11 @@ function internHealth({ replicas, state, remedy, placement }: FileRecordJson): F
       replicas,
       state,
       remedy,
-      placement: placement.map((replica) => ({ node: replica.node, state: replica.state })),
+      placement: placement.map((replica) => ({
+        node: replica.node,
+        state: replica.state,
+        ...(replica.remote === true && { remote: true }),
+      })),
     };
     internedHealth.set(text, cached);
   }

@@ -12,13 +12,19 @@
  *
  * A file needs as many machines as it has replicas, or all machines that store replicas if those are fewer. A count
  * that was capped for lack of nodes is judged as raised from the moment that nodes join (`dueReplicaCount`).
+ *
+ * A remote is one more holder, and a failure domain of its own. Like that of a draining node, its replica counts for as
+ * long as it is readable.
  */
 import type { NodeId } from "../../base/ids.ts";
+import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
+import { intactLocation, nodeReplicaCount, remotePlaces } from "../../catalog/placement/remote-replica.ts";
 import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
 import { countMachines, machineLayoutOf } from "./machine-layout.ts";
+import type { RemoteView } from "./remote-state.ts";
 
 /** The states that the API reports. Released programs know no others, so a colocated file is `short`. */
 export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
@@ -28,12 +34,15 @@ export type FileCondition = FileState | "colocated";
  * What makes a file safe again:
  * - `wait`: repair is in progress.
  * - `add-node`: add a node, free up space, or lower the replica count.
- * - `return-node`: bring an unreachable node back.
+ * - `return-node`: bring an unreachable node or remote back.
  * - `deposit`: deposit the file again.
  */
 export type Remedy = "wait" | "add-node" | "return-node" | "deposit";
 
-/** Whether a node's replicas are readable now (`here`), may be readable later (`away`), or are given up (`gone`). */
+/** A node, or a remote, whose id is a number. */
+export type HolderId = NodeId | RemoteId;
+
+/** Whether a holder's replicas are readable now (`here`), may be readable later (`away`), or are given up (`gone`). */
 export type Reachability = "here" | "away" | "gone";
 
 /** This node's current view of the members and their liveness. */
@@ -41,10 +50,27 @@ export interface ClusterView {
   readonly members: readonly MemberRecord[];
   readonly gossipOf: Gossip["of"];
   readonly isSilent: Gossip["isSilent"];
+  /** Reads the catalog, so it is called only for a file that has a remote. */
+  readonly remoteOf: (id: RemoteId) => RemoteView | undefined;
 }
 
 /** The fields of a record that its health depends on. */
-export type FileReplicas = Pick<FileRecord, "replicas" | "cappedFrom" | "holders">;
+export type FileReplicas = Pick<FileRecord, "replicas" | "cappedFrom" | "holders" | "remote">;
+
+/** The holders that have an intact replica, according to the catalog. */
+export function presentHolders(file: Pick<FileReplicas, "holders" | "remote">): readonly HolderId[] {
+  const nodes = file.holders.filter(({ state }) => state === "present").map(({ node }) => node);
+  return file.remote === undefined || intactLocation(file) === undefined ? nodes : [...nodes, file.remote.id];
+}
+
+export function reachabilityOfHolder(view: ClusterView, holder: HolderId): Reachability {
+  return typeof holder === "number" ? reachabilityOfRemote(view.remoteOf(holder)) : reachabilityOf(view, holder);
+}
+
+export function reachabilityOfRemote(remote: RemoteView | undefined): Reachability {
+  if (remote === undefined || remote.record.state === "lost") return "gone";
+  return remote.condition === "unreachable" || remote.condition === "refused" ? "away" : "here";
+}
 
 export function reachabilityOf(
   { members, isSilent }: Pick<ClusterView, "members" | "isSilent">,
@@ -61,26 +87,29 @@ export function stateOfCondition(condition: FileCondition): FileState {
 
 export function fileConditionOf(
   file: FileReplicas,
-  reachability: (node: NodeId) => Reachability,
+  reachability: (holder: HolderId) => Reachability,
   members: readonly MemberRecord[],
 ): FileCondition {
-  const { holders } = file;
+  const { holders, remote } = file;
   const replicas = dueReplicaCount(file, members);
-  let reachable = 0;
-  let away = 0;
+  const onRemote = remote === undefined || intactLocation({ remote }) === undefined ? "gone" : reachability(remote.id);
+  let reachable = onRemote === "here" ? 1 : 0;
+  let away = onRemote === "away" ? 1 : 0;
+  const onNodes = replicas - reachable;
   for (const { node, state } of holders) {
     if (state !== "present") continue;
     const nodeState = reachability(node);
     if (nodeState === "here") reachable += 1;
     if (nodeState === "away") away += 1;
   }
-  if (reachable >= replicas) return isColocated({ replicas, holders }, reachability, members) ? "colocated" : "safe";
+  if (reachable >= replicas) return isColocated(onNodes, holders, reachability, members) ? "colocated" : "safe";
   if (reachable > 0) return reachable === 1 ? "at-risk" : "short";
   return away > 0 ? "unreachable" : "lost";
 }
 
 function isColocated(
-  { replicas, holders }: FileReplicas,
+  replicas: number,
+  holders: readonly Holder[],
   reachability: (node: NodeId) => Reachability,
   members: readonly MemberRecord[],
 ): boolean {
@@ -102,17 +131,28 @@ export function remedyOf(file: FileReplicas, condition: FileCondition, nodes: Cl
     case "colocated":
     case "short":
     case "at-risk": {
-      const replicas = dueReplicaCount(file, nodes.members);
+      const remote = remotePlace(file, nodes);
+      // Nodes do not replace a replica on a remote that is only unreachable.
+      if (remote === "away" && file.remote?.state === "present") return "return-node";
+      const replicas = dueReplicaCount(file, nodes.members) - (remote === "here" ? 1 : 0);
       const eligible = eligibleMembers(file, nodes);
       const machines = Math.min(replicas, machineLayoutOf(nodes.members).storingMachines);
-      return eligible.length >= replicas && countMachines(eligible) >= machines ? "wait" : remedyForShortage(nodes);
+      if (eligible.length >= replicas && countMachines(eligible) >= machines) return "wait";
+      return remote === "away" ? "return-node" : remedyForShortage(nodes);
     }
   }
 }
 
+/** Whether the file's remote keeps or can take its replica: now (`here`), after it returns (`away`), or not (`gone`). */
+function remotePlace({ remote }: FileReplicas, nodes: ClusterView): Reachability {
+  if (remote === undefined || remotePlaces({ remote }) === 0) return "gone";
+  const view = nodes.remoteOf(remote.id);
+  return remote.state === "missing" && view?.condition === "full" ? "gone" : reachabilityOfRemote(view);
+}
+
 /** What is needed for the file to reach its replica count on nodes that are eligible for placement. */
 export function remedyForCount(file: FileReplicas, nodes: ClusterView): Remedy {
-  return eligibleMembers(file, nodes).length >= file.replicas ? "wait" : remedyForShortage(nodes);
+  return eligibleMembers(file, nodes).length >= nodeReplicaCount(file) ? "wait" : remedyForShortage(nodes);
 }
 
 /** The reachable members that have a replica of the file or can take one. */

@@ -5,6 +5,7 @@
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import type { LogIndex } from "../../base/ids.ts";
+import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { asListed, listedFile } from "../../catalog/tables/listed-file.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
@@ -14,7 +15,7 @@ import type { Replication } from "../../consensus/types.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import type { FileReplicas } from "./file-state.ts";
 
-/** The number and size of the files that share a replica count and a set of present holders. */
+/** The number and size of the files that share a replica count, a set of present holders and the state on a remote. */
 export interface Placement extends FileReplicas {
   readonly files: number;
   readonly bytes: number;
@@ -112,11 +113,11 @@ export class PlacementCounts {
     counter.bytes += files * file.sizeBytes;
   }
 
-  #counterFor({ replicas, cappedFrom, holders }: FileReplicas): PlacementCounter {
+  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas): PlacementCounter {
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
-    const text = `${replicas} ${cappedFrom} ${nodes.join()}`;
-    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, files: 0, bytes: 0 };
+    const text = `${replicas} ${cappedFrom} ${nodes.join()} ${remote?.id} ${remote?.state} ${intactLocation({ remote }) !== undefined}`;
+    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, remote, files: 0, bytes: 0 };
     this.#counters.set(text, counter);
     return counter;
   }

@@ -1,18 +1,26 @@
 /**
  * Counts the files in the cluster that are under-replicated, at risk, unreadable or lost, either now or if certain
- * nodes were to go down.
+ * nodes or remotes were to go down.
  */
 
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
-import { type FileCondition, fileConditionOf, type Reachability, reachabilityOf } from "./file-state.ts";
+import {
+  type FileCondition,
+  fileConditionOf,
+  type HolderId,
+  presentHolders,
+  type Reachability,
+  reachabilityOf,
+  reachabilityOfRemote,
+} from "./file-state.ts";
 import { machineLayoutOf } from "./machine-layout.ts";
 import { type Placement, PlacementCounts, type PlacementCountsOptions } from "./placement-counts.ts";
+import type { RemoteView } from "./remote-state.ts";
 
 /** Numbers of unhealthy files. The categories overlap. */
 export interface FilesAtRisk {
@@ -37,6 +45,7 @@ export interface FilesAtStake {
 export interface RiskCounterOptions extends PlacementCountsOptions {
   readonly cluster: PlacementCountsOptions["cluster"] & Pick<Replication, "members" | "totals">;
   readonly isSilent: Gossip["isSilent"];
+  readonly remotes: () => readonly RemoteView[];
   readonly clock: Clock;
   /** Called on a bug; the process must exit. */
   readonly onFatal: (error: unknown) => void;
@@ -66,9 +75,11 @@ export class RiskCounter {
     this.#startCounting();
     const { cluster } = this.#options;
     const [members, totals] = [cluster.members(), cluster.totals()];
-    const unreachable = this.#unreachableNodes();
+    const unreachable = this.#unreachableHolders();
     const toRaise = countFilesToRaise(totals, members);
-    const doTotalsSuffice = unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && toRaise === 0;
+    const hasRemotes = this.#options.remotes().length > 0;
+    const doTotalsSuffice =
+      !hasRemotes && unreachable.size === 0 && !machineLayoutOf(members).allowsColocation && toRaise === 0;
     const placements = doTotalsSuffice ? undefined : this.#placements.all;
     if (placements !== undefined) return { ...countAtRisk(unreachable, placements, members), isExact: true };
     const { single, none } = totals;
@@ -80,17 +91,18 @@ export class RiskCounter {
    * For each failure domain, the files that have a replica in it and no readable replica outside it. Domains without
    * such files are omitted. Undefined until the initial count has finished.
    */
-  filesAtStake(domainOf: (node: NodeId) => string): ReadonlyMap<string, FilesAtStake> | undefined {
+  filesAtStake(domainOf: (holder: HolderId) => string): ReadonlyMap<string, FilesAtStake> | undefined {
     this.#startCounting();
     const placements = this.#placements.all;
     if (placements === undefined) return undefined;
-    const unreachable = this.#unreachableNodes();
+    const unreachable = this.#unreachableHolders();
     const byDomain = new Map<string, FilesAtStake>();
-    for (const { holders, files, bytes } of placements) {
-      const readable = holders.filter(({ node }) => !unreachable.has(node));
+    for (const { files, bytes, ...placement } of placements) {
+      const holders = presentHolders(placement);
+      const readable = holders.filter((holder) => !unreachable.has(holder));
       const candidates =
-        readable.length > 0 ? readable : holders.filter(({ node }) => unreachable.get(node) !== "gone");
-      const domains = new Set(candidates.map(({ node }) => domainOf(node)));
+        readable.length > 0 ? readable : holders.filter((holder) => unreachable.get(holder) !== "gone");
+      const domains = new Set(candidates.map(domainOf));
       if (readable.length > 0 && domains.size > 1) continue;
       for (const domain of domains) {
         const sum = byDomain.get(domain) ?? { files: 0, bytes: 0 };
@@ -100,8 +112,8 @@ export class RiskCounter {
     return byDomain;
   }
 
-  /** The counts if `nodes` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
-  async assumingDown(nodes: ReadonlySet<NodeId>): Promise<FilesAtRisk> {
+  /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
+  async assumingDown(holders: ReadonlySet<HolderId>): Promise<FilesAtRisk> {
     this.#startCounting();
     await this.#inFlight;
     const placements = this.#placements.all;
@@ -110,7 +122,10 @@ export class RiskCounter {
         "no-quorum",
         "cannot count the files while this node is stopping or its catalog is unavailable; retry the request",
       );
-    const unreachable = new Map([...[...nodes].map((node) => [node, "away"] as const), ...this.#unreachableNodes()]);
+    const unreachable = new Map([
+      ...[...holders].map((holder) => [holder, "away"] as const),
+      ...this.#unreachableHolders(),
+    ]);
     return countAtRisk(unreachable, placements, this.#options.cluster.members());
   }
 
@@ -129,13 +144,16 @@ export class RiskCounter {
     await this.#inFlight;
   }
 
-  /** The nodes that hold replicas and are not reachable now. */
-  #unreachableNodes(): ReadonlyMap<NodeId, Reachability> {
-    const { cluster, isSilent } = this.#options;
+  /** The nodes that hold replicas and are not reachable now, and the remotes that are not. */
+  #unreachableHolders(): ReadonlyMap<HolderId, Reachability> {
+    const { cluster, isSilent, remotes } = this.#options;
     const { nodes } = cluster.totals();
     const members = cluster.members();
     const storing = members.filter(({ id }) => (nodes.get(id)?.present ?? 0) > 0);
-    const reachabilities = storing.map(({ id }) => [id, reachabilityOf({ members, isSilent }, id)] as const);
+    const reachabilities: (readonly [HolderId, Reachability])[] = [
+      ...storing.map(({ id }) => [id, reachabilityOf({ members, isSilent }, id)] as const),
+      ...remotes().map((remote) => [remote.record.id, reachabilityOfRemote(remote)] as const),
+    ];
     return new Map(reachabilities.filter(([, reachability]) => reachability !== "here"));
   }
 
@@ -155,11 +173,11 @@ export class RiskCounter {
 }
 
 function countAtRisk(
-  unreachable: ReadonlyMap<NodeId, Reachability>,
+  unreachable: ReadonlyMap<HolderId, Reachability>,
   placements: readonly Placement[],
   members: readonly MemberRecord[],
 ): FilesAtRisk {
-  const reachability = (node: NodeId) => unreachable.get(node) ?? "here";
+  const reachability = (holder: HolderId) => unreachable.get(holder) ?? "here";
   let total = noFilesAtRisk;
   for (const placement of placements)
     total = addRisk(total, riskByCondition[fileConditionOf(placement, reachability, members)], placement.files);

@@ -73,6 +73,14 @@ const heardReport = z.object({ life: index, position: nonNegativeInt, applied: i
  */
 const promises = z.object({ incarnation: idSchema(parseIncarnation), writes: nonNegativeInt });
 
+/** The outcome of the sender's requests to a remote. The codes are text, because a newer release may know more. */
+const remoteReport = z.object({
+  id: nonNegativeInt,
+  /** Why the remote does not work at the moment. */
+  failure: z.string().optional(),
+  lastError: z.object({ at: nonNegativeInt, code: z.string(), message: z.string() }).optional(),
+});
+
 /** A node's status. msgpackr preserves undefined, so fields may be present with that value. */
 const status = z.object({
   node,
@@ -131,6 +139,8 @@ const status = z.object({
    * directory is a stale copy.
    */
   heardPromises: lenient(promises).optional(),
+  /** The remotes that the sender has called. Omitted if there are none, and by older nodes. */
+  remotes: lenient(z.array(remoteReport).readonly()).optional(),
   consensus,
 });
 
@@ -138,6 +148,7 @@ export type NodeStatus = Readonly<z.output<typeof status>>;
 export type AcceptedReport = Readonly<z.output<typeof heardReport>>;
 export type AckCounter = Readonly<z.output<typeof promises>>;
 export type TrafficReport = Readonly<z.output<typeof trafficReport>>;
+export type RemoteReport = Readonly<z.output<typeof remoteReport>>;
 export type ConsensusReport = Readonly<z.output<typeof consensus>>;
 
 const packr = new Packr({ useRecords: false });

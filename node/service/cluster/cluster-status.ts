@@ -1,17 +1,19 @@
 /**
- * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's condition, replica totals, files at
- * risk and the cost of a failure.
+ * Builds the cluster status behind `GET /v1/cluster`: the leader, each node's and remote's condition, replica totals,
+ * files at risk and the cost of a failure.
  */
 
 import type { NodeId } from "../../base/ids.ts";
-import type { CatalogTotals, MemberRecord } from "../../catalog/model/types.ts";
+import type { CatalogTotals, CatalogView, MemberRecord } from "../../catalog/model/types.ts";
 import { isStaying, seatOf } from "../../catalog/placement/members.ts";
+import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { noNodeTotals } from "../../catalog/tables/totals.ts";
 import { lagOf } from "../../consensus/raft-metrics.ts";
 import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
-import { type ClusterView, reachabilityOf } from "../../maintenance/health/file-state.ts";
+import { type ClusterView, reachabilityOf, reachabilityOfRemote } from "../../maintenance/health/file-state.ts";
+import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
@@ -19,13 +21,14 @@ import { failureCostOf } from "../health/failure-cost.ts";
 import { currentNodes } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { ClusterStatus, FollowerProgress, Membership, NodeCondition, NodeState, ReplicaTotals } from "../types.ts";
+import { remoteStatus } from "./remote-status.ts";
 
 /** Uses only local state and contacts no other node, so it also works without a majority. */
 export function clusterStatus(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake">,
 ): ClusterStatus {
-  const { self, replication, gossip, limits } = options;
+  const { self, replication, gossip, limits, clock } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
   const members = replication.members();
@@ -35,6 +38,9 @@ export function clusterStatus(
     const status = gossip.of(id)?.status;
     return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
   });
+  const remotes = currentRemotes(replication, gossip).map((remote) =>
+    remoteStatus(replication.catalog, remote, clock.wallMs()),
+  );
   const isUp = (node: NodeId) => node === self || gossip.of(node)?.alive === true;
   return {
     cluster: readMeta(replication.catalog).clusterName,
@@ -57,9 +63,10 @@ export function clusterStatus(
       };
     }),
     totals,
-    replicas: replicaTotals(totals, currentNodes(options)),
+    replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),
     risk: riskCounter.read(),
-    failureCost: failureCostOf({ members, configuration, isUp }, riskCounter),
+    failureCost: failureCostOf({ members, configuration, isUp }, remotes, riskCounter),
+    remotes,
     trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
   };
 }
@@ -81,9 +88,17 @@ function conditionOf({ state, away }: MemberRecord, liveness: NodeState): NodeCo
   return away ? "away" : liveness;
 }
 
-function replicaTotals(totals: CatalogTotals, nodes: ClusterView): ReplicaTotals {
+function replicaTotals(
+  totals: CatalogTotals,
+  nodes: ClusterView,
+  catalog: CatalogView,
+  remotes: readonly RemoteView[],
+): ReplicaTotals {
   const absent = nodes.members.filter(({ id }) => reachabilityOf(nodes, id) !== "here");
-  const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), 0);
+  const onRemotes = remotes
+    .filter((remote) => reachabilityOfRemote(remote) !== "here")
+    .reduce((sum, { record }) => sum + readRemoteTotals(catalog, record.id).presentFiles, 0);
+  const away = absent.reduce((sum, { id }) => sum + (totals.nodes.get(id)?.present ?? 0), onRemotes);
   const { wanted, present, missing, damaged, unplaced } = totals;
   return { wanted, present: present - away, missing, damaged, away, unplaced };
 }

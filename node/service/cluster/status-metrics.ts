@@ -5,6 +5,7 @@ import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import { currentFileTotals } from "../../catalog/tables/totals.ts";
 import { countMachines } from "../../maintenance/health/machine-layout.ts";
 import type { ClusterStatus } from "../types.ts";
+import { registerRemoteMetrics } from "./remote-status.ts";
 
 export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: () => ClusterStatus): void {
   const { labeledGauge } = meterOf(metrics);
@@ -55,6 +56,7 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
     nodes().map(({ member, condition }) => [{ node: member.id, condition }, 1]),
   );
   registerMachineMetrics(metrics, status);
+  registerRemoteMetrics(metrics, () => status()?.remotes ?? []);
 }
 
 /** No label names a machine, because metrics may be readable without a token. */
@@ -75,14 +77,15 @@ function registerMachineMetrics(metrics: Metrics | undefined, status: () => Clus
   );
   labeledGauge(
     "deposito_failure_cost_files",
-    "The most files that the loss of one disk or one machine would cost; absent until the files are counted",
+    "The most files that the loss of one disk, machine or remote would cost; absent until the files are counted",
     ["domain"],
     () => {
-      const cost = status()?.failureCost;
+      const { failureCost: cost, remotes = [] } = status() ?? {};
       if (cost?.isExact !== true) return [];
       return [
         [{ domain: "disk" }, cost.disks[0]?.files ?? 0],
         [{ domain: "machine" }, cost.machines[0]?.files ?? 0],
+        ...(remotes.length === 0 ? [] : [[{ domain: "remote" }, cost.remotes[0]?.files ?? 0] as const]),
       ];
     },
   );

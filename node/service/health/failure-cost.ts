@@ -1,18 +1,20 @@
 /**
- * Works out what the loss of any one disk or machine would cost: the files that have no readable replica elsewhere, and
- * whether the remaining voters would lack a majority. A node is one disk. No file is read.
+ * Works out what the loss of any one disk, machine or remote would cost: the files that have no readable replica
+ * elsewhere, and whether the remaining voters would lack a majority. A node is one disk. No file is read.
  */
 
 import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
+import type { HolderId } from "../../maintenance/health/file-state.ts";
 import { machineLayoutOf } from "../../maintenance/health/machine-layout.ts";
+import type { RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { FilesAtStake, RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { Configuration } from "../../raft/types.ts";
 
-/** The cost of losing one machine, or the disk of one node. */
+/** The cost of losing one machine, one remote, or the disk of one node. */
 export interface DomainCost extends FilesAtStake {
-  /** The machine's name, or the node's id. */
+  /** The machine's or remote's name, or the node's id. */
   readonly name: string;
   readonly stopsCluster: boolean;
 }
@@ -25,6 +27,7 @@ export interface FailureCost {
   /** The machines whose loss would cost something, worst first. */
   readonly machines: readonly DomainCost[];
   readonly disks: readonly DomainCost[];
+  readonly remotes: readonly DomainCost[];
 }
 
 export interface VoterView {
@@ -33,18 +36,31 @@ export interface VoterView {
   readonly isUp: (node: NodeId) => boolean;
 }
 
-type DomainOf = (node: NodeId) => string;
+type DomainOf = (holder: HolderId) => string;
 
-export function failureCostOf(view: VoterView, riskCounter: Pick<RiskCounter, "filesAtStake">): FailureCost {
+/** A remote is a failure domain of its own. The NUL keeps it apart from every machine's name. */
+const remoteDomain: DomainOf = (id) => `\0${id}`;
+
+export function failureCostOf(
+  view: VoterView,
+  remotes: readonly RemoteView[],
+  riskCounter: Pick<RiskCounter, "filesAtStake">,
+): FailureCost {
   const { machineByNode } = machineLayoutOf(view.members);
-  const toMachine: DomainOf = (node) => machineByNode.get(node) ?? "";
-  const toDisk: DomainOf = (node) => node;
+  const toMachine: DomainOf = (id) => (typeof id === "number" ? remoteDomain(id) : (machineByNode.get(id) ?? ""));
+  const toDisk: DomainOf = (id) => (typeof id === "number" ? remoteDomain(id) : id);
   const onMachines = riskCounter.filesAtStake(toMachine);
   return {
     isExact: onMachines !== undefined,
     spareMachines: countSpareMachines(view, toMachine),
     machines: costsOf(view, toMachine, onMachines),
     disks: costsOf(view, toDisk, riskCounter.filesAtStake(toDisk)),
+    remotes: remotes
+      .flatMap(({ record: { id, name } }) => {
+        const atStake = onMachines?.get(remoteDomain(id));
+        return atStake === undefined ? [] : [{ name, ...atStake, stopsCluster: false }];
+      })
+      .sort((one, other) => other.files - one.files),
   };
 }
 

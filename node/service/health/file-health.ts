@@ -4,17 +4,21 @@
  */
 
 import type { NodeId } from "../../base/ids.ts";
+import type { RemoteReplica } from "../../catalog/model/remote-types.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
+import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import {
   type ClusterView,
   type FileReplicas,
   type FileState,
   fileConditionOf,
+  type HolderId,
   type Reachability,
-  reachabilityOf,
+  reachabilityOfHolder,
   remedyOf,
   stateOfCondition,
 } from "../../maintenance/health/file-state.ts";
+import { currentRemotes } from "../../maintenance/health/remote-state.ts";
 import { verifiedAt } from "../../maintenance/scrub-progress.ts";
 import type { ServiceOptions } from "../options.ts";
 import { ScrubGroups } from "./scrub-groups.ts";
@@ -29,12 +33,13 @@ export function currentNodes({ replication, gossip }: HealthOptions): ClusterVie
     gossipOf: (node) => gossip.of(node),
     // After a catalog restore, a node's replicas are also unknown until its disk has been compared with the catalog.
     isSilent: (node) => gossip.isSilent(node) || gossip.of(node)?.status.isCompared === false,
+    remoteOf: (id) => currentRemotes(replication, gossip).find(({ record }) => record.id === id),
   };
 }
 
 export function currentFileState(options: HealthOptions, file: FileReplicas): FileState {
   const nodes = currentNodes(options);
-  return stateOfCondition(fileConditionOf(file, (node) => reachabilityOf(nodes, node), nodes.members));
+  return stateOfCondition(fileConditionOf(file, (holder) => reachabilityOfHolder(nodes, holder), nodes.members));
 }
 
 type PlacedFile = FileReplicas & Pick<FileRecord, "blob" | "createdAt">;
@@ -49,10 +54,15 @@ export function currentHealthView(options: HealthOptions): HealthView {
   return healthViewOf(currentNodes(options));
 }
 
-export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): HealthView {
+export function healthViewOf({ members, gossipOf, isSilent, remoteOf }: ClusterView): HealthView {
   const ofMembers = (node: NodeId) => (members.some(({ id }) => id === node) ? gossipOf(node) : undefined);
-  const nodes: ClusterView = { members, gossipOf: memoizeByNode(ofMembers), isSilent: memoizeByNode(isSilent) };
-  const reach = memoizeByNode((node) => reachabilityOf(nodes, node));
+  const nodes: ClusterView = {
+    members,
+    gossipOf: memoizeByHolder(ofMembers),
+    isSilent: memoizeByHolder(isSilent),
+    remoteOf: memoizeByHolder(remoteOf),
+  };
+  const reach = memoizeByHolder((holder: HolderId) => reachabilityOfHolder(nodes, holder));
   let scrubGroups: ScrubGroups | undefined;
   return {
     of: (file) => computeHealth(nodes, reach, file),
@@ -63,11 +73,11 @@ export function healthViewOf({ members, gossipOf, isSilent }: ClusterView): Heal
   };
 }
 
-function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability, file: PlacedFile): FileHealth {
+function computeHealth(nodes: ClusterView, reach: (holder: HolderId) => Reachability, file: PlacedFile): FileHealth {
   // Read these fields once, because a listed file decodes them on every access.
-  const { replicas, cappedFrom, holders, createdAt } = file;
+  const { replicas, cappedFrom, holders, remote, createdAt } = file;
   const { blobId } = file.blob;
-  const counted = { replicas, cappedFrom, holders };
+  const counted = { replicas, cappedFrom, holders, remote };
   const condition = fileConditionOf(counted, reach, nodes.members);
   const placement = holders.map((holder): ReplicaHealth => {
     const { node } = holder;
@@ -78,6 +88,7 @@ function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability
     const isOlder = since !== undefined && since < createdAt;
     return { node, state: reach(node) === "here" ? "present" : "away", verifiedAt: isOlder ? undefined : since };
   });
+  if (remote !== undefined) placement.push(remoteHealth(nodes, reach(remote.id), remote));
   const remedy = remedyOf(counted, condition, nodes);
   return {
     state: stateOfCondition(condition),
@@ -87,10 +98,18 @@ function computeHealth(nodes: ClusterView, reach: (node: NodeId) => Reachability
   };
 }
 
-function memoizeByNode<T>(compute: (node: NodeId) => T): (node: NodeId) => T {
-  const cache = new Map<NodeId, T>();
-  return (node) => {
-    if (!cache.has(node)) cache.set(node, compute(node));
-    return cache.get(node) as T;
+function remoteHealth(nodes: ClusterView, reachability: Reachability, replica: RemoteReplica): ReplicaHealth {
+  const name = nodes.remoteOf(replica.id)?.record.name ?? `remote-${replica.id}`;
+  const holder = { node: name, isRemote: true, verifiedAt: undefined } as const;
+  if (isDamagedOnRemote(replica) || reachability === "gone") return { ...holder, state: "damaged" };
+  if (replica.state === "missing") return { ...holder, state: "missing" };
+  return { ...holder, state: reachability === "here" ? "present" : "away" };
+}
+
+function memoizeByHolder<Id extends HolderId, T>(compute: (holder: Id) => T): (holder: Id) => T {
+  const cache = new Map<Id, T>();
+  return (holder) => {
+    if (!cache.has(holder)) cache.set(holder, compute(holder));
+    return cache.get(holder) as T;
   };
 }

@@ -1,15 +1,16 @@
 /** The types that describe the health of a file and its replicas. `file-health.ts` computes them. */
 
-import type { NodeId } from "../../base/ids.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import type { FileReplicas, FileState, Remedy } from "../../maintenance/health/file-state.ts";
 
 /**
  * The current state of one replica. `damaged`: found corrupt and not replaced yet. `away`: stored on an unreachable
- * node.
+ * node or remote.
  */
 export interface ReplicaHealth {
-  readonly node: NodeId;
+  /** A node's id, or a remote's name. */
+  readonly node: string;
+  readonly isRemote?: true;
   readonly state: "present" | "missing" | "damaged" | "away";
   /** The start of the scrub pass that last verified this replica; undefined if none has, or if that is unknown. */
   readonly verifiedAt: WallMs | undefined;
@@ -22,7 +23,7 @@ export interface FileHealth {
   readonly isColocated?: true;
   /** Undefined if no action is needed. */
   readonly remedy: Remedy | undefined;
-  /** One entry per holder, in the record's order. */
+  /** One entry per holder, in the record's order; a remote comes last. */
   readonly placement: readonly ReplicaHealth[];
 }
 

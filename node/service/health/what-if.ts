@@ -1,16 +1,23 @@
 /**
- * Predicts the effect of switching off a set of nodes, from the current replica placement: whether a majority would
- * remain, and which files would be at risk or unreadable.
+ * Predicts the effect of switching off a set of nodes and remotes, from the current replica placement: whether a
+ * majority would remain, and which files would be at risk or unreadable.
  */
 
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { RemoteId } from "../../catalog/model/remote-types.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
-import { fileConditionOf, reachabilityOf } from "../../maintenance/health/file-state.ts";
+import {
+  fileConditionOf,
+  type HolderId,
+  type Reachability,
+  reachabilityOfHolder,
+} from "../../maintenance/health/file-state.ts";
 import {
   addRisk,
   type FilesAtRisk,
@@ -29,6 +36,7 @@ export interface WhatIfRequest {
   /** Undefined for an operator's request, which covers all files. */
   readonly grant: Grant | undefined;
   readonly nodes: readonly NodeId[];
+  readonly remotes?: readonly RemoteId[];
   readonly isAborted: () => boolean;
 }
 
@@ -51,10 +59,10 @@ const maxNames = 100;
 export async function whatIf(
   options: Options,
   riskCounter: Pick<RiskCounter, "assumingDown">,
-  { grant, nodes, isAborted }: WhatIfRequest,
+  { grant, nodes, remotes = [], isAborted }: WhatIfRequest,
 ): Promise<WhatIf> {
   const { replication, gossip } = options;
-  const off = new Set(nodes);
+  const off = new Set<HolderId>([...nodes, ...remotes]);
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
@@ -66,13 +74,16 @@ export async function whatIf(
 
 async function clientFiles(
   options: Options,
-  off: ReadonlySet<NodeId>,
+  off: ReadonlySet<HolderId>,
   grant: Grant,
   isAborted: () => boolean,
 ): Promise<Omit<WhatIf, "hasMajority">> {
   const nodes = currentNodes(options);
-  const isSilent = (node: NodeId) => off.has(node) || nodes.isSilent(node);
-  const reach = new Map(nodes.members.map(({ id }) => [id, reachabilityOf({ ...nodes, isSilent }, id)]));
+  const reach = new Map<HolderId, Reachability>();
+  for (const { id } of [...nodes.members, ...readRemotes(options.replication.catalog)]) {
+    const now = reachabilityOfHolder(nodes, id);
+    reach.set(id, now === "here" && off.has(id) ? "away" : now);
+  }
   let files = noFilesAtRisk;
   const folders = new Map<string, FilesAtRisk>();
   const names: FileName[] = [];

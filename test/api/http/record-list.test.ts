@@ -6,6 +6,7 @@ import { lockJson, recordJson } from "../../../node/api/http/json/record-json.ts
 import { serializeRecordList } from "../../../node/api/http/json/record-list.ts";
 import { isoTime } from "../../../node/api/iso-time.ts";
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
+import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { fileKey } from "../../../node/catalog/tables/keys.ts";
 import { listedFile } from "../../../node/catalog/tables/listed-file.ts";
@@ -72,7 +73,12 @@ test("DocumentWriter: integers and times have the same format as elsewhere", () 
 function nodesOf(members: readonly MemberRecord[], scrubs: readonly unknown[]): ClusterView {
   const known = new Map(members.map(({ id }, at) => [id, scrubs[at]]));
   const gossipOf = (node: NodeId) => ({ status: { scrub: known.get(node), takesBytes: true } }) as never;
-  return { members, gossipOf, isSilent: () => false };
+  const remoteOf: ClusterView["remoteOf"] = (id) => ({
+    record: { name: `r${id}`, state: "active" } as RemoteRecord,
+    condition: id % 2 === 0 ? "up" : "unreachable",
+    lastError: undefined,
+  });
+  return { members, gossipOf, isSilent: () => false, remoteOf };
 }
 
 test("Records: a locked file reports when its lock expires", () => {

@@ -1,15 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, newIncarnation, type ReplicaCount, staged } from "../../../node/base/ids.ts";
+import type { ObjectId, RemoteId, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { Holder, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { GossipTable } from "../../../node/consensus/membership/gossip-table.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";
 import {
   type ClusterView,
   fileConditionOf,
-  reachabilityOf,
+  reachabilityOfHolder,
   remedyOf,
 } from "../../../node/maintenance/health/file-state.ts";
+import type { RemoteCondition } from "../../../node/maintenance/health/remote-state.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
@@ -24,7 +26,18 @@ interface Situation {
   readonly givenUp?: readonly string[];
   readonly full?: readonly string[];
   readonly members?: number;
+  readonly remote?: keyof typeof onRemote;
+  readonly condition?: RemoteCondition | "lost";
 }
+
+const remoteId = 7 as RemoteId;
+const location = { objectId: "object" as ObjectId, offset: 0 };
+const onRemote = {
+  present: { id: remoteId, state: "present", location },
+  leaving: { id: remoteId, state: "leaving", location },
+  missing: { id: remoteId, state: "missing", damaged: false },
+  damaged: { id: remoteId, state: "missing", damaged: true, location },
+} as const;
 
 function stateAndRemedy({
   wanted,
@@ -34,6 +47,8 @@ function stateAndRemedy({
   givenUp = [],
   full = [],
   members = 4,
+  remote,
+  condition = "up",
 }: Situation): string {
   const nodes: ClusterView = {
     members: ids.slice(0, members).map((id) => memberOf(id, { away: away.includes(id), isLost: givenUp.includes(id) })),
@@ -43,9 +58,18 @@ function stateAndRemedy({
       alive: !silent.includes(node),
     }),
     isSilent: (node) => silent.includes(node),
+    remoteOf: () => ({
+      record: { state: condition === "lost" ? "lost" : "active" } as RemoteRecord,
+      condition: condition === "lost" ? "up" : condition,
+      lastError: undefined,
+    }),
   };
-  const file = { replicas: wanted as ReplicaCount, holders: holders.split(" ").filter(Boolean).map(holderOf) };
-  const state = fileConditionOf(file, (node) => reachabilityOf(nodes, node), nodes.members);
+  const file = {
+    replicas: wanted as ReplicaCount,
+    holders: holders.split(" ").filter(Boolean).map(holderOf),
+    remote: remote && onRemote[remote],
+  };
+  const state = fileConditionOf(file, (node) => reachabilityOfHolder(nodes, node), nodes.members);
   return [state, remedyOf(file, state, nodes)].filter(Boolean).join(": ");
 }
 
@@ -89,6 +113,51 @@ const situations: readonly (readonly [string, Situation, string])[] = [
     "lost: deposit",
   ],
   ["no replica is left, and one is assigned but missing", { wanted: 1, holders: "n1?" }, "lost: deposit"],
+  ["the only replica is on a remote", { wanted: 1, holders: "", remote: "present" }, "safe"],
+  ["the only replica is on a full remote", { wanted: 1, holders: "", remote: "present", condition: "full" }, "safe"],
+  [
+    "the only replica is on a remote that is down",
+    { wanted: 1, holders: "", remote: "present", condition: "unreachable" },
+    "unreachable: return-node",
+  ],
+  [
+    "the only replica is on a remote that refuses the key",
+    { wanted: 1, holders: "", remote: "present", condition: "refused" },
+    "unreachable: return-node",
+  ],
+  [
+    "the only replica is on a remote that was given up",
+    { wanted: 1, holders: "", remote: "present", condition: "lost" },
+    "lost: deposit",
+  ],
+  ["the only replica is damaged on a remote", { wanted: 1, holders: "", remote: "damaged" }, "lost: deposit"],
+  ["the only replica is on a draining remote", { wanted: 1, holders: "n1?", remote: "leaving" }, "safe"],
+  [
+    "the nodes have all replicas until a remote that is down takes one",
+    { wanted: 2, holders: "n1 n2", remote: "missing", condition: "unreachable" },
+    "safe",
+  ],
+  [
+    "one of three replicas is on a remote that is down",
+    { wanted: 3, holders: "n1 n2", remote: "present", condition: "unreachable" },
+    "short: return-node",
+  ],
+  [
+    "a node replaces the replica that a remote has damaged",
+    { wanted: 2, holders: "n1 n2?", remote: "damaged" },
+    "at-risk: wait",
+  ],
+  ["a single node waits for the upload", { wanted: 2, holders: "n1", remote: "missing", members: 1 }, "at-risk: wait"],
+  [
+    "a single node waits for a remote that is down",
+    { wanted: 2, holders: "n1", remote: "missing", condition: "unreachable", members: 1 },
+    "at-risk: return-node",
+  ],
+  [
+    "a single node has a full remote",
+    { wanted: 2, holders: "n1", remote: "missing", condition: "full", members: 1 },
+    "at-risk: add-node",
+  ],
 ];
 
 for (const [what, situation, expected] of situations)
@@ -102,13 +171,14 @@ test("File state: a replica on a node that has been down since before this proce
     members: [n1, n2, n3].map((id) => memberOf(id, { away: false, isLost: false })),
     gossipOf: (node) => gossip.of(node),
     isSilent: (node) => gossip.isSilent(node),
+    remoteOf: () => undefined,
   };
   clock.advance(60_000);
   gossip.markSeen(n2, nodeStatus(n2));
   const state = (holders: string) =>
     fileConditionOf(
       { replicas: 1 as ReplicaCount, holders: [holderOf(holders)] },
-      (node) => reachabilityOf(nodes, node),
+      (node) => reachabilityOfHolder(nodes, node),
       nodes.members,
     );
   assert.deepEqual([state("n1"), state("n2"), state("n3")], ["safe", "safe", "unreachable"]);

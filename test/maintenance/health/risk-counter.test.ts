@@ -34,6 +34,7 @@ async function setUp() {
     cluster: replication,
     snapshotCatalog,
     isSilent: () => false,
+    remotes: () => [],
     clock: new ManualClock(),
     throttle: unthrottled,
     onFatal: (error) => assert.fail(String(error)),
@@ -148,7 +149,7 @@ test("Risk: a file is at stake where it has its only readable replica, or on eac
   await files.deposit("none up", [n2, n3], 2, 100);
   for (const node of [n2, n3]) await note(node, true);
   await counted();
-  assert.deepEqual(Object.fromEntries(survey.filesAtStake((node) => node) ?? []), {
+  assert.deepEqual(Object.fromEntries(survey.filesAtStake(String) ?? []), {
     n1: { files: 1, bytes: 10 },
     n2: { files: 1, bytes: 100 },
     n3: { files: 1, bytes: 100 },

@@ -54,7 +54,13 @@ class PlacementHarness {
     this.scanner = new PlacementScanner(options);
     const snapshotCatalog = async () => this.replication.catalog.snapshot();
     const onFatal = (error: unknown) => this.fatal.push(error);
-    this.riskCounter = new RiskCounter({ ...options, snapshotCatalog, throttle: unthrottled, onFatal });
+    this.riskCounter = new RiskCounter({
+      ...options,
+      snapshotCatalog,
+      remotes: () => [],
+      throttle: unthrottled,
+      onFatal,
+    });
   }
 
   static async open(...zones: string[]): Promise<{ readonly cluster: PlacementHarness; readonly files: FakeFiles }> {
@@ -606,6 +612,7 @@ test("Risk: if the catalog is unavailable, the next read retries the count; any 
       return replication.catalog.snapshot();
     },
     isSilent: () => false,
+    remotes: () => [],
     clock,
     throttle: unthrottled,
     onFatal: (error) => fatal.push(error),

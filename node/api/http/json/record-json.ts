@@ -43,8 +43,9 @@ export function healthJson({
     state,
     ...(isColocated && { colocated: true }),
     ...(remedy === undefined ? {} : { remedy }),
-    placement: placement.map(({ node, state: replicaState, verifiedAt }) => ({
+    placement: placement.map(({ node, isRemote, state: replicaState, verifiedAt }) => ({
       node,
+      ...(isRemote && { remote: true }),
       state: replicaState,
       ...(verifiedAt === undefined ? {} : { verifiedAt: isoTime(verifiedAt) }),
     })),

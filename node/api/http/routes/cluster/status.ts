@@ -4,6 +4,7 @@
  */
 
 import type { FailureCostJson } from "../../../../../client/failure-cost-wire.ts";
+import type { RemoteStatusJson } from "../../../../../client/remote-status-wire.ts";
 import {
   type ClusterNodeJson,
   type ClusterStatusJson,
@@ -20,6 +21,7 @@ import { currentFileTotals } from "../../../../catalog/tables/totals.ts";
 import { oldestVerifiedAt, roundRatio } from "../../../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
+import type { RemoteStatus } from "../../../../service/cluster/remote-status.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
 import type { DomainCost, FailureCost } from "../../../../service/health/failure-cost.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
@@ -58,7 +60,20 @@ export function clusterStatusRoute(options: ApiOptions): Route {
 }
 
 function clusterStatusJson(
-  { cluster, leader, term, commitIndex, level, nodes, totals, replicas, risk, failureCost, trouble }: ClusterStatus,
+  {
+    cluster,
+    leader,
+    term,
+    commitIndex,
+    level,
+    nodes,
+    totals,
+    replicas,
+    risk,
+    failureCost,
+    remotes,
+    trouble,
+  }: ClusterStatus,
   endpoints: readonly NodeEndpoint[],
   grant: Grant | undefined,
 ): ClusterStatusJson {
@@ -76,7 +91,28 @@ function clusterStatusJson(
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
     files: { total: currentFileTotals(totals).files, short, colocated, atRisk, unreadable, lost, isExact },
     failureCost: failureCostJson(failureCost, nameOf),
+    ...(remotes.length > 0 && { remotes: remotes.map((remote) => remoteJson(remote, grant === undefined)) }),
     trouble: trouble ?? null,
+  };
+}
+
+/** A client gets rounded sizes, and no error message, which may contain the remote's address. */
+function remoteJson(remote: RemoteStatus, isOperator: boolean): RemoteStatusJson {
+  const { record, condition, stored, backlog, damagedFiles, lastBackup, lastError } = remote;
+  const sizeOf = (bytes: number) => (isOperator ? bytes : approximateBytes(bytes));
+  return {
+    name: record.name,
+    state: condition,
+    draining: record.state !== "active",
+    files: stored.files,
+    bytes: sizeOf(stored.bytes),
+    backlog: { files: backlog.files, bytes: sizeOf(backlog.bytes) },
+    damaged: damagedFiles,
+    lastBackupAt: lastBackup === undefined ? null : isoTime(lastBackup.at),
+    lastError:
+      lastError === undefined
+        ? null
+        : { at: isoTime(lastError.at), code: lastError.code, ...(isOperator && { message: lastError.message }) },
   };
 }
 
@@ -85,14 +121,15 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
 }
 
 function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string): FailureCostJson {
-  const { isExact, spareMachines, machines, disks } = cost;
+  const { isExact, spareMachines, machines, disks, remotes } = cost;
   return {
     // A disk's loss is part of its machine's.
-    costsNothing: isExact && machines.length === 0,
+    costsNothing: isExact && machines.length === 0 && remotes.length === 0,
     isExact,
     spareMachines,
     machines: machines.map((machine) => ({ ...machine, name: nameOf(machine.name) })),
     disks: [...disks],
+    ...(remotes.length > 0 && { remotes: [...remotes] }),
   };
 }
 
@@ -103,7 +140,12 @@ function roundForClients(status: ClusterStatusJson): ClusterStatusJson {
   return {
     ...status,
     nodes: nodes.map(roundNode),
-    failureCost: cost && { ...cost, machines: cost.machines.map(round), disks: cost.disks.map(round) },
+    failureCost: cost && {
+      ...cost,
+      machines: cost.machines.map(round),
+      disks: cost.disks.map(round),
+      remotes: cost.remotes?.map(round),
+    },
   };
 }
 

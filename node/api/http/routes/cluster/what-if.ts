@@ -1,6 +1,6 @@
 /**
- * The HTTP route that predicts which files would become unreachable or be at risk if given nodes or machines were
- * switched off. It changes nothing, and is meant for planning maintenance.
+ * The HTTP route that predicts which files would become unreachable or be at risk if given nodes, machines or remotes
+ * were switched off. It changes nothing, and is meant for planning maintenance.
  */
 
 import { type WhatIfJson, whatIf, whatIfQuery } from "../../../../../client/what-if-wire.ts";
@@ -29,7 +29,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
     auth: "either",
     doc: {
       summary:
-        "Predict which files would be unreachable, at risk or lost if the given nodes or machines were switched off",
+        "Predict which files would be unreachable, at risk or lost if the given nodes, machines or remotes were switched off",
       request: { query: whatIfQuery },
       responses: {
         200: jsonResponse("The prediction for the client's own files or, for an operator, for all files", whatIf),
@@ -38,13 +38,24 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const names = readQuery(exchange, whatIfQuery).nodes.split(",");
-      const members = (await service.clusterStatus()).nodes.map(({ member }) => member);
+      const status = await service.clusterStatus();
+      const members = status.nodes.map(({ member }) => member);
+      const remotes = status.remotes
+        .map(({ record }) => record)
+        .filter((remote) => names.some((name) => isNamed(remote, name)));
+      const others = names.filter((name) => !remotes.some((remote) => isNamed(remote, name)));
       const nameOf = machineNamer(members, endpoints?.() ?? [], grant);
-      const nodes = [...new Set(names.flatMap((name) => nodesNamed(name, members, nameOf)))];
+      const nodes = [...new Set(others.flatMap((name) => nodesNamed(name, members, nameOf)))];
       if (grant !== undefined) await queue.acquire(grant.clientId, exchange.response);
-      const forecast = await service.whatIf({ grant, nodes, isAborted: () => exchange.response.destroyed });
+      const forecast = await service.whatIf({
+        grant,
+        nodes,
+        remotes: remotes.map(({ id }) => id),
+        isAborted: () => exchange.response.destroyed,
+      });
       const json: WhatIfJson = {
         nodes,
+        ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
         majority: forecast.hasMajority,
         files: countsJson(forecast.files),
         folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
@@ -53,6 +64,10 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
       sendCompressedJson(exchange, json);
     },
   };
+}
+
+function isNamed(remote: { readonly name: string }, name: string): boolean {
+  return name.replace(/^remote:/, "").toLowerCase() === remote.name.toLowerCase();
 }
 
 /** The node with this id, or else the nodes of the machine with this name. @throws {DepositoError} `node-not-found` */
@@ -64,7 +79,7 @@ function nodesNamed(name: string, members: readonly MemberInfo[], nameOf: (machi
   if (nodes.length > 0) return nodes;
   throw new DepositoError(
     "node-not-found",
-    `there is no node or machine ${name} in the cluster; its status lists them`,
+    `there is no node or machine ${name} in the cluster, and no such remote; its status lists them`,
   );
 }
 

@@ -1,0 +1,69 @@
+/** The labels for a remote's status, for the console and the command line. */
+
+import type { RemoteStatusJson } from "../remote-status-wire.ts";
+
+const en = {
+  title: "Remotes",
+  named: (name: string) => `${name} (remote)`,
+  columns: {
+    remote: "Remote",
+    state: "State",
+    files: "Files",
+    stored: "Stored",
+    backlog: "Backlog",
+    lastBackup: "Last backup",
+    lastError: "Last error",
+  },
+  states: { up: "up", unknown: "unknown", unreachable: "unreachable", refused: "refusing access", full: "full" },
+  draining: "draining",
+  damaged: (files: number) => `${files.toLocaleString("en")} damaged`,
+  failing: (name: string, state: string) => `The remote ${name} is ${state}.`,
+  uploading: (files: number) =>
+    `${files === 1 ? "1 replica is" : `${files.toLocaleString("en")} replicas are`} still to be uploaded to a remote.`,
+};
+export type RemoteStatusLabels = typeof en;
+
+const pt: RemoteStatusLabels = {
+  title: "Remotos",
+  named: (name) => `${name} (remoto)`,
+  columns: {
+    remote: "Remoto",
+    state: "Estado",
+    files: "Arquivos",
+    stored: "Armazenado",
+    backlog: "A enviar",
+    lastBackup: "Último backup",
+    lastError: "Último erro",
+  },
+  states: {
+    up: "ativo",
+    unknown: "desconhecido",
+    unreachable: "inacessível",
+    refused: "negando acesso",
+    full: "cheio",
+  },
+  draining: "esvaziando",
+  damaged: (files) => (files === 1 ? "1 danificado" : `${files.toLocaleString("pt")} danificados`),
+  failing: (name, state) => `O remoto ${name} está ${state}.`,
+  uploading: (files) =>
+    `${files === 1 ? "Falta enviar 1 réplica" : `Falta enviar ${files.toLocaleString("pt")} réplicas`} a um remoto.`,
+};
+
+export const remoteStatusLabels = { en, pt };
+
+/** Whether the remote needs an operator's attention. */
+export function isFailing({ state }: Pick<RemoteStatusJson, "state">): boolean {
+  return state !== "up" && state !== "unknown";
+}
+
+export function remoteStateText({ state, draining }: RemoteStatusJson, labels: RemoteStatusLabels): string {
+  return draining ? `${labels.states[state]}, ${labels.draining}` : labels.states[state];
+}
+
+/** The name of a replica's holder, which says so if it is a remote. */
+export function holderText(
+  { node, remote }: { readonly node: string; readonly remote?: boolean | undefined },
+  labels: RemoteStatusLabels,
+): string {
+  return remote === true ? labels.named(node) : node;
+}

@@ -1,0 +1,31 @@
+/** JSON schemas of the part of the cluster's status that describes its remotes. It contains no address. */
+
+import { z } from "zod";
+
+const count = z.int().nonnegative();
+const time = z.iso.datetime();
+const bytes = count.meta({ description: "The size of those files. For a client, it is rounded down" });
+
+export const remoteStatus = z.object({
+  name: z.string(),
+  state: z.enum(["up", "unknown", "unreachable", "refused", "full"]).meta({
+    description:
+      "The result of the leader's latest request. `unknown`: there is none yet; `unreachable`: down, too slow or throttling; " +
+      "`refused`: the key, the bucket or the owner is wrong; `full`: readable, but it takes no more objects",
+  }),
+  draining: z.boolean().meta({ description: "Whether the remote is being emptied for its removal" }),
+  files: count.meta({ description: "Files and noncurrent versions that have a replica there" }),
+  bytes,
+  backlog: z.object({ files: count, bytes }).meta({ description: "Replicas that are still to be uploaded" }),
+  damaged: count.meta({ description: "Replicas that were found damaged or gone, and are not replaced yet" }),
+  lastBackupAt: time.nullable().meta({ description: "The time of the newest complete metadata backup there" }),
+  lastError: z
+    .object({
+      at: time,
+      code: z.string(),
+      message: z.string().optional().meta({ description: "Only for operators, because it may contain the address" }),
+    })
+    .nullable()
+    .meta({ description: "The latest failure since the leader started, even if later requests succeeded" }),
+});
+export type RemoteStatusJson = z.infer<typeof remoteStatus>;

@@ -1,0 +1,66 @@
+/** The table of remotes on the Cluster page. It is absent if the cluster has none. */
+
+import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
+import { ago, bytes, count } from "../format.ts";
+import { text } from "../text/text.ts";
+import { Cell } from "./node-row.tsx";
+
+export function Remotes({ status: { remotes = [] } }: { readonly status: ClusterStatusJson }) {
+  const { title, columns } = text.value.remoteStatus;
+  if (remotes.length === 0) return null;
+  return (
+    <section aria-labelledby="remotes-title">
+      <div class="section-head">
+        <h2 id="remotes-title">{title}</h2>
+      </div>
+      <table class="nodes" aria-labelledby="remotes-title">
+        <thead>
+          <tr>
+            {Object.values(columns).map((column) => (
+              <th key={column} scope="col">
+                {column}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {remotes.map((remote) => (
+            <RemoteRow key={remote.name} remote={remote} />
+          ))}
+        </tbody>
+      </table>
+    </section>
+  );
+}
+
+function RemoteRow({ remote }: { readonly remote: RemoteStatusJson }) {
+  const labels = text.value.remoteStatus;
+  const { columns } = labels;
+  const { name, state, draining, backlog, damaged, lastBackupAt, lastError } = remote;
+  const condition = isFailing(remote) ? "down" : draining ? "draining" : state;
+  const pending = [
+    ...(backlog.bytes > 0 ? [bytes(backlog.bytes)] : []),
+    ...(damaged > 0 ? [labels.damaged(damaged)] : []),
+  ];
+  return (
+    <tr class={`node ${condition}`} data-remote={name}>
+      <th scope="row">
+        <strong>{name}</strong>
+      </th>
+      <td class="node-condition">
+        <span>{remoteStateText(remote, labels)}</span>
+      </td>
+      <Cell name={columns.files}>{count(remote.files)}</Cell>
+      <Cell name={columns.stored}>{bytes(remote.bytes)}</Cell>
+      <Cell name={columns.backlog} note={pending.join(", ")}>
+        {count(backlog.files)}
+      </Cell>
+      <Cell name={columns.lastBackup}>{lastBackupAt === null ? "–" : ago(lastBackupAt)}</Cell>
+      <td class="last-error" data-name={columns.lastError}>
+        {lastError === null ? "–" : ago(lastError.at)}
+        {lastError !== null && <small>{lastError.message ?? lastError.code}</small>}
+      </td>
+    </tr>
+  );
+}

@@ -1,0 +1,42 @@
+/**
+ * The state of each remote, as every node sees it. Only the leader calls a remote regularly, so the state is the result
+ * of the leader's latest request, which the leader gossips.
+ */
+
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import type { Gossip, Replication } from "../../consensus/types.ts";
+import type { RemoteReport } from "../../peers/streams/node-status.ts";
+
+/** `unknown`: there is no leader, or it has not called the remote yet. A `full` remote is still readable. */
+export type RemoteCondition = "up" | "unknown" | "unreachable" | "refused" | "full";
+
+export interface RemoteView {
+  readonly record: RemoteRecord;
+  readonly condition: RemoteCondition;
+  readonly lastError: RemoteReport["lastError"];
+}
+
+const noRemotes: readonly RemoteView[] = [];
+
+export function currentRemotes(
+  replication: Pick<Replication, "catalog" | "raft">,
+  gossip: Pick<Gossip, "of">,
+): readonly RemoteView[] {
+  const records = readRemotes(replication.catalog);
+  if (records.length === 0) return noRemotes;
+  const { leader } = replication.raft();
+  const reports = leader === undefined ? undefined : gossip.of(leader)?.status.remotes;
+  return records.map((record) => {
+    const report = reports?.find(({ id }) => id === record.id);
+    return { record, condition: conditionOf(report), lastError: report?.lastError };
+  });
+}
+
+function conditionOf(report: RemoteReport | undefined): RemoteCondition {
+  if (report === undefined) return "unknown";
+  const { failure } = report;
+  if (failure === undefined) return "up";
+  if (failure === "remote-full") return "full";
+  return failure === "remote-refused" || failure === "remote-foreign" ? "refused" : "unreachable";
+}

@@ -1,0 +1,65 @@
+/** The remotes' part of the cluster status, and its gauges at `/metrics`. */
+
+import type { Metrics } from "../../base/telemetry/metrics.ts";
+import { meterOf } from "../../base/telemetry/metrics.ts";
+import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import type { RemoteView } from "../../maintenance/health/remote-state.ts";
+import type { FilesAtStake } from "../../maintenance/health/risk-counter.ts";
+
+export interface RemoteStatus extends RemoteView {
+  /** The files that have a replica there, including those that are about to leave. */
+  readonly stored: FilesAtStake;
+  readonly backlog: FilesAtStake;
+  readonly damagedFiles: number;
+  /** The newest complete backup. */
+  readonly lastBackup: { readonly at: WallMs; readonly ageMs: number } | undefined;
+}
+
+export function remoteStatus(catalog: CatalogView, remote: RemoteView, nowMs: WallMs): RemoteStatus {
+  const totals = readRemoteTotals(catalog, remote.record.id);
+  const at = remote.record.backups.findLast(({ sizeBytes }) => sizeBytes !== undefined)?.at;
+  return {
+    ...remote,
+    stored: { files: totals.presentFiles + totals.leavingFiles, bytes: totals.presentBytes + totals.leavingBytes },
+    backlog: { files: totals.missingFiles, bytes: totals.missingBytes },
+    damagedFiles: totals.damagedFiles,
+    lastBackup: at === undefined ? undefined : { at, ageMs: Math.max(0, nowMs - at) },
+  };
+}
+
+export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () => readonly RemoteStatus[]): void {
+  const { labeledGauge } = meterOf(metrics);
+  const byState = (name: string, help: string, read: (remote: RemoteStatus) => Readonly<Record<string, number>>) =>
+    labeledGauge(name, help, ["remote", "state"], () =>
+      remotes().flatMap((remote) =>
+        Object.entries(read(remote)).map(([state, value]) => [{ remote: remote.record.name, state }, value] as const),
+      ),
+    );
+  byState("deposito_remote_state", "1 for each remote's current state", ({ condition }) => ({ [condition]: 1 }));
+  byState("deposito_remote_files", "Files on each remote, to be uploaded, and damaged there", (remote) => ({
+    present: remote.stored.files,
+    backlog: remote.backlog.files,
+    damaged: remote.damagedFiles,
+  }));
+  byState("deposito_remote_file_bytes", "The size of the files on each remote, and to be uploaded", (remote) => ({
+    present: remote.stored.bytes,
+    backlog: remote.backlog.bytes,
+  }));
+  const ofBackups = (name: string, help: string, readMs: (remote: RemoteStatus) => number) =>
+    labeledGauge(name, help, ["remote"], () =>
+      remotes()
+        .filter(({ record }) => record.state === "active" && record.settings.backupEveryMs > 0)
+        .map((remote) => [{ remote: remote.record.name }, readMs(remote) / 1000]),
+    );
+  ofBackups(
+    "deposito_remote_backup_age_seconds",
+    "The age of the newest metadata backup on each remote",
+    ({ lastBackup }) => lastBackup?.ageMs ?? Number.POSITIVE_INFINITY,
+  );
+  ofBackups(
+    "deposito_remote_backup_interval_seconds",
+    "How often a metadata backup to each remote is due",
+    ({ record }) => record.settings.backupEveryMs,
+  );
+}

@@ -1,0 +1,123 @@
+/** How a remote shows in records, status, what-if and metrics. The tests propose what the leader's uploader would. */
+
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { OperatorClient } from "../../../../client/index.ts";
+import type { Command } from "../../../../node/catalog/commands/command-types.ts";
+import type { ObjectId } from "../../../../node/catalog/model/remote-types.ts";
+import { readRemotes } from "../../../../node/catalog/remotes/read-remotes.ts";
+import { sealedSize } from "../../../../node/remote/format/sealed-blob.ts";
+import { adminToken } from "../../../api/support/running-api.ts";
+import { startCliUser } from "../../support/cli-user.ts";
+
+const host = "store.example";
+
+/** Three nodes and the remote `attic`, which is up. It has `cold` (1 replica) and `warm` (2), and awaits `new` (2). */
+async function startWithRemote() {
+  const user = await startCliUser();
+  const { api, client } = user;
+  const { replication } = api.cluster.node(0);
+  const propose = async (command: Command) => assert.notEqual((await replication.propose(command)).type, "refused");
+  const settings = {
+    maxBytesPerSecond: 0,
+    scrubRequestsPerDay: 0,
+    scrubBytesPerDay: 0,
+    backupEveryMs: 0,
+    keepBackups: 1,
+  };
+  const address = { url: `https://${host}`, bucket: "bucket", prefix: "", region: "us-east-1" };
+  // No node can open these secrets, so no job of the cluster uploads anything.
+  const secrets = { sealedCredentials: Buffer.alloc(64), sealedKeys: Buffer.alloc(64), keyCheck: "check" };
+  await propose({ type: "add-remote", remote: { name: "attic", ...address, ...secrets, settings } });
+  const remoteId = readRemotes(replication.catalog)[0]?.id ?? assert.fail("no remote");
+  await api.service.rules.set(await api.service.authenticate(api.client), "", { remote: remoteId });
+  const objectIds = new Map<string, ObjectId>();
+  for (const [name, replicas] of Object.entries({ cold: 1, warm: 2, new: 2 })) {
+    await client.put(name, name, { replicas });
+    if (name === "new") continue;
+    const { blobId, sizeBytes } = (await api.cluster.record(0, name)).blob;
+    const object = { remoteId, objectId: randomUUID() as ObjectId, at: 1 };
+    objectIds.set(name, object.objectId);
+    await propose({ type: "begin-object", ...object, keyNumber: 1 });
+    await propose({
+      type: "finish-object",
+      ...object,
+      sizeBytes: sealedSize(sizeBytes),
+      entries: [{ blobId, offset: 0 }],
+    });
+  }
+  /** Sets what the leader gossips about the remote. */
+  const report = (failure?: string) => {
+    const lastError = failure === undefined ? undefined : { at: 1, code: failure, message: `${host} does not answer` };
+    const leader = replication.raft().leader ?? assert.fail("no leader");
+    api.cluster.statusOverrides.set(leader, { remotes: [{ id: remoteId, failure, lastError }] });
+  };
+  report();
+  const operator = new OperatorClient({ endpoints: [`http://127.0.0.1:${api.port}`], adminToken });
+  await operator.whatIf(["attic"]); // waits until the files are counted
+  const states = async () =>
+    (await Array.fromAsync(client.list())).map(({ name, state, placement }) => {
+      const last = placement.at(-1);
+      assert.deepEqual([last?.node, last?.remote], ["attic", true]);
+      return `${name} ${state} ${last?.state}`;
+    });
+  const metrics = () => api.cluster.node(0).metrics.metrics();
+  return { ...user, operator, remoteId, objectIds, propose, report, states, metrics };
+}
+
+test("Remote status: cold files and pending uploads are safe, and the remote counts as a failure domain", async () => {
+  const { api, client, operator, run, states } = await startWithRemote();
+
+  assert.deepEqual(await states(), ["cold safe present", "new safe missing", "warm safe present"]);
+  const { files, failureCost, remotes } = await operator.cluster();
+  assert.deepEqual([files.short, files.isExact], [0, true]);
+  assert.deepEqual(failureCost?.remotes, [{ name: "attic", files: 1, bytes: 4, stopsCluster: false }]);
+  assert.equal(failureCost?.disks.filter((disk) => disk.files > 0).length, 0);
+  const counts = { files: 2, bytes: 8, backlog: { files: 1, bytes: 3 }, damaged: 0 };
+  assert.deepEqual(remotes, [
+    { name: "attic", state: "up", draining: false, ...counts, lastBackupAt: null, lastError: null },
+  ]);
+  for (const view of [client, operator]) {
+    assert.deepEqual((await view.whatIf(["ATTIC"])).files, { short: 2, atRisk: 1, unreachable: 1, lost: 0 });
+    assert.deepEqual((await view.whatIf(api.cluster.ids)).files, { short: 2, atRisk: 1, unreachable: 1, lost: 0 });
+  }
+  assert.deepEqual((await client.whatIf(["remote:attic"])).names, ["cold"]);
+  assert.deepEqual((await client.whatIf(api.cluster.ids)).names, ["new"]);
+  const status = await run(["status", "--check"]);
+  assert.equal(status.code, 0, status.stdout + status.stderr);
+  assert.match(status.stdout, /losing the remote attic would lose 1 file[^]*\nattic +up +2 /i);
+});
+
+test("Remote status: a remote that is down makes its files unsafe, and only operators learn its address", async () => {
+  const { client, operator, run, report, states, metrics } = await startWithRemote();
+
+  report("remote-unreachable");
+
+  assert.deepEqual(await states(), ["cold unreachable away", "new safe missing", "warm at-risk away"]);
+  const { files, replicas, remotes } = await operator.cluster();
+  assert.deepEqual([files.short, files.atRisk, files.unreadable, files.lost, replicas.away], [2, 1, 1, 0, 2]);
+  assert.equal(remotes?.[0]?.lastError?.message, `${host} does not answer`);
+  const forClients = JSON.stringify(await client.cluster()) + (await metrics());
+  assert.match(forClients, /deposito_remote_state\{remote="attic",state="unreachable"\} 1/);
+  assert.ok(!forClients.includes(host));
+  const unsafe = await run(["status", "--files"]);
+  assert.match(unsafe.stdout, /^unreachable {2}0\/1 .* cold\nat risk with one replica {2}1\/2 .* warm\n$/);
+  assert.match(unsafe.stderr, /a remote that holds a replica cannot be read/);
+  assert.match((await run(["stat", "cold"])).stdout, /attic \(remote\) +unreachable/);
+
+  report("remote-full");
+  assert.deepEqual(await states(), ["cold safe present", "new safe missing", "warm safe present"]);
+});
+
+test("Remote status: a cold file whose object is damaged is lost", async () => {
+  const { api, operator, remoteId, objectIds, propose, states } = await startWithRemote();
+  const { blobId } = (await api.cluster.record(0, "cold")).blob;
+
+  const lost = [{ blobId, objectId: objectIds.get("cold") ?? assert.fail("no object") }];
+  await propose({ type: "report-remote", remoteId, lost, verified: [], at: 2 });
+
+  assert.equal((await states())[0], "cold lost damaged");
+  const { files, remotes } = await operator.cluster();
+  assert.deepEqual([files.lost, remotes?.[0]?.damaged], [1, 1]);
+});
