@@ -130,7 +130,18 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideForgetReplicas(draft, command);
     case "forget-member":
       return decideForgetMember(draft, context, command);
-    default:
+    case "add-remote":
+    case "set-remote":
+    case "forget-remote":
+    case "assign-remote":
+    case "finish-remote-scan":
+    case "begin-object":
+    case "finish-object":
+    case "report-remote":
+    case "release-remote":
+    case "retire-objects":
+    case "forget-objects":
+    case "note-backup":
       return decideRemotes(draft, index, command);
   }
 }

@@ -4,7 +4,7 @@
  *
  *   a client is over its quota ──► evict from that client
  *   a disk is nearly full      ──► evict from the clients whose undo history is at least the mean size
- *                                  (among the clients that have any)
+ *                                  (among the clients that have any; versions that lie only on a remote do not count)
  */
 import type { ClientId, NodeId } from "../../base/ids.ts";
 import { partsFolder } from "../../catalog/model/multipart-names.ts";
@@ -24,6 +24,9 @@ type ClusterView = Pick<Replication, "catalog" | "members" | "totals">;
  */
 const ageFractionPerPass = 1 / 16;
 
+/** What the last scan of a client found out about its undo history; undefined if there has been none. */
+type HistoryOf = (clientId: ClientId) => { readonly oldestMs: WallMs; readonly coldBytes: number } | undefined;
+
 /** The eviction budget of one pass for nearly full disks. */
 export class DiskShortage {
   /** Only versions that became noncurrent by this time are evicted. */
@@ -37,16 +40,19 @@ export class DiskShortage {
     this.beforeMs = beforeMs;
   }
 
-  /** `oldestOf` returns when a client's oldest evictable version became noncurrent, if known. */
   static async find(
     options: DiskFillOptions & { readonly cluster: ClusterView },
     nowMs: WallMs,
-    oldestOf: (clientId: ClientId) => WallMs | undefined,
+    historyOf: HistoryOf,
   ): Promise<DiskShortage> {
     const deficitBytes = deficitByNode(options);
-    const surplusBytes = deficitBytes.size === 0 ? new Map<ClientId, number>() : await surplusByClient(options.cluster);
+    const surplusBytes =
+      deficitBytes.size === 0 ? new Map<ClientId, number>() : await surplusByClient(options.cluster, historyOf);
     const never = Number.POSITIVE_INFINITY;
-    const oldestMs = [...surplusBytes.keys()].reduce((min, id) => Math.min(min, oldestOf(id) ?? never), never);
+    const oldestMs = [...surplusBytes.keys()].reduce(
+      (min, id) => Math.min(min, historyOf(id)?.oldestMs ?? never),
+      never,
+    );
     const beforeMs = oldestMs === never ? 0 : oldestMs + (nowMs - oldestMs) * ageFractionPerPass;
     return new DiskShortage(deficitBytes, surplusBytes, beforeMs);
   }
@@ -117,11 +123,13 @@ function deficitByNode({
 }
 
 /** The clients with at least the mean undo history, each with its excess over the largest history below the mean. */
-async function surplusByClient(cluster: ClusterView): Promise<Map<ClientId, number>> {
+async function surplusByClient(cluster: ClusterView, historyOf: HistoryOf): Promise<Map<ClientId, number>> {
   const undoBytesByClient: (readonly [ClientId, number])[] = [];
   for await (const rows of rangePages(cluster, clientRange(undefined)))
-    for (const client of rows.map(clientOfRow))
-      if (undoBytesOf(client) > 0) undoBytesByClient.push([client.clientId, undoBytesOf(client)]);
+    for (const client of rows.map(clientOfRow)) {
+      const bytes = undoBytesOf(client) - (historyOf(client.clientId)?.coldBytes ?? 0);
+      if (bytes > 0) undoBytesByClient.push([client.clientId, bytes]);
+    }
   const mean = undoBytesByClient.reduce((sum, [, bytes]) => sum + bytes, 0) / undoBytesByClient.length;
   const floor = undoBytesByClient.reduce((max, [, bytes]) => (bytes < mean ? Math.max(max, bytes) : max), 0);
   return new Map(

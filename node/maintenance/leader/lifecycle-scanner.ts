@@ -6,7 +6,8 @@
  *                      └─► their unfinished uploads (`upload-expiry.ts`)       ──► remove
  *
  * The job persists no state: the next leader finds the same work in the catalog. After a scan, a client's files are not
- * scanned again for an hour unless its rules change.
+ * scanned again for an hour unless its rules change. A count is not lowered before the folder's remote has the file, so
+ * a client with such files is also scanned again once the remotes have received more.
  */
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
@@ -18,6 +19,9 @@ import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { presentNodes } from "../../catalog/placement/holders.ts";
 import { placementMembers, storingMembers } from "../../catalog/placement/members.ts";
+import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
+import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
@@ -41,12 +45,23 @@ export interface LifecycleScannerOptions extends DiskFillOptions {
 const fileScanIntervalMs = 3_600_000;
 const ruleCheckIntervalMs = 10_000;
 
+/** The pause before a scan for files that awaited their upload, as a multiple of the last scan's duration. */
+const uploadPauseFactor = 10;
+
+/** The last scan of a client's files. */
+interface Scan {
+  /** The fingerprint of the rules used. */
+  readonly rules: Sha256;
+  readonly atMs: number;
+  /** Set if files awaited their upload: the remotes' state when the scan began, and the earliest time for the next. */
+  readonly awaited?: { readonly uploads: string; readonly notBeforeMs: number } | undefined;
+}
+
 export class LifecycleScanner {
   readonly #options: LifecycleScannerOptions;
   readonly #job: IncrementalJob;
   readonly #rules = new RulesCache();
-  /** When each client's files were last scanned, and the fingerprint of the rules used. */
-  readonly #lastScans = new Map<ClientId, { readonly rules: Sha256; readonly atMs: number }>();
+  readonly #lastScans = new Map<ClientId, Scan>();
 
   constructor(options: LifecycleScannerOptions) {
     this.#options = options;
@@ -78,30 +93,57 @@ export class LifecycleScanner {
         const { all, fingerprint } = await this.#rules.of(catalog, client);
         const lastScan = this.#lastScans.get(clientId);
         const nowMs = clock.monotonicMs();
-        if (lastScan?.rules === fingerprint && nowMs - lastScan.atMs < fileScanIntervalMs) continue;
-        for (const folder of foldersToScan(all)) yield* this.#scanFolder(clientId, folder);
+        if (lastScan?.rules === fingerprint && !this.#isDueAgain(lastScan, nowMs)) continue;
+        const uploads = this.#uploadsFingerprint();
+        let isWaiting = false;
+        for (const folder of foldersToScan(all)) if (yield* this.#scanFolder(clientId, folder)) isWaiting = true;
+        const notBeforeMs = nowMs + (clock.monotonicMs() - nowMs) * uploadPauseFactor;
         if (all.some(({ endUploadsMs = 0 }) => endUploadsMs > 0))
           yield* expireUploads(this.#options.cluster, { clientId, nowMs: clock.wallMs() });
-        this.#lastScans.set(clientId, { rules: fingerprint, atMs: nowMs });
+        this.#lastScans.set(clientId, {
+          rules: fingerprint,
+          atMs: nowMs,
+          awaited: isWaiting ? { uploads, notBeforeMs } : undefined,
+        });
       }
       yield;
     }
   }
 
-  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, void> {
+  #isDueAgain({ atMs, awaited }: Scan, nowMs: number): boolean {
+    if (nowMs - atMs >= fileScanIntervalMs) return true;
+    return awaited !== undefined && nowMs >= awaited.notBeforeMs && awaited.uploads !== this.#uploadsFingerprint();
+  }
+
+  #uploadsFingerprint(): string {
+    const { catalog } = this.#options.cluster;
+    return readRemotes(catalog)
+      .map(({ id, state }) => `${id} ${state} ${readRemoteTotals(catalog, id).presentFiles}`)
+      .join();
+  }
+
+  /** Returns whether a file's count can be lowered only after its upload to a remote. */
+  async *#scanFolder(clientId: ClientId, folder: string): AsyncGenerator<void, boolean> {
     const { clock, cluster } = this.#options;
+    let isWaiting = false;
     for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
       const client = readClient(cluster.catalog, clientId);
       const nowMs = clock.wallMs();
-      const maxReplicas = storingMembers(cluster.members()).length;
       const commands = rows.flatMap((row) => {
         const file = listedFile(clientId, row);
-        const work = dueRuleAction(rulesOfClient(cluster.catalog, client, file.name), file, { nowMs, maxReplicas });
-        return (work && this.#commandFor(file, work, nowMs)) ?? [];
+        const rules = rulesOfClient(cluster.catalog, client, file.name);
+        const remote = remoteByRule(cluster.catalog, rules);
+        const work = dueRuleAction(rules, file, { nowMs, maxReplicas: maxReplicaCount(cluster.members(), remote) });
+        const isLowered = work?.type === "recount" && work.replicas < file.replicas;
+        if (!isLowered || remote === undefined || (file.remote?.id === remote && file.remote.state === "present"))
+          return (work && this.#commandFor(file, work, nowMs)) ?? [];
+        isWaiting = true;
+        return [];
       });
       yield* proposeInBatches(cluster, commands);
       yield;
     }
+    return isWaiting;
   }
 
   /** Returns undefined if there is nothing to do, or the action must wait for free space or for a lock to expire. */
@@ -118,7 +160,11 @@ export class LifecycleScanner {
     const capacity = { ...this.#options, totals: cluster.totals() };
     const { fit } = rankCandidates(file, placementMembers(cluster.members()), capacity);
     const { replicas } = work;
-    if (replicas - file.replicas > fit.length) return undefined;
+    const onNodes = Math.min(
+      nodeReplicaCount({ replicas, remote: file.remote }),
+      storingMembers(cluster.members()).length,
+    );
+    if (onNodes - nodeReplicaCount(file) > fit.length) return undefined;
     // When the count is lowered, prefer to keep the replicas on live nodes.
     const liveHolders = presentNodes(file.holders).filter((node) => this.#options.gossipOf(node)?.alive === true);
     const changes = { replicas, contentType: undefined, ranking: [...fit, ...liveHolders], isByRule: true } as const;

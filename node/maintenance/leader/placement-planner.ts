@@ -1,9 +1,9 @@
 /**
  * Pure functions with which `PlacementScanner` decides whether a file needs different holders, and how urgently:
  *
- *   last        under-replicated, with at most one replica on available nodes
- *   lacking     under-replicated, with several replicas on available nodes
- *   parting     a holder is draining or unavailable, or the number of holders differs from the replica count
+ *   last        under-replicated, with at most one replica on available nodes and remotes
+ *   lacking     under-replicated, with several such replicas
+ *   parting     a holder is draining or unavailable, or the number of holders differs from `nodeReplicaCount`
  *   colocated   fully replicated, but replicas share a machine while another machine has none
  *   quiet       fully replicated; it may still benefit from more zones or emptier disks
  *
@@ -15,6 +15,7 @@ import type { Reassignment, ReplicaMove } from "../../catalog/commands/command-t
 import type { ClusterState, FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { countPresent, presentNodes, reconcileHolders } from "../../catalog/placement/holders.ts";
 import { isAvailable, placementMembers } from "../../catalog/placement/members.ts";
+import { intactLocation, nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { addsMachine, compareGains, gainOfMove, noGain, type SpreadGain } from "../../catalog/placement/spread.ts";
 import { type CapacityView, rankCandidates } from "../replica-ranking.ts";
 import type { DiskFill } from "./disk-fills.ts";
@@ -24,24 +25,27 @@ export const urgencies = ["last", "lacking", "parting", "colocated", "quiet"] as
 export type Urgency = (typeof urgencies)[number];
 
 export function urgencyOf(file: FileRecord, members: readonly MemberRecord[]): Exclude<Urgency, "colocated"> {
-  const { holders, replicas } = file;
+  const { holders } = file;
+  const replicas = nodeReplicaCount(file);
   const memberOf = ({ node }: Holder) => members.find(({ id }) => id === node);
   const isOnAvailableNode = (holder: Holder) => {
     const member = memberOf(holder);
     return member !== undefined && isAvailable(member);
   };
   const available = countPresent(holders.filter(isOnAvailableNode));
-  if (available < replicas) return available <= 1 ? "last" : "lacking";
+  const onRemote = intactLocation(file) === undefined ? 0 : 1;
+  if (available < replicas) return available + onRemote <= 1 ? "last" : "lacking";
   const stays = (holder: Holder) => memberOf(holder)?.state === "member" && isOnAvailableNode(holder);
   return holders.length === replicas && holders.every(stays) ? "quiet" : "parting";
 }
 
 /** The file's replica move, if one is in flight and the file waits for nothing else. */
-export function moveInFlight({ clientId, name, blob, holders, replicas }: FileRecord): ReplicaMove | undefined {
+export function moveInFlight(file: FileRecord): ReplicaMove | undefined {
+  const { clientId, name, blob, holders } = file;
   const from = holders.find((holder) => holder.state === "present" && holder.yielding);
   const [to, ...others] = holders.filter(({ state }) => state === "missing");
   if (from === undefined || to === undefined || others.length > 0) return undefined;
-  return countPresent(holders) === replicas
+  return countPresent(holders) === nodeReplicaCount(file)
     ? { clientId, name, blobId: blob.blobId, from: from.node, to: to.node }
     : undefined;
 }
@@ -55,9 +59,9 @@ export function planReassignment(
   membership: ClusterState,
   capacity: CapacityView,
 ): Reassignment | undefined {
-  const { clientId, name, blob, holders, replicas } = record;
+  const { clientId, name, blob, holders } = record;
   const { fit, overcommitted, unfit } = rankCandidates(record, placementMembers(membership.members), capacity);
-  const candidates = [...fit, ...overcommitted, ...unfit].slice(0, replicas);
+  const candidates = [...fit, ...overcommitted, ...unfit].slice(0, nodeReplicaCount(record));
   const liveHolders = presentNodes(holders).filter((node) => capacity.gossipOf(node)?.alive === true);
   const ranking = [...candidates, ...liveHolders];
   const settled = reconcileHolders(record, ranking, membership);

@@ -8,6 +8,7 @@
  *   files need different holders       ──► PlacementScanner                ──► reassign-replicas, move-replicas
  *   nodes have joined a small cluster  ──► CountGrowth                     ──► raise-counts
  *   rows have the format of level 3    ──► Migration                       ──► migrate
+ *   a rule names another remote        ──► RemoteAssignment                ──► assign-remote
  *   folder rules are due               ──► LifecycleScanner, VersionExpiry ──► edit, remove
  *   a leaving node is empty            ──► MemberRemoval                   ──► forget-member
  *
@@ -29,11 +30,13 @@ import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { LevelWatch } from "./cluster-level.ts";
 import { CountGrowth, markCappedCounts } from "./count-growth.ts";
+import type { IncrementalJob } from "./incremental-job.ts";
 import { LifecycleScanner } from "./lifecycle-scanner.ts";
 import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
 import { Migration } from "./migration.ts";
 import { PlacementScanner } from "./placement-scanner.ts";
+import { RemoteAssignment } from "./remote-assignment.ts";
 import { VersionExpiry } from "./version-expiry.ts";
 
 /** The part of the replicated catalog that the supervisor uses. */
@@ -71,7 +74,7 @@ export class Supervisor {
   readonly #memberRemoval: MemberRemoval;
   readonly #placementScanner: PlacementScanner;
   /** In order of priority. */
-  readonly #jobs: readonly (PlacementScanner | CountGrowth | Migration | VersionExpiry | LifecycleScanner)[];
+  readonly #jobs: readonly Pick<IncrementalJob, "reset" | "step">[];
   readonly #stopping = new AbortController();
   #unsubscribe: (() => void) | undefined;
   #cancelPoll: (() => void) | undefined;
@@ -95,6 +98,7 @@ export class Supervisor {
       new CountGrowth(withClusterClock),
       new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) }),
       new VersionExpiry(withClusterClock),
+      new RemoteAssignment(options),
       new LifecycleScanner(withClusterClock),
     ];
   }

@@ -16,6 +16,7 @@ import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
 import { originalName } from "../../catalog/model/names.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { migrationKey } from "../../catalog/tables/keys.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
@@ -56,6 +57,8 @@ interface ScanSummary {
   readonly untilMs: WallMs;
   /** When the oldest evictable version became noncurrent. */
   readonly oldestMs: WallMs;
+  /** The size of the evictable versions seen that lie only on a remote. */
+  readonly coldBytes: number;
   /** Bytes over the client's quota that eviction could not free. */
   readonly excessBytes: number;
 }
@@ -90,7 +93,7 @@ export class VersionExpiry {
 
   async *#runPass(): AsyncGenerator<void, void> {
     const { cluster, clock } = this.#options;
-    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#lastScans.get(id)?.oldestMs);
+    const shortage = await DiskShortage.find(this.#options, clock.wallMs(), (id) => this.#lastScans.get(id));
     for (let clientId: ClientId | undefined; ; ) {
       const [first] = await cluster.catalog.range({ ...expiryRangeAfter(clientId), limit: 1 });
       if (first === undefined) return;
@@ -139,6 +142,7 @@ class ClientScan {
   #untilMs: WallMs;
   #oldestMs: WallMs | undefined;
   #keptRows = 0;
+  #coldBytes = 0;
   /** Set when a marker is due but must wait for another entry of its name to be removed. */
   #isMarkerWaiting = false;
 
@@ -151,7 +155,8 @@ class ClientScan {
   get summary(): Omit<ScanSummary, "rules"> {
     const pauseUntilMs = this.#options.nowMs + Math.min(this.#keptRows * pauseMsPerRow, maxScanIntervalMs);
     const untilMs = Math.max(this.#untilMs, pauseUntilMs);
-    return { untilMs, oldestMs: this.#oldestMs ?? this.#options.nowMs, excessBytes: Math.max(0, this.#excessBytes) };
+    const oldestMs = this.#oldestMs ?? this.#options.nowMs;
+    return { untilMs, oldestMs, coldBytes: this.#coldBytes, excessBytes: Math.max(0, this.#excessBytes) };
   }
 
   /** Returns false if no later entry can be due. */
@@ -201,7 +206,8 @@ class ClientScan {
     const isEvicted =
       !isExpired && isEvictable(record) && (this.#excessBytes > 0 || shortage.shouldEvict(record, endedAt));
     if (!isExpired && !isEvicted) {
-      if (isEvictable(record) && !shortage.isOnOtherDisks(record)) this.#oldestMs ??= endedAt;
+      if (isEvictable(record) && nodeReplicaCount(record) === 0) this.#coldBytes += blob.sizeBytes;
+      else if (isEvictable(record) && !shortage.isOnOtherDisks(record)) this.#oldestMs ??= endedAt;
       return undefined;
     }
     this.#excessBytes -= blob.sizeBytes;

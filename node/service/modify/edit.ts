@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type NodeId, parseReplicaCount } from "../../base/ids.ts";
+import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { refuseByNewName, refuseMove } from "../../catalog/apply/decide-edit.ts";
 import { writeTargetOf } from "../../catalog/apply/make-current.ts";
@@ -18,8 +18,14 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { type CopyPlan, discardCopies } from "../deposit/copies.ts";
 import { withCurrentHolders } from "../deposit/replay-deposit.ts";
 import type { ServiceOptions } from "../options.ts";
-import { type CountChange, countAfterMove, planCountChange, unchangedCount } from "../placement/count-change.ts";
-import { parseCount } from "../placement/replica-count.ts";
+import {
+  type CountChange,
+  countAfterMove,
+  planCountChange,
+  planMovedCount,
+  unchangedCount,
+} from "../placement/count-change.ts";
+import { parseFileCount } from "../placement/replica-count.ts";
 import type { SpaceLedger } from "../placement/space-ledger.ts";
 import type { RetrieveOptions } from "../read/retrieve.ts";
 import type { EditRequest } from "../request/file-requests.ts";
@@ -117,6 +123,11 @@ async function planAndPropose(
   }
 }
 
+function requestedCount({ replication }: ServiceOptions, request: EditRequest): ReplicaCount | undefined {
+  const { grant, name, newName = name, metadata } = request;
+  return parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name: newName });
+}
+
 function commandFor(options: ServiceOptions, request: EditRequest, ranking: readonly NodeId[]): CommandOf<"edit"> {
   const { grant, name, metadata, isNewVersion, newName, noOverwrite, preconditions } = request;
   const isMove = newName !== undefined && hasFolderAndVersionRows(readLevel(options.replication.catalog));
@@ -126,7 +137,7 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
     name,
     contentType: undefined,
     ...metadata,
-    replicas: parseCount(metadata.replicas, options.replication.members()),
+    replicas: requestedCount(options, request),
     isNewVersion,
     newName,
     noOverwrite,
@@ -166,24 +177,27 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
 function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): PlannedEdit {
   const { replication } = options;
   const record = readRecord(replication.catalog, request.grant, request.name);
-  const count = parseCount(request.metadata.replicas, replication.members());
+  const count = requestedCount(options, request);
   const refusal =
     refuseByRecord(request.preconditions, record, readLevel(replication.catalog)) ??
     refuseByNewName(replication.catalog, { ...request, clientId: record.clientId });
   if (refusal?.type === "refused") throw refusalError(refusal);
-  const replicas = count ?? countAfterMove(options, record, request.newName);
+  const stored = count === undefined ? countAfterMove(options, record, request.newName) : { replicas: count };
+  const { replicas } = stored ?? record;
   const at = options.clock.wallMs();
   const { grant, newName } = request;
-  if (newName === undefined || fileToCopy(replication.catalog, grant, request, at) === undefined)
-    return replicas === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
+  if (newName === undefined || newName === record.name)
+    return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
+  if (fileToCopy(replication.catalog, grant, request, at) === undefined)
+    return planMovedCount(options, ledger, record, { newName, count: stored });
   const context = { index: replication.applied, actor: actorOf(grant) };
   const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
   const refused = refuseMove(writeTarget, record, { isCopied: true });
   if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));
-  const plan = planCopy(options, request, record, replicas ?? record.replicas);
+  const plan = planCopy(options, request, record, replicas);
   return {
     ...unchangedCount(record),
-    replicas: replicas ?? record.replicas,
+    replicas,
     copyTo: plan.candidates.slice(0, plan.count),
     ranking: plan.ranking,
     copy: { source: record, plan },

@@ -6,10 +6,12 @@
 import { type NodeId, parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { initialReplicaCount, keepsCountOnMove } from "../../catalog/apply/make-current.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import type { StoredReplicaCount } from "../../catalog/model/file-metadata.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { recountHolders } from "../../catalog/placement/replica-count.ts";
+import { replicaByRule, rulesOfVersion, withRemoteReplica } from "../../catalog/remotes/follow-rule.ts";
 import { readClient, readCluster, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { chooseNodes } from "./choose-nodes.ts";
@@ -36,14 +38,14 @@ export function countAfterMove(
   { replication, defaultReplicas }: ServiceOptions,
   record: FileRecord,
   newName: FileName | undefined,
-): ReplicaCount | undefined {
+): StoredReplicaCount | undefined {
   const { catalog } = replication;
   if (newName === undefined || !hasFolderAndVersionRows(readLevel(catalog))) return undefined;
   const client = readClient(catalog, record.clientId);
   const rules = rulesOfClient(catalog, client, newName);
   if (keepsCountOnMove(record, rulesOfClient(catalog, client, record.name), rules)) return undefined;
   const defaultCount = parseReplicaCount(defaultReplicas) ?? record.replicas;
-  return initialReplicaCount({ rules }, undefined, defaultCount, replication.members()).replicas;
+  return initialReplicaCount({ rules }, undefined, defaultCount, replication.members());
 }
 
 /** Plans changing a file's replica count to `replicas`, which defaults to the current count. */
@@ -53,11 +55,42 @@ export function planCountChange(
   record: FileRecord,
   replicas: ReplicaCount = record.replicas,
 ): CountChange {
-  const { blob, holders } = record;
+  const cluster = readCluster(options.replication.catalog);
+  return planHolders(options, ledger, record, (ranking) => ({
+    replicas,
+    holders: recountHolders(record, replicas, ranking, cluster),
+  }));
+}
+
+/** Plans a move without a copy. The new folder may give the file another count, another remote, or both. */
+export function planMovedCount(
+  options: ServiceOptions,
+  ledger: SpaceLedger,
+  record: FileRecord,
+  { newName, count }: { readonly newName: FileName; readonly count: StoredReplicaCount | undefined },
+): CountChange {
+  const { catalog } = options.replication;
+  const remote = replicaByRule(
+    catalog,
+    record.remote,
+    rulesOfVersion(catalog, { clientId: record.clientId, name: newName }),
+  );
+  if (count === undefined && remote === record.remote) return unchangedCount(record);
+  return planHolders(options, ledger, record, (ranking) =>
+    withRemoteReplica(record, remote, readCluster(catalog), { count: count ?? record, ranking }),
+  );
+}
+
+function planHolders(
+  options: ServiceOptions,
+  ledger: SpaceLedger,
+  { blob, holders }: FileRecord,
+  predict: (ranking: readonly NodeId[]) => Pick<FileRecord, "replicas" | "holders">,
+): CountChange {
   const reservedBytes = (node: NodeId) => ledger.reservedBytes(node);
   const holding = holders.map(({ node }) => node);
   const { ranking } = chooseNodes(options, blob.blobId, blob.sizeBytes, reservedBytes, holding);
-  const after = recountHolders(record, replicas, ranking, readCluster(options.replication.catalog));
+  const { replicas, holders: after } = predict(ranking);
   const isIn = (list: FileRecord["holders"], node: NodeId) => list.some((holder) => holder.node === node);
   return {
     replicas,

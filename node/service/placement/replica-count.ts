@@ -1,10 +1,13 @@
-/** Validates the replica count in a request against the number of nodes that store replicas. */
+/** Validates the replica count in a request against the nodes that store replicas and the folder's remote. */
 
 import { DepositoError } from "../../base/errors.ts";
 import { parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
-import type { MemberRecord } from "../../catalog/model/types.ts";
+import type { FileRecord, MemberRecord } from "../../catalog/model/types.ts";
 import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { rulesOfVersion } from "../../catalog/remotes/follow-rule.ts";
+import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
+import type { Replication } from "../../consensus/types.ts";
 
 /**
  * Returns undefined if no count was given.
@@ -21,4 +24,15 @@ export function parseCount(
   if (count !== undefined && count <= max) return count;
   const range = `the count must be from 1 to ${max}, the number of storing nodes${remote === undefined ? "" : " and the folder's remote"}`;
   throw new DepositoError("replicas-out-of-range", `${replicas} replicas were requested; ${range}`);
+}
+
+/** `parseCount` for a file of this name, whose folder may have a remote. */
+export function parseFileCount(
+  replicas: number | undefined,
+  replication: Pick<Replication, "catalog" | "members">,
+  file: Pick<FileRecord, "clientId" | "name">,
+): ReplicaCount | undefined {
+  if (replicas === undefined) return undefined;
+  const { catalog } = replication;
+  return parseCount(replicas, replication.members(), remoteByRule(catalog, rulesOfVersion(catalog, file)));
 }

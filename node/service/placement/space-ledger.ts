@@ -8,8 +8,9 @@ import { approximateBytes } from "../../base/approximate-bytes.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { TaskRow } from "../../catalog/model/types.ts";
+import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
-import { readBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
 import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
@@ -109,7 +110,10 @@ export class SpaceLedger {
       if (missingBytes === 0) continue;
       const rows = await catalog.range({ ...taskRange(node, undefined), limit: taskSampleSize });
       const missing = rows.map(taskOfRow).filter(({ state }) => state === "missing");
-      const lost = missing.filter(({ blob }) => readBlob(catalog, blob.blobId)?.present.length === 0);
+      const lost = missing.filter(({ blob }) => {
+        const file = readFileByBlob(catalog, blob.blobId);
+        return file !== undefined && !hasReplica(file);
+      });
       shares.set(node, bytesOf(lost) / Math.max(1, bytesOf(missing)));
     }
     return shares;

@@ -1,0 +1,93 @@
+/**
+ * The leader's job that brings files into line with the remotes that their rules name, after a rule has changed or a
+ * remote has begun or stopped draining. It also clears the rows of a remote that was given up, and then removes it.
+ *
+ * The catalog records that a scan is due, so the job reads no file otherwise, and the next leader finds the same work.
+ * It scans by blob id, because a file that is moved or replaced during the scan keeps its place in that order.
+ */
+import type { Clock } from "../../base/clock.ts";
+import type { LogIndex } from "../../base/ids.ts";
+import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { replicaByRule, rulesOfVersion } from "../../catalog/remotes/follow-rule.ts";
+import { objectOfRow, readRemoteScanDue, readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { blobRange } from "../../catalog/tables/keys.ts";
+import { blobOfRow, readFile } from "../../catalog/tables/read-rows.ts";
+import { objectRange } from "../../catalog/tables/remote-keys.ts";
+import type { Replication } from "../../consensus/types.ts";
+import { IncrementalJob } from "./incremental-job.ts";
+import { rangePages } from "./range-pages.ts";
+
+export interface RemoteAssignmentOptions {
+  readonly cluster: Pick<Replication, "catalog" | "propose">;
+  readonly clock: Pick<Clock, "monotonicMs">;
+}
+
+/** Kept small: every node applies a command in one step, and clients wait meanwhile. */
+const pageRows = 128;
+
+export class RemoteAssignment {
+  readonly #cluster: RemoteAssignmentOptions["cluster"];
+  readonly #job: IncrementalJob;
+
+  constructor({ cluster, clock }: RemoteAssignmentOptions) {
+    this.#cluster = cluster;
+    this.#job = new IncrementalJob(clock, 0, () => this.#runPass());
+  }
+
+  /** Discards all progress. Called when leadership changes. */
+  reset(): void {
+    this.#job.reset();
+  }
+
+  /**
+   * Processes one page, and returns true if more may remain.
+   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
+   */
+  async step(): Promise<boolean> {
+    const { catalog } = this.#cluster;
+    if (readRemoteScanDue(catalog) !== undefined || readRemotes(catalog).some(isLost)) return await this.#job.step();
+    this.reset();
+    return false;
+  }
+
+  async *#runPass(): AsyncGenerator<void, void> {
+    const { catalog } = this.#cluster;
+    // Read together: the scan takes the files off exactly those remotes that were lost before it began.
+    const lost = readRemotes(catalog).filter(isLost);
+    const dueSince = readRemoteScanDue(catalog);
+    if (dueSince !== undefined) yield* this.#assignFiles(dueSince);
+    for (const remote of lost) yield* this.#forget(remote);
+  }
+
+  async *#assignFiles(dueSince: LogIndex): AsyncGenerator<void, void> {
+    const cluster = this.#cluster;
+    const { catalog } = cluster;
+    for await (const rows of rangePages(cluster, blobRange(undefined), pageRows)) {
+      const blobIds = rows.map(blobOfRow).flatMap(({ blob, clientId, name }) => {
+        const file = readFile(catalog, clientId, name);
+        // A file that has been renamed since its page was read is left to `decide`, which finds it by its blob.
+        const isInLine =
+          file?.blob.blobId === blob.blobId &&
+          replicaByRule(catalog, file.remote, rulesOfVersion(catalog, file)) === file.remote;
+        return isInLine ? [] : blob.blobId;
+      });
+      if (blobIds.length > 0) await cluster.propose({ type: "assign-remote", blobIds });
+      yield;
+    }
+    await cluster.propose({ type: "finish-remote-scan", dueSince });
+  }
+
+  async *#forget({ id: remoteId }: RemoteRecord): AsyncGenerator<void, void> {
+    const cluster = this.#cluster;
+    for await (const rows of rangePages(cluster, objectRange(remoteId), pageRows)) {
+      const objectIds = rows.map((row) => objectOfRow(row).objectId);
+      if (objectIds.length > 0) await cluster.propose({ type: "forget-objects", remoteId, objectIds });
+      yield;
+    }
+    await cluster.propose({ type: "forget-remote", remoteId, acceptLoss: true });
+  }
+}
+
+function isLost({ state }: RemoteRecord): boolean {
+  return state === "lost";
+}
