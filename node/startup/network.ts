@@ -9,7 +9,6 @@ import { createStartupServer, type StartupServerOptions } from "../api/http/star
 import type { ApiOptions } from "../api/options.ts";
 import type { S3Options } from "../api/s3/exchange.ts";
 import { createS3Server } from "../api/s3/server.ts";
-import { DepositoError } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { createPeerClient, type PeerClientOptions } from "../peers/peer-client.ts";
@@ -73,7 +72,8 @@ export function createNetwork(open: OpenClientPort): Network {
     openS3Api: (address, options) => open(createS3Server(options), "s3", address, options.logger),
     peerClient: (options) => createPeerClient(options),
     peerStreams: (options) => new SocketPeerStreams(options),
-    remoteStore: () => Promise.reject(new DepositoError("remote-unreachable", "this build has no S3 client")),
+    // Loaded on first use, so that a node without remotes does not spend memory on it.
+    remoteStore: async (settings) => new (await import("../remote/s3/s3-store.ts")).S3Store(settings),
   };
 }
 

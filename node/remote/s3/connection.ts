@@ -1,0 +1,201 @@
+/**
+ * Signs and sends requests to one bucket, and retries them. It contacts only the given endpoint with the given
+ * credentials: it follows no redirect, and takes neither a proxy nor credentials from the environment.
+ */
+
+import { hash } from "node:crypto";
+import http, { type IncomingMessage } from "node:http";
+import https from "node:https";
+import { setTimeout } from "node:timers/promises";
+import { urlToHttpOptions } from "node:url";
+import aws4 from "aws4";
+import { DepositoError } from "../../base/errors.ts";
+import type { RemoteAddress, RemoteStoreSettings } from "../types.ts";
+import { Exchange } from "./exchange.ts";
+import { failureOf, notS3, quote, TransientFailure } from "./failures.ts";
+import { parseXml, type XmlElement } from "./xml.ts";
+
+export interface S3Request {
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
+  /** The whole key, with the remote's prefix. Undefined for a request to the bucket. */
+  readonly key?: string;
+  readonly query?: Readonly<Record<string, string | number | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Text is XML. */
+  readonly body?: Uint8Array | string;
+}
+
+export interface S3Tuning {
+  /** The longest wait without progress. A store may assemble an upload for minutes before it answers a POST. */
+  readonly stallMs: Readonly<Record<S3Request["method"], number>>;
+  readonly maxAttempts: number;
+  /** The longest pause before the first retry. It doubles with each further one. */
+  readonly backoffMs: number;
+  /** No retry starts later than this after the first attempt. */
+  readonly retryForMs: number;
+}
+
+export const defaultS3Tuning: S3Tuning = {
+  stallMs: { GET: 10_000, PUT: 60_000, POST: 120_000, DELETE: 30_000 },
+  maxAttempts: 4,
+  backoffMs: 200,
+  retryForMs: 15_000,
+};
+
+/** A page of 1,000 keys of 1,024 bytes, percent-encoded. */
+const maxDocumentBytes = 4 * 1024 ** 2;
+const maxErrorBytes = 64 * 1024;
+/** From this size on the store may refuse a body before it is sent, so its reason is not lost in a broken connection. */
+const minExpectBytes = 1024 ** 2;
+const idleSocketMs = 4000;
+
+/** Returns the URL of the bucket, whose path ends in a slash. */
+export function bucketUrl({ url, bucket, addressing }: RemoteAddress): URL {
+  const { protocol, host, hostname } = new URL(url);
+  // Amazon's wildcard certificates do not cover a bucket with dots.
+  const suitsHost = /\.amazonaws\.com(\.cn)?$/.test(hostname) && /^[a-z0-9-]+$/.test(bucket);
+  if (addressing === "path" || (addressing === undefined && !suitsHost))
+    return new URL(`${protocol}//${host}/${encodeURIComponent(bucket)}/`);
+  const inHost = /^[a-z0-9][a-z0-9.-]*$/.test(bucket) ? URL.parse(`${protocol}//${bucket}.${host}/`) : null;
+  if (inHost !== null) return inHost;
+  throw new DepositoError("remote-refused", `${quote(`${bucket}.${host}`)} is not a host name: use path addressing`);
+}
+
+export class S3Connection {
+  readonly #settings: RemoteStoreSettings;
+  readonly #tuning: S3Tuning;
+  readonly #url: URL;
+  readonly #agent: http.Agent;
+
+  constructor(settings: RemoteStoreSettings, tuning: S3Tuning) {
+    this.#settings = settings;
+    this.#tuning = tuning;
+    this.#url = bucketUrl(settings);
+    const options = { keepAlive: true, timeout: idleSocketMs };
+    this.#agent =
+      this.#url.protocol === "https:"
+        ? new https.Agent({ ...options, ca: settings.caCertificate })
+        : new http.Agent(options);
+  }
+
+  /** Sends a request with retries, and returns the head of a response whose status is 2xx or in `alsoAccepted`. */
+  call(request: S3Request, signal: AbortSignal, alsoAccepted: readonly number[] = []): Promise<IncomingMessage> {
+    return this.#retrying(signal, async () => {
+      using exchange = this.start(request, signal);
+      const response = await this.send(exchange, request, alsoAccepted);
+      await exchange.text(maxErrorBytes);
+      return response;
+    });
+  }
+
+  /** Sends a request with retries, and returns the response's root element. `inspect` may throw to fail an attempt. */
+  document(request: S3Request, root: string, signal: AbortSignal, inspect?: (document: XmlElement) => void) {
+    return this.#retrying(signal, async () => {
+      using exchange = this.start(request, signal);
+      const { headers } = await this.send(exchange, request);
+      const document = parseXml(await exchange.text(maxDocumentBytes));
+      // A slow operation sends its status before it knows the result.
+      if (document?.name === "Error") throw failureOf(200, headers, document);
+      if (document?.name !== root) throw notS3(`something other than a ${root}`);
+      inspect?.(document);
+      return document;
+    });
+  }
+
+  /** Opens one attempt. */
+  start({ method, key, query = {}, headers, body }: S3Request, signal: AbortSignal): Exchange {
+    signal.throwIfAborted();
+    const { region, credentials, clock } = this.#settings;
+    const { pathname, host } = this.#url;
+    const encode = (text: string | number) =>
+      encodeURIComponent(String(text).toWellFormed()).replace(
+        /[!'()*]/g,
+        (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`,
+      );
+    const path =
+      key === undefined ? pathname.replace(/(?<=.)\/$/, "") : pathname + key.split("/").map(encode).join("/");
+    const fields = Object.entries(query).flatMap(([name, value]) =>
+      value === undefined ? [] : `${name}=${encode(value)}`,
+    );
+    const unsigned = {
+      service: "s3",
+      region,
+      method,
+      host,
+      path: fields.length === 0 ? path : `${path}?${fields.join("&")}`,
+      headers: {
+        ...headers,
+        ...bodyHeaders(body),
+        "x-amz-date": new Date(clock.wallMs()).toISOString().replace(/[-:]|\.\d+/g, ""),
+      },
+    };
+    const { accessKeyId, secretAccessKey, sessionToken = "" } = credentials;
+    const signed = aws4.sign(unsigned, { accessKeyId, secretAccessKey, sessionToken });
+    const target = { ...urlToHttpOptions(this.#url), method, path: signed.path, headers: signed.headers };
+    try {
+      return new Exchange(http.request({ ...target, agent: this.#agent }), clock, this.#tuning.stallMs[method], signal);
+    } catch (cause) {
+      throw new DepositoError("remote-refused", "the remote's credentials or region have invalid characters", {
+        cause,
+      });
+    }
+  }
+
+  /** Sends the body, and returns the head of a response whose status is 2xx or in `alsoAccepted`. */
+  async send(exchange: Exchange, { body }: S3Request, alsoAccepted: readonly number[] = []): Promise<IncomingMessage> {
+    const response = await exchange.send(typeof body === "string" ? Buffer.from(body) : body);
+    const { statusCode: status = 0, headers } = response;
+    if ((status >= 200 && status < 300) || alsoAccepted.includes(status)) return response;
+    throw failureOf(status, headers, parseXml(await exchange.text(maxErrorBytes)));
+  }
+
+  /** Returns a function that waits before the next attempt, or throws the error if there should be none. */
+  newRetries(signal: AbortSignal): (error: unknown) => Promise<void> {
+    const { clock, random } = this.#settings;
+    const { maxAttempts, backoffMs, retryForMs } = this.#tuning;
+    const deadlineMs = clock.monotonicMs() + retryForMs;
+    let failures = 0;
+    return async (error) => {
+      if (!(error instanceof TransientFailure) || ++failures >= maxAttempts) throw error;
+      const pauseMs = Math.max(random() * backoffMs * 2 ** (failures - 1), 1000 * (error.retryAfterSeconds ?? 0));
+      if (clock.monotonicMs() + pauseMs > deadlineMs) throw error;
+      // Not the clock's timer, which would let a command such as `restore` exit during the pause.
+      await setTimeout(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+    };
+  }
+
+  /** Closes idle connections, and each busy one when its request ends. */
+  close(): void {
+    this.#agent.maxFreeSockets = 0;
+    for (const sockets of Object.values(this.#agent.freeSockets)) for (const socket of sockets ?? []) socket.destroy();
+  }
+
+  async #retrying<Result>(signal: AbortSignal, attempt: () => Promise<Result>): Promise<Result> {
+    const retry = this.newRetries(signal);
+    for (;;) {
+      try {
+        return await attempt();
+      } catch (error) {
+        await retry(error);
+      }
+    }
+  }
+}
+
+function bodyHeaders(body: S3Request["body"]): Record<string, string> {
+  if (body === undefined) return {};
+  const length = { "content-length": String(Buffer.byteLength(body)) };
+  if (typeof body === "string")
+    return {
+      ...length,
+      "content-type": "application/xml",
+      "content-md5": hash("md5", body, "base64"), // DeleteObjects requires it
+      "x-amz-content-sha256": hash("sha256", body),
+    };
+  // Objects are authenticated by their format and read back, so a hash for the signature would only cost time.
+  return {
+    ...length,
+    "x-amz-content-sha256": "UNSIGNED-PAYLOAD",
+    ...(body.length >= minExpectBytes && { expect: "100-continue" }),
+  };
+}

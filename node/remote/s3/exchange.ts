@@ -1,0 +1,130 @@
+/**
+ * One HTTP request and its response, with a deadline that grows with progress. The store has a credit of time: waiting
+ * for it uses the credit up, and each byte earns some back. So a store that stalls or trickles is cut off, while a
+ * transfer of any size can finish, and time spent by a slow reader does not count.
+ */
+
+import type { ClientRequest, IncomingMessage } from "node:http";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
+import { notS3, quote, TransientFailure } from "./failures.ts";
+
+const minBytesPerMs = 4;
+const writeBytes = 256 * 1024;
+/** Some proxies never answer `Expect: 100-continue` (RFC 9110 §10.1.1). */
+const continueWaitMs = 1000;
+
+export class Exchange implements Disposable {
+  readonly #request: ClientRequest;
+  readonly #clock: Clock;
+  readonly #signal: AbortSignal;
+  readonly #maxCreditMs: number;
+  #creditMs: number;
+  #isFinished = false;
+  readonly #response: Promise<IncomingMessage>;
+  readonly #stalled = new AbortController();
+  readonly #abort = () => this.#stalled.abort();
+
+  /** `stallMs` is the longest wait without progress. */
+  constructor(request: ClientRequest, clock: Clock, stallMs: number, signal: AbortSignal) {
+    this.#request = request;
+    this.#clock = clock;
+    this.#signal = signal;
+    this.#maxCreditMs = stallMs;
+    this.#creditMs = stallMs;
+    this.#response = new Promise((resolve, reject) => {
+      request.on("response", resolve).on("error", reject);
+      request.on("close", () => reject(new Error("the connection was closed")));
+    });
+    this.#response.catch(() => undefined);
+    signal.addEventListener("abort", this.#abort, { once: true });
+  }
+
+  /** Sends the body and returns the head of the response. A store that answers early gets no more of the body. */
+  async send(body: Uint8Array = new Uint8Array(0)): Promise<IncomingMessage> {
+    const request = this.#request;
+    const unlessAnswered = (start: (done: () => void) => void) =>
+      this.#wait(Promise.race([this.#response, new Promise<void>((resolve) => start(() => resolve()))]));
+    if (request.hasHeader("expect")) {
+      let cancel = () => {};
+      const early = await unlessAnswered((done) => {
+        request.once("continue", done);
+        cancel = this.#clock.after(continueWaitMs, done);
+      }).finally(() => cancel());
+      if (early) return early;
+    }
+    for (let offset = 0; offset < body.length; offset += writeBytes) {
+      const early = await unlessAnswered((done) => request.write(body.subarray(offset, offset + writeBytes), done));
+      if (early) return early;
+      this.#earn(writeBytes);
+    }
+    request.end();
+    return await this.#wait(this.#response);
+  }
+
+  /** Yields the response's body. */
+  async *chunks(): AsyncGenerator<Buffer> {
+    const response = await this.#response;
+    const chunks: AsyncIterator<Buffer> = response[Symbol.asyncIterator]();
+    const next = async () => {
+      const { done, value } = await this.#wait(chunks.next());
+      this.#isFinished = done === true;
+      return done ? undefined : value;
+    };
+    let leftBytes = Number(response.headers["content-length"]);
+    while (!this.#isFinished) {
+      const chunk = await next();
+      if (chunk === undefined) return;
+      this.#earn(chunk.length);
+      leftBytes -= chunk.length;
+      // A reader stops after the last byte that it needs, and the connection is reused only if the end was read.
+      if (leftBytes === 0) await next();
+      yield chunk;
+    }
+  }
+
+  async text(maxBytes: number): Promise<string> {
+    // Decoded as it arrives, because a list of tiny chunks would take many times their size.
+    const decoder = new TextDecoder();
+    let text = "";
+    let sizeBytes = 0;
+    for await (const chunk of this.chunks()) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > maxBytes) throw notS3(`a response of more than ${maxBytes} bytes`);
+      text += decoder.decode(chunk, { stream: true });
+    }
+    return text;
+  }
+
+  [Symbol.dispose](): void {
+    this.#signal.removeEventListener("abort", this.#abort);
+    if (!this.#isFinished || !this.#request.writableEnded) this.#request.destroy();
+  }
+
+  #earn(sizeBytes: number): void {
+    this.#creditMs = Math.min(this.#maxCreditMs, this.#creditMs + sizeBytes / minBytesPerMs);
+  }
+
+  async #wait<Result>(event: Promise<Result>): Promise<Result> {
+    const startMs = this.#clock.monotonicMs();
+    const cancel = this.#clock.after(Math.max(0, this.#creditMs), this.#abort);
+    try {
+      return await unlessAborted(this.#stalled.signal, event);
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      if (this.#stalled.signal.aborted) throw new TransientFailure("the remote is too slow, or does not respond");
+      throw connectionFailure(error as NodeJS.ErrnoException);
+    } finally {
+      cancel();
+      this.#creditMs -= this.#clock.monotonicMs() - startMs;
+    }
+  }
+}
+
+function connectionFailure({ code = "", message }: NodeJS.ErrnoException): DepositoError {
+  const why = quote(message || code);
+  if (/CERT|UNABLE_TO_VERIFY/.test(code))
+    return new DepositoError("remote-refused", `the remote's certificate is not trusted: ${why}`);
+  return new TransientFailure(`the connection to the remote failed: ${why}`);
+}

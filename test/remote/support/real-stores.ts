@@ -1,0 +1,106 @@
+/** Starts real S3 stores on loopback ports, each with an empty bucket. They stop after the test. */
+
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { TestContext } from "node:test";
+import { systemClock } from "../../../node/base/clock.ts";
+import { defaultS3Tuning, S3Connection } from "../../../node/remote/s3/connection.ts";
+import { S3Store } from "../../../node/remote/s3/s3-store.ts";
+import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
+import { InProcessServer, rootVariables, until } from "../../cli/server/in-process-server.ts";
+import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
+import { freePorts } from "../../support/free-ports.ts";
+
+const credentials = { accessKeyId: "lender", secretAccessKey: "a-secret-for-tests" };
+
+export function settingsFor(url: string): RemoteStoreSettings {
+  return {
+    url,
+    bucket: "replicas",
+    prefix: "",
+    region: "us-east-1",
+    credentials,
+    clock: systemClock,
+    random: Math.random,
+  };
+}
+
+/** The skip reason for a test that needs `program`; false if it is installed. */
+export function lacks(program: string): string | false {
+  return spawnSync("sh", ["-c", `command -v ${program}`]).status === 0 ? false : `NOT RUN: ${program} is not installed`;
+}
+
+export async function startDepositoStore(t: TestContext): Promise<RemoteStoreSettings> {
+  const server = await InProcessServer.create(t);
+  await server.start(rootVariables({ id: credentials.accessKeyId, secret: credentials.secretAccessKey }));
+  return await withBucket(server.s3Url);
+}
+
+export async function startMinioStore(t: TestContext): Promise<RemoteStoreSettings> {
+  const [port] = await freePorts(1);
+  run(
+    t,
+    "minio",
+    (folder) => ["server", `--address=127.0.0.1:${port}`, `--certs-dir=${folder}/certs`, `${folder}/data`],
+    {
+      MINIO_ROOT_USER: credentials.accessKeyId,
+      MINIO_ROOT_PASSWORD: credentials.secretAccessKey,
+      MINIO_UPDATE: "off",
+      MINIO_BROWSER: "off",
+      MINIO_CI_CD: "1", // otherwise MinIO refuses a drive on the root file system
+    },
+  );
+  return await withBucket(`http://127.0.0.1:${port}`);
+}
+
+export async function startSeaweedStore(t: TestContext): Promise<RemoteStoreSettings> {
+  const ports = await freePorts(8);
+  const portFlags = ["s3", "master", "volume", "filer"].flatMap((part, at) => [
+    `-${part}.port=${ports[2 * at]}`,
+    `-${part}.port.grpc=${ports[2 * at + 1]}`,
+  ]);
+  run(t, "weed", (folder) => {
+    const keys = [{ accessKey: credentials.accessKeyId, secretKey: credentials.secretAccessKey }];
+    const identities = [{ name: "tests", credentials: keys, actions: ["Admin", "Read", "Write", "List"] }];
+    writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities }));
+    return [
+      ...["server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0"],
+      ...[`-dir=${folder}`, `-s3.config=${folder}/s3.json`, "-master.volumeSizeLimitMB=64", "-volume.max=32"],
+      ...[`-s3.localSocket=${folder}/s3.sock`, `-filer.localSocket=${folder}/filer.sock`, ...portFlags],
+    ];
+  });
+  return await withBucket(`http://127.0.0.1:${ports[0]}`);
+}
+
+function run(t: TestContext, program: string, args: (folder: string) => string[], variables: NodeJS.ProcessEnv = {}) {
+  const folder = mkdtempSync(join(tmpdir(), "deposito-store-"));
+  const child = spawn(program, args(folder), { cwd: folder, stdio: "ignore", env: { ...process.env, ...variables } });
+  const exited = once(child, "exit");
+  const resource = {
+    killAll: () => void child.kill("SIGKILL"),
+    removeFolder: () => rmSync(folder, { recursive: true, force: true }),
+  };
+  cleanUpOnExit(resource);
+  t.after(async () => {
+    resource.killAll();
+    await exited;
+    resource.removeFolder();
+    cancelCleanup(resource);
+  });
+}
+
+/** Creates the bucket, and waits until the store accepts writes. */
+async function withBucket(url: string): Promise<RemoteStoreSettings> {
+  const settings = settingsFor(url);
+  const { signal } = new AbortController();
+  const [connection, store] = [new S3Connection(settings, defaultS3Tuning), new S3Store(settings)];
+  await until(`${url} has a bucket`, async () => Boolean(await connection.call({ method: "PUT" }, signal, [409])));
+  await until(`${url} accepts writes`, () => store.put("ready", Buffer.alloc(4096), signal));
+  await store.delete(["ready"], signal);
+  connection.close();
+  await store.close();
+  return settings;
+}
