@@ -13,6 +13,7 @@ import { addClient } from "./commands/cluster/client.ts";
 import { addInvite } from "./commands/cluster/invite.ts";
 import { addLeader } from "./commands/cluster/leader.ts";
 import { addNode } from "./commands/cluster/node.ts";
+import { addRemote } from "./commands/cluster/remote.ts";
 import { addStatus } from "./commands/cluster/status.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
 import { addCat } from "./commands/files/cat.ts";
@@ -61,7 +62,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addCheck,
   ],
   "Access:": [addLogin, addProfile, addKey],
-  "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addLeader, addClient, addBench],
+  "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addClient, addBench],
   "On this machine:": [addDev, addInit, addCompletion],
 };
 

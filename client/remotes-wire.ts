@@ -4,6 +4,8 @@ import { z } from "zod";
 import { remoteNamePattern, remoteNameRule } from "./base/remote-address.ts";
 
 const count = z.int().min(0);
+// Generators need the type: their Java does not compile for a boolean enum.
+const onlyTrue = z.literal(true).meta({ type: "boolean" });
 const filesAndBytes = z.object({ files: count, bytes: count });
 const name = z.string().regex(remoteNamePattern, remoteNameRule);
 const address = z
@@ -42,12 +44,10 @@ export const remoteEdit = z
     address: address.optional().meta({ description: "Where the remote's existing objects are reached from now on" }),
     region: region.optional(),
     credentials: credentials.optional(),
-    rotateKey: z
-      .literal(true)
+    rotateKey: onlyTrue
       .optional()
       .meta({ description: "Encrypt new objects with a new key, which replaces the recovery key" }),
-    takeOver: z
-      .literal(true)
+    takeOver: onlyTrue
       .optional()
       .meta({ description: "After a restore: become the owner, so that the previous cluster stops writing there" }),
     ...settings.partial().shape,
@@ -81,8 +81,7 @@ export const changedRemote = z
   .object({
     ...remoteEntry.shape,
     recoveryKey: addedRemote.shape.recoveryKey.optional().meta({ description: "The new one, after `rotateKey`" }),
-    needsOldKey: z
-      .literal(true)
+    needsOldKey: onlyTrue
       .optional()
       .meta({ description: "The remote has not got the new key yet. Keep both recovery keys until a backup succeeds" }),
   })

@@ -24,6 +24,7 @@ import {
   raiseLevelRoute,
   removeNodeRoute,
 } from "./routes/cluster/nodes.ts";
+import { remoteRoutes } from "./routes/cluster/remotes.ts";
 import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status.ts";
 import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
 import { whatIfRoute } from "./routes/cluster/what-if.ts";
@@ -99,6 +100,7 @@ export function apiRoutes(
     removeNodeRoute(options),
     ...drainNodeRoutes(options),
     heldFilesRoute(options),
+    ...remoteRoutes(options),
     moveLeadershipRoute(options),
     raiseLevelRoute(options),
     backupRoute(options),

@@ -11,7 +11,7 @@ import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { keyCheckOf, newKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { MembershipContext } from "../request/propose-once.ts";
+import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
 import { changeOnce } from "./operator-request.ts";
 import { inStep, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
@@ -59,7 +59,8 @@ export async function addRemote(
 async function undo(options: ServiceOptions, record: RemoteRecord): Promise<boolean> {
   const { replication, remotes } = options;
   const remote = await remotes.open(record);
-  const outcome = await replication.propose({ type: "forget-remote", remoteId: record.id, acceptLoss: false });
+  const command = { type: "forget-remote", remoteId: record.id, acceptLoss: false } as const;
+  const outcome = await proposeOnce(replication, command, {}, "operator");
   if (outcome.type === "refused") return false;
   // Only the response to the claim may have been lost. If the store is still down, the error to report is the first.
   await withDeadline(options, (signal) => remote.releaseOwner(signal), 5000).catch(() => undefined);

@@ -8,7 +8,7 @@ import type { RemoteOperations } from "./types.ts";
 export function remoteOperations(options: ServiceOptions): RemoteOperations {
   const { replication } = options;
   return {
-    names: () => readRemotes(replication.catalog).map(({ id, name }) => ({ id, name })),
+    names: () => readRemotes(replication.catalog).map(({ id, name, state }) => ({ id, name, state })),
     resolve: (name) => (name.toLowerCase() === "none" ? "none" : findRemote(replication.catalog, name).id),
     async list() {
       await replication.barrier();

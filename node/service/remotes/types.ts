@@ -5,7 +5,7 @@ import type { RemoteId, RemoteRecord, RemoteSettings } from "../../catalog/model
 import type { RemoteCredentials } from "../../remote/types.ts";
 import type { MembershipContext } from "../request/propose-once.ts";
 
-export type RemoteName = Pick<RemoteRecord, "id" | "name">;
+export type RemoteName = Pick<RemoteRecord, "id" | "name" | "state">;
 export type RemotePlace = Pick<RemoteRecord, "url" | "bucket" | "prefix">;
 export type SettingsChange = Partial<RemoteSettings>;
 

@@ -193,6 +193,33 @@ const uploads = [
 
 const versionPage = ({ version, fileName }: Account) => ({ after: optional(`${version}/${fileName}`) });
 
+// The address is no URL, and no bad value makes it one, so the node connects to nothing.
+const remoteFields = {
+  address: "nowhere",
+  region: optional("us-east-1"),
+  credentials: { accessKeyId: "id", secretAccessKey: "secret" },
+  maxBytesPerSecond: optional(1000),
+  scrubRequestsPerDay: optional(10),
+  scrubBytesPerDay: optional(1000),
+  backupEverySeconds: optional(900),
+  keepBackups: optional(3),
+};
+const remoteParams = () => ({ params: { remote: "offsite" } });
+const noAddress = { ...operator, refusal: "'address'" };
+const noRemote = { ...operator, refusal: "remote-unknown" };
+const remotes = [
+  route("GET /v1/remotes"),
+  route("GET /v1/cluster/remotes", undefined, operator),
+  route("POST /v1/cluster/remotes", () => withJson({ name: "offsite", ...remoteFields }), noAddress),
+  route(
+    "PATCH /v1/cluster/remotes/{remote}",
+    () => withJson({ ...remoteFields, rotateKey: optional(true), takeOver: optional(true) }, remoteParams()),
+    noAddress,
+  ),
+  route("DELETE /v1/cluster/remotes/{remote}", remoteParams, noRemote),
+  route("DELETE /v1/cluster/remotes/{remote}/drain", remoteParams, noRemote),
+];
+
 const settings = [
   route("GET /v1/rules"),
   ...["false", "true"].map((dryRun) =>
@@ -204,6 +231,7 @@ const settings = [
             folder: `${bucket}/`,
             replicas: optional(1),
             later: optional({ afterDays: 30, replicas: 1 }),
+            remote: optional("none"),
             deleteAfterDays: 90,
             keepVersionsDays: optional(7),
             endUploadsAfterDays: optional(7),
@@ -302,6 +330,7 @@ const cluster = [
   route("POST /v1/cluster/nodes/{id}/drain", nodeParams, { ...operator, refusal: "node-busy" }),
   route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   route("GET /v1/cluster/nodes/{id}/drain", nodeParams, operator),
+  ...remotes,
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
   route("POST /v1/cluster/invitations", () => withJson({ expiresInSeconds: 60 }), operator),
   route("POST /v1/cluster/level", undefined, operator),

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import { readRemote } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const previous = "the former secret of the cluster";
@@ -48,6 +50,25 @@ test("Secrets: the signing secret of an access key is resealed too", async () =>
   assert.equal(await open(), undefined);
   service.start();
   await cluster.until(async () => (await open()) === secret, "the secret is resealed with the new cluster secret");
+});
+
+test("Secrets: a remote's credentials and keys are resealed too", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: previous });
+  const { replication, service } = cluster.node(0);
+  const secretsUnder = (secret: string) => createTestRemotes({ secret, connect: async () => cluster.remote }).secrets();
+  const [before, after] = [await secretsUnder(previous), await secretsUnder(next)];
+  const credentials = { accessKeyId: "id", secretAccessKey: "secret" };
+  const address = { url: "http://store.test", bucket: "bucket", prefix: "" };
+  const { record } = await service.remotes.add({ name: "offsite", ...address, credentials });
+  const keys = after.openKeys(record.sealedKeys);
+  const sealed = { sealedCredentials: before.sealCredentials(credentials), sealedKeys: before.sealKeys(keys) };
+  await replication.propose({ type: "set-remote", remoteId: record.id, ...sealed });
+  const stored = () => readRemote(replication.catalog, record.id) ?? assert.fail("the remote is gone");
+  const { changedBy } = stored();
+  service.start();
+  await cluster.until(() => stored().changedBy !== changedBy, "the remote is resealed");
+  assert.deepEqual(after.openCredentials(stored().sealedCredentials), credentials);
+  assert.deepEqual(after.openKeys(stored().sealedKeys), keys);
 });
 
 test("Secrets: a node without a quorum stops immediately, even if secrets still have to be resealed", async () => {

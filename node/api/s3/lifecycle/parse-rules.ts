@@ -133,14 +133,16 @@ function parseTransition(
   if (transition === undefined) return undefined;
   requireOnly("Transition", transition, ["Days", "StorageClass"]);
   const name = transition.StorageClass ?? "";
-  const remote = settings.remotes?.find((each) => each.name.toUpperCase() === name.toUpperCase())?.id;
+  const remote = settings.remotes?.find((each) => each.name.toUpperCase() === name.toUpperCase());
+  if (remote !== undefined && remote.state !== "active")
+    throw invalid(`the remote ${remote.name} is being removed; name another one, or remove the Transition`);
   const replicas = remote === undefined ? replicasOfClass(name, settings) : 1;
   if (replicas === undefined)
     throw invalid(
       `a Transition to ${name || "no StorageClass"} does not specify a replica count; use REPLICAS_<n> or the name of a remote`,
     );
   const afterMs = parseDaysAsMs("Transition", transition, "Days", 0);
-  return { afterMs, replicas: replicas as ReplicaCount, ...(remote !== undefined && { remote }) };
+  return { afterMs, replicas: replicas as ReplicaCount, ...(remote !== undefined && { remote: remote.id }) };
 }
 
 function parseDaysAsMs<Name extends string>(

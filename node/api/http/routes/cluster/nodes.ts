@@ -29,7 +29,7 @@ import { jsonResponse, nodeIdParameter } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
 import { readQuery } from "../../validation.ts";
 
-const randomIdempotencyHeader = z.object({
+export const randomIdempotencyHeader = z.object({
   "Idempotency-Key": z.string().min(1).optional().meta({
     description:
       "A random UUID (version 4) that makes the request idempotent: send the same one with each retry, to any node. Keys in any other format are ignored",
@@ -179,7 +179,7 @@ export function raiseLevelRoute({ service }: ApiOptions): Route {
   };
 }
 
-function membershipContextOf({ request, response }: Exchange): MembershipContext {
+export function membershipContextOf({ request, response }: Exchange): MembershipContext {
   const key = idempotencyKeyOf(request);
   // Only random keys count. Earlier releases ignored the header here, so a script may reuse a fixed key such as
   // `add-n4` for every repair.

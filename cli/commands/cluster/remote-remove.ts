@@ -1,0 +1,94 @@
+/** `deposito remote remove`: brings a remote's replicas back to the nodes, or gives up a remote that is gone. */
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { Command } from "commander";
+import type { RemoteRemoval } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import { sizeText } from "../../output/format.ts";
+import { waitTimeoutError } from "../../remote/replica-status.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+interface RemoveOptions extends CommonOptions, WaitOptions {
+  readonly cancel?: boolean;
+  readonly dryRun?: boolean;
+  readonly acceptDataLoss?: boolean;
+}
+
+const pollMs = 500;
+
+export function addRemoteRemove(remote: Command): void {
+  const command = remote
+    .command("remove <name>")
+    .summary("bring a remote's replicas back, and remove it")
+    .description(
+      "Moves the remote's replicas to the nodes. Then the cluster deletes its objects and backups there, and forgets it.",
+    )
+    .option("--dry-run", "only show the rules that name it, and what would return or be lost")
+    .option("--cancel", "stop the removal; the remote takes replicas again")
+    .option("--accept-data-loss", "the remote will never return: give up the files that only it holds");
+  withCommonOptions(withWait(command, "wait until the remote has been removed"), {
+    "--dry-run": { conflicts: ["--wait", "--wait-limit"] },
+    "--cancel": { conflicts: ["--wait", "--wait-limit", "--dry-run", "--accept-data-loss"] },
+    "--accept-data-loss": "always",
+  }).action((name: string, options: RemoveOptions) => inSession(options, (session) => remove(session, name, options)));
+}
+
+async function remove(session: Session, name: string, options: RemoveOptions): Promise<void> {
+  const { output, signal } = session;
+  const { remotes: texts } = output.texts;
+  const { remotes } = session.operator();
+  const { dryRun, acceptDataLoss } = options;
+  if (options.cancel === true) return output.result(await remotes.cancelRemoval(name, { signal }), texts.kept(name));
+  if (acceptDataLoss && !dryRun && canPrompt(session)) {
+    const { onlyThere } = await remotes.remove(name, { dryRun: true, acceptDataLoss, signal });
+    const question = `${texts.wouldLose(onlyThere.files)}\n${texts.confirmLoss}`;
+    if (onlyThere.files > 0 && !(await confirm(session, question))) return;
+  }
+  const removal = await remotes.remove(name, { dryRun, acceptDataLoss, signal });
+  const lines = describe(session, removal, options);
+  const lacksSpace = !acceptDataLoss && removal.neededBytes > removal.freeBytes;
+  if (options.wait !== true || removal.state === "removed" || lacksSpace) output.result(removal, lines);
+  else {
+    for (const line of lines) output.note(line);
+    await waitUntilRemoved(session, removal, options);
+    output.result({ ...removal, state: "removed" }, texts.removed(removal.name));
+  }
+  if (lacksSpace) throw new CommandError("unsafe", texts.noSpace, texts.noSpaceHint);
+}
+
+function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptDataLoss }: RemoveOptions): string[] {
+  const { remotes: texts, locale } = output.texts;
+  const { name, stored, onlyThere, ruleCount, rules } = removal;
+  const size = sizeText(stored.bytes, locale);
+  const named = rules.map(({ clientId, folder }) => `  ${clientId}  ${folder || "/"}`);
+  const ruleLines =
+    ruleCount === 0 ? [] : [texts.namedBy(ruleCount), ...named, ...(ruleCount > rules.length ? ["  …"] : [])];
+  if (acceptDataLoss)
+    return [
+      ...(dryRun ? [texts.wouldLose(onlyThere.files)] : [`${name}  ${texts.states.lost}`, texts.lost(onlyThere.files)]),
+      ...ruleLines,
+    ];
+  const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
+  return [state, texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale)), ...ruleLines];
+}
+
+async function waitUntilRemoved(
+  session: Session,
+  { name, stored }: RemoteRemoval,
+  options: WaitOptions,
+): Promise<void> {
+  const { output, signal } = session;
+  const transfer = (await output.openProgress(1, undefined)).start(name);
+  const deadlineMs = performance.now() + 1000 * options.waitLimit;
+  for (;;) {
+    const remote = (await session.operator().remotes.list({ signal })).find((each) => each.name === name);
+    if (remote === undefined) return;
+    if (remote.state === "active") throw new CommandError("conflict", output.texts.remotes.cancelled(name));
+    if (performance.now() > deadlineMs) throw waitTimeoutError(session, name, options);
+    transfer.update(Math.max(0, stored.bytes - remote.stored.bytes), stored.bytes);
+    transfer.phase(output.texts.progress.replicasLeft(remote.stored.files));
+    await delay(pollMs, undefined, { signal });
+  }
+}

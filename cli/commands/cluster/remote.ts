@@ -1,0 +1,216 @@
+/** `deposito remote add|ls|set|verify|backup|remove`: lets an operator manage the S3 buckets that hold encrypted replicas. */
+
+import { type Command, InvalidArgumentError } from "commander";
+import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
+import { DepositoProblem, type RemoteEdit, type RemoteJson } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
+import { durationParser } from "../../options/duration.ts";
+import { ageText, sizeText, timeText } from "../../output/format.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
+import { addRemoteRemove } from "./remote-remove.ts";
+
+interface SettingOptions extends CommonOptions {
+  readonly region?: string;
+  readonly scrubRequests?: number;
+  readonly scrubBytes?: number;
+  /** In seconds. */
+  readonly backupEvery?: number;
+  readonly keepBackups?: number;
+}
+
+interface SetOptions extends SettingOptions {
+  readonly address?: string;
+  readonly credentials?: true;
+  readonly rotateKey?: true;
+  readonly takeOver?: true;
+}
+
+const settingRules = {
+  "--region": "always",
+  "--limit-rate": "always",
+  "--scrub-requests": "always",
+  "--scrub-bytes": "always",
+  "--backup-every": "always",
+  "--keep-backups": "always",
+} as const;
+
+export function addRemote(program: Command): void {
+  const remote = program
+    .command("remote")
+    .summary("keep encrypted replicas on other S3 stores")
+    .description(
+      "A remote is a bucket of any S3 store. It holds encrypted replicas of the folders whose rule names it, and " +
+        "backups of the metadata. Clients can list the names; all else is for operators.",
+    );
+  const add = remote
+    .command("add")
+    .argument("<name>", "the name for rules and S3 storage classes, such as offsite", parseName)
+    .argument("<address>", "URL/BUCKET[/PREFIX], such as https://s3.example.com/offsite")
+    .summary("add a remote")
+    .description(
+      "Adds an empty bucket or prefix as a remote, with the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. The " +
+        "cluster first writes, reads and deletes an object there. Prints the recovery key, once.",
+    );
+  withCommonOptions(withSettings(add, " (default: AWS_REGION, or us-east-1)"), settingRules).action(
+    (name: string, address: string, options: SettingOptions) =>
+      inSession(options, (session) => addOne(session, name, address, options)),
+  );
+  withCommonOptions(
+    remote.command("ls").summary("list the remotes").description("Lists the remotes. Clients see only their names."),
+  ).action((options: CommonOptions) => inSession(options, list));
+  const set = remote
+    .command("set <name>")
+    .summary("change a remote's credentials, address or settings")
+    .description("Changes what is given and keeps the rest. New credentials and a new address are tried first.")
+    .option("--credentials", "use the key in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY from now on")
+    .option("--address <address>", "reach the same objects at this URL/BUCKET[/PREFIX]")
+    .option("--rotate-key", "encrypt new objects with a new key, and print the new recovery key")
+    .option("--take-over", "after a restore: become the only cluster that writes and deletes there");
+  withCommonOptions(withSettings(set, ""), {
+    ...settingRules,
+    "--credentials": "always",
+    "--address": "always",
+    "--rotate-key": "always",
+    "--take-over": "always",
+  }).action((name: string, options: SetOptions) => inSession(options, (session) => change(session, name, options)));
+  withCommonOptions(
+    remote
+      .command("verify <name>")
+      .summary("read and check everything on a remote")
+      .description("Reads every replica on the remote, whatever the scrub's budget. Exits with 7 if any is damaged."),
+  ).action((name: string, options: CommonOptions) => inSession(options, (session) => verify(session, name)));
+  withCommonOptions(
+    remote
+      .command("backup <name>")
+      .summary("back up the metadata to a remote now")
+      .description("Writes an encrypted backup of the metadata to the remote, and reads it back."),
+  ).action((name: string, options: CommonOptions) =>
+    inSession(options, async (session) => {
+      const { output, signal } = session;
+      const backup = await session.operator().remotes.backUp(name, { signal });
+      const size = sizeText(backup.bytes, output.texts.locale);
+      output.result(backup, output.texts.remotes.backedUp(backup.name, timeText(backup.at), size));
+    }),
+  );
+  addRemoteRemove(remote);
+}
+
+function withSettings(command: Command, defaultRegion: string): Command {
+  return command
+    .option("--region <name>", `the store's region${defaultRegion}`)
+    .option("--limit-rate <size>", "each node's bytes per second, such as 10MiB; 0 means no limit", parseByteSize)
+    .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
+    .option("--scrub-bytes <size>", "the bytes that the scrub may read in a day, such as 1GiB", parseByteSize)
+    .option("--backup-every <time>", "how often to back up the metadata there, such as 15m; 0 means never", (text) =>
+      text === "0" ? 0 : durationParser(365)(text),
+    )
+    .option("--keep-backups <count>", "how many metadata backups to keep there", integerParser(1, 100));
+}
+
+function parseName(text: string): string {
+  if (remoteNamePattern.test(text)) return text;
+  throw new InvalidArgumentError(`It ${remoteNameRule}.`);
+}
+
+/** Not a parser of Commander's, whose error would print an address that may hold a password. */
+function checkAddress(text: string): string {
+  const address = parseRemoteAddress(text);
+  if ("problem" in address) throw new CommandError("usage", `the address ${address.problem}`);
+  return text;
+}
+
+function settingsOf(options: SettingOptions): RemoteEdit {
+  return {
+    region: options.region,
+    maxBytesPerSecond: options.limitRate,
+    scrubRequestsPerDay: options.scrubRequests,
+    scrubBytesPerDay: options.scrubBytes,
+    backupEverySeconds: options.backupEvery,
+    keepBackups: options.keepBackups,
+  };
+}
+
+async function addOne(session: Session, name: string, address: string, options: SettingOptions): Promise<void> {
+  const { output, signal } = session;
+  const { remotes: texts } = output.texts;
+  const request = {
+    ...settingsOf(options),
+    name,
+    address: checkAddress(address),
+    region: options.region ?? readRegion(process.env),
+    credentials: readRemoteCredentials(process.env),
+  };
+  const added = await session.operator().remotes.add(request, { signal });
+  output.result(added, [texts.added(added.name, added.address), texts.recoveryKey(added.recoveryKey)]);
+  output.note(texts.keepKey);
+  output.note(texts.nextStep(added.name));
+}
+
+async function change(session: Session, name: string, options: SetOptions): Promise<void> {
+  const { remotes: texts } = session.output.texts;
+  const edit: RemoteEdit = {
+    ...settingsOf(options),
+    address: options.address === undefined ? undefined : checkAddress(options.address),
+    credentials: options.credentials && readRemoteCredentials(process.env),
+    rotateKey: options.rotateKey,
+    takeOver: options.takeOver,
+  };
+  if (Object.values(edit).every((value) => value === undefined))
+    throw new CommandError("usage", texts.nothingToChange(name), texts.nothingToChangeHint);
+  const changed = await session.operator().remotes.set(name, edit, { signal: session.signal });
+  await print(session, [changed]);
+  if (changed.recoveryKey === undefined) return;
+  if (!session.output.isJson) session.output.result(changed, texts.recoveryKey(changed.recoveryKey));
+  session.output.note(texts.keepKey);
+  if (changed.needsOldKey) throw new CommandError("unavailable", texts.needsOldKey, texts.needsOldKeyHint(name));
+  session.output.note(texts.oldKeyReplaced);
+}
+
+async function list(session: Session): Promise<void> {
+  const { output, signal } = session;
+  let count: number;
+  try {
+    const remotes = await session.operator().remotes.list({ signal });
+    await print(session, remotes);
+    count = remotes.length;
+  } catch (error) {
+    if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
+    const names = await session.client().rules.remotes({ signal });
+    for (const name of names) output.result({ name }, name);
+    count = names.length;
+  }
+  if (count === 0) output.note(output.texts.remotes.none);
+}
+
+async function print({ output }: Session, remotes: readonly RemoteJson[]): Promise<void> {
+  if (output.isJson) for (const remote of remotes) output.result(remote, "");
+  if (output.isJson || remotes.length === 0) return;
+  const { remotes: texts, locale } = output.texts;
+  const rows = remotes.map((remote) => [
+    remote.name,
+    texts.states[remote.state],
+    remote.address,
+    remote.stored.files,
+    sizeText(remote.stored.bytes, locale),
+    remote.pending.files,
+    remote.maxBytesPerSecond === 0 ? "-" : `${sizeText(remote.maxBytesPerSecond, locale)}/s`,
+    texts.scrub(remote.scrubRequestsPerDay, sizeText(remote.scrubBytesPerDay, locale)),
+    remote.backupEverySeconds === 0 ? "-" : texts.every(ageText(remote.backupEverySeconds), remote.keepBackups),
+  ]);
+  output.result(remotes, await output.table(texts.columns, rows));
+}
+
+async function verify(session: Session, name: string): Promise<void> {
+  const { output, signal } = session;
+  const { remotes: texts, locale } = output.texts;
+  const { remotes } = session.operator();
+  const transfer = (await output.openProgress(1, undefined)).start(name);
+  const onProgress = ({ files }: { readonly files: number }) => transfer.phase(texts.checked(files));
+  const result = await remotes.verify(name, { signal, onProgress });
+  output.closeProgress();
+  output.result(result, texts.verified(name, result.files, sizeText(result.bytes, locale), result.damagedFiles));
+  if (result.damagedFiles > 0)
+    throw new CommandError("different", texts.damaged(name, result.damagedFiles), texts.damagedHint);
+}

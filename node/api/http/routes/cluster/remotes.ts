@@ -1,0 +1,218 @@
+/** HTTP routes with which operators add, list, change, verify and remove remotes, and clients list their names. */
+
+import { z } from "zod";
+import {
+  formatRemoteAddress,
+  parseRemoteAddress,
+  type RemoteAddress,
+} from "../../../../../client/base/remote-address.ts";
+import {
+  type AddedRemote,
+  addedRemote,
+  addRemoteRequest,
+  type ChangedRemote,
+  changedRemote,
+  type RemoteEdit,
+  type RemoteJson,
+  type RemoteList,
+  type RemoteNames,
+  type RemoteRemoval,
+  remoteEdit,
+  remoteEntry,
+  remoteList,
+  remoteNames,
+  remoteRemoval,
+} from "../../../../../client/remotes-wire.ts";
+import { editQuery } from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
+import type { RemoteSummary, SettingsChange } from "../../../../service/remotes/types.ts";
+import type { AuditChange } from "../../../../service/request/audit-changes.ts";
+import type { Exchange } from "../../../exchange.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { percentDecode } from "../../../request-target.ts";
+import { sendJson } from "../../../response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { readQuery } from "../../validation.ts";
+import { randomIdempotencyHeader as headers, membershipContextOf } from "./nodes.ts";
+
+const path = "/v1/cluster/remotes";
+const onePath = `${path}/{remote}`;
+const params = z.object({ remote: z.string().meta({ description: "The remote's name" }) });
+const removeQuery = z.strictObject({
+  ...editQuery.shape,
+  "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
+    description: "If present, the remote is forgotten at once, and the files that only it holds are lost",
+  }),
+});
+
+export function remoteRoutes(options: ApiOptions): readonly Route[] {
+  return [...listRoutes(options), ...changeRoutes(options), ...removeRoutes(options)];
+}
+
+function listRoutes({ service }: ApiOptions): readonly Route[] {
+  return [
+    {
+      method: "get",
+      path: "/v1/remotes",
+      auth: "client",
+      doc: {
+        summary: "List the names of the remotes that a folder's rule can name",
+        responses: { 200: jsonResponse("The names", remoteNames) },
+      },
+      async handle(exchange) {
+        const json: RemoteNames = { remotes: service.remotes.names().map(({ name }) => ({ name })) };
+        sendJson(exchange, 200, json);
+      },
+    },
+    {
+      method: "get",
+      path,
+      auth: "operator",
+      doc: { summary: "List the remotes", responses: { 200: jsonResponse("Every remote", remoteList) } },
+      async handle(exchange) {
+        const json: RemoteList = { remotes: (await service.remotes.list()).map(remoteJson) };
+        sendJson(exchange, 200, json);
+      },
+    },
+  ];
+}
+
+function changeRoutes({ service, config }: ApiOptions): readonly Route[] {
+  return [
+    {
+      method: "post",
+      path,
+      auth: "operator",
+      doc: {
+        summary: "Add an empty bucket or prefix of an S3 store as a remote, after writing, reading and deleting there",
+        request: { headers, body: jsonBody(addRemoteRequest) },
+        responses: { 201: jsonResponse("The remote and its recovery key", addedRemote) },
+        problems: [
+          "name-taken",
+          "remote-unusable",
+          "node-mismatch",
+          "node-busy",
+          "precondition-failed",
+          "invalid-header",
+        ],
+      },
+      async handle(exchange) {
+        const body = await readJson(exchange, addRemoteRequest, config.limits);
+        const { name, region, credentials } = body;
+        if (Object.hasOwn(config.s3?.storageClasses ?? {}, name.toUpperCase()))
+          throw new DepositoError("name-taken", `${name} is a storage class in the configuration: choose another name`);
+        const request = { name, ...addressOf(body.address), region, credentials, settings: settingsOf(body) };
+        const { recoveryKey, ...remote } = await service.remotes.add(request, membershipContextOf(exchange));
+        audit(exchange, "add-remote", name);
+        const json: AddedRemote = { ...remoteJson(remote), recoveryKey };
+        exchange.response.setHeader("Cache-Control", "no-store");
+        sendJson(exchange, 201, json);
+      },
+    },
+    {
+      method: "patch",
+      path: onePath,
+      auth: "operator",
+      doc: {
+        summary:
+          "Change a remote's credentials, address, settings or key. New credentials and addresses are tried first",
+        request: { params, headers, body: jsonBody(remoteEdit) },
+        responses: { 200: jsonResponse("The changed remote", changedRemote) },
+        problems: ["remote-unknown", "remote-unusable", "limit-reached", "precondition-failed", "invalid-header"],
+      },
+      async handle(exchange) {
+        const body = await readJson(exchange, remoteEdit, config.limits);
+        const { region, credentials, rotateKey, takeOver } = body;
+        const address = body.address === undefined ? undefined : addressOf(body.address);
+        const change = { address, region, credentials, rotateKey, takeOver, settings: settingsOf(body) };
+        const remote = await service.remotes.set(nameOf(exchange), change, membershipContextOf(exchange));
+        audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);
+        const json: ChangedRemote = { ...remoteJson(remote), ...remote.rotation };
+        exchange.response.setHeader("Cache-Control", "no-store");
+        sendJson(exchange, 200, json);
+      },
+    },
+  ];
+}
+
+function removeRoutes({ service }: ApiOptions): readonly Route[] {
+  return [
+    {
+      method: "delete",
+      path: onePath,
+      auth: "operator",
+      doc: {
+        summary: "Remove a remote. Its replicas move to the nodes first",
+        request: { params, query: removeQuery, headers },
+        responses: {
+          200: jsonResponse("With `dryRun`: what the removal would need or lose", remoteRemoval),
+          202: jsonResponse("The change is committed; `GET /v1/cluster/remotes` shows its progress", remoteRemoval),
+        },
+        problems: ["remote-unknown", "precondition-failed", "invalid-header"],
+      },
+      async handle(exchange) {
+        const query = readQuery(exchange, removeQuery);
+        const how = { isDryRun: query.dryRun, acceptLoss: query["accept-data-loss"] !== undefined };
+        const removal = await service.remotes.remove(nameOf(exchange), { ...membershipContextOf(exchange), ...how });
+        if (!how.isDryRun) audit(exchange, how.acceptLoss ? "give-up-remote" : "drain-remote", removal.name);
+        const json: RemoteRemoval = { ...removal, rules: [...removal.rules] };
+        sendJson(exchange, how.isDryRun ? 200 : 202, json);
+      },
+    },
+    {
+      method: "delete",
+      path: `${onePath}/drain`,
+      auth: "operator",
+      doc: {
+        summary: "Stop removing a remote",
+        request: { params, headers },
+        responses: { 200: jsonResponse("The remote takes replicas again", remoteEntry) },
+        problems: ["remote-unknown", "precondition-failed", "invalid-header"],
+      },
+      async handle(exchange) {
+        const remote = await service.remotes.cancelRemoval(nameOf(exchange), membershipContextOf(exchange));
+        sendJson(exchange, 200, remoteJson(remote));
+      },
+    },
+  ];
+}
+
+function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
+  response.locals.audit?.onChange({ change, name }, true);
+}
+
+function nameOf({ target }: Exchange): string {
+  return percentDecode(target.path.slice(path.length).split("/")[1] ?? "", "invalid-request");
+}
+
+function addressOf(text: string): RemoteAddress {
+  const address = parseRemoteAddress(text);
+  if ("problem" in address) throw new DepositoError("invalid-body", `'address': ${address.problem}`);
+  return address;
+}
+
+function settingsOf(body: RemoteEdit): SettingsChange {
+  const { maxBytesPerSecond, scrubRequestsPerDay, scrubBytesPerDay, backupEverySeconds, keepBackups } = body;
+  const backupEveryMs = backupEverySeconds && 1000 * backupEverySeconds;
+  const settings = { maxBytesPerSecond, scrubRequestsPerDay, scrubBytesPerDay, backupEveryMs, keepBackups };
+  return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+}
+
+function remoteJson({ record, stored, pending }: RemoteSummary): RemoteJson {
+  const { name, region, state, keyCheck } = record;
+  const { backupEveryMs, ...settings } = record.settings;
+  const address = formatRemoteAddress(record);
+  return {
+    name,
+    address,
+    region,
+    state,
+    keyCheck,
+    ...settings,
+    backupEverySeconds: backupEveryMs / 1000,
+    stored,
+    pending,
+  };
+}

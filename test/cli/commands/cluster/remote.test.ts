@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { parseRemoteAddress } from "../../../../client/base/remote-address.ts";
+import { OperatorClient } from "../../../../client/index.ts";
+import { AuditLog } from "../../../../node/api/observability/audit-log.ts";
+import { systemClock } from "../../../../node/base/clock.ts";
+import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
+import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
+import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
+import { nodeId } from "../../../support/in-process-cluster.ts";
+import { runDeposito } from "../../../support/run-deposito.ts";
+import { temporaryFolder } from "../../../support/serve.ts";
+import { startCliUser } from "../../support/cli-user.ts";
+
+/** The cluster's store is in memory, whatever the address. */
+const address = "http://store.test/bucket/one";
+const credentials = { accessKeyId: "the-key-id", secretAccessKey: "the-secret" };
+
+async function start(settings: ApiSettings = {}) {
+  const user = await startCliUser(settings);
+  const environment = {
+    ...user.environment,
+    DEPOSITO_ADMIN_TOKEN: adminToken,
+    AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: `${credentials.secretAccessKey}\r\n`,
+    AWS_SESSION_TOKEN: "",
+    AWS_REGION: "eu-central-1",
+  };
+  const { remotes } = new OperatorClient({ endpoints: [`http://127.0.0.1:${user.api.port}`], adminToken });
+  const operate = (line: string, more = {}) => runDeposito(["remote", ...line.split(" ")], { ...environment, ...more });
+  return { ...user, remotes, operate };
+}
+
+test("remote: add shows the recovery key once; credentials reach no output or audit line, and clients see names", async (t) => {
+  const file = join(temporaryFolder(t), "audit.log");
+  const audit = AuditLog.open({
+    file,
+    node: nodeId("n1"),
+    clock: systemClock,
+    logger: silentLogger,
+    metrics: createMetrics(),
+  });
+  const { run, remotes, operate } = await start({ audit });
+  const added = await operate(`add offsite ${address} --limit-rate 1MiB --backup-every 1h`);
+  const [, key = "no key"] = /^recovery key: (\S+)$/m.exec(added.stdout) ?? assert.fail(added.stderr);
+  const changed = await operate("set OFFSITE --credentials --limit-rate 0 --scrub-bytes 2GiB");
+  assert.match(changed.stdout, /offsite +active +http:\/\/store.test\/bucket\/one .* 2(\.0+)? GiB +every 1 h, keep 3/);
+  const listed = await remotes.list();
+  assert.partialDeepStrictEqual(listed, [{ region: "eu-central-1", maxBytesPerSecond: 0 }]);
+  assert.equal((await run(["remote", "ls", "--json"])).stdout, '{"name":"offsite"}\n');
+  await audit?.close();
+  const lines = readFileSync(file, "utf8");
+  assert.match(lines, /"change":"add-remote","name":"offsite"/);
+  assert.doesNotMatch(changed.stdout + JSON.stringify(listed) + lines, new RegExp(`the-secret|the-key-id|${key}`));
+});
+
+test("remote: add refuses temporary credentials, and names what a store refused", async () => {
+  const { api, operate } = await start();
+  const temporary = await operate(`add offsite ${address}`, { AWS_SESSION_TOKEN: "token" });
+  assert.deepEqual([temporary.code, /AWS_SESSION_TOKEN is set/.test(temporary.stderr)], [2, true]);
+  api.cluster.remote.faults.set("full", 1);
+  const full = await operate(`add offsite ${address}`);
+  assert.deepEqual([full.code, /cannot write a test object: /.test(full.stderr)], [1, true]);
+});
+
+test("remote: an address is a URL, a bucket and a plain prefix, and an error never quotes it", () => {
+  assert.deepEqual(parseRemoteAddress("HTTPS://Store.test:443/bucket/a/b/\r\n"), {
+    url: "https://store.test",
+    bucket: "bucket",
+    prefix: "a/b/",
+  });
+  const paths = ["", "/b", "/bucket//a", "/bucket/../a", "/bucket?a"].map((path) => `http://store.test${path}`);
+  for (const text of ["s3://bucket/a", "http://id:hidden@store.test/bucket", ...paths]) {
+    const result = parseRemoteAddress(text);
+    assert.ok("problem" in result && !result.problem.includes("hidden"), text);
+  }
+});
+
+test("rule: --remote has a dry run that counts and warns, an exemption, and survives other changes", async () => {
+  const { client, run, remotes } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  await client.rules.set({ folder: "photos/", keepVersionsDays: 7 });
+  for (const [name, text] of Object.entries({ a: "1", b: "22", "drafts/c": "333" }))
+    await client.put(`photos/${name}`, text);
+  await client.put("photos/a", "4444");
+  await client.rules.set({ folder: "photos/drafts/", remote: "none" });
+  const { stdout } = await run("rule set photos --remote offsite --replicas 1 --dry-run".split(" "));
+  assert.match(stdout, /would copy 3 files and versions, 7 B, to a remote\n2 files and versions, 6 B, would lie only/);
+  await assert.rejects(client.rules.set({ folder: "photos/", remote: "typo" }), /use one of offsite/);
+  await assert.rejects(client.rules.set({ folder: "photos/", replicas: 4 }), { slug: "replicas-out-of-range" });
+  await client.rules.set({ folder: "photos/", remote: "OFFSITE", replicas: 4 });
+  assert.equal((await client.rules.set({ folder: "photos/", replicas: null })).remote, "offsite");
+  assert.equal((await run(["rule", "remove", "photos"])).code, 0);
+  assert.deepEqual(await client.rules.list(), [{ folder: "photos/drafts/", remote: "none" }]);
+});
+
+test("remote: remove lists the rules that name it, can be cancelled, and can give the remote up", async () => {
+  const { api, client, remotes, operate } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  await client.rules.set({ folder: "photos/", remote: "offsite" });
+  const states = async () => (await remotes.list()).map(({ state }) => state);
+  await remotes.remove("offsite", { dryRun: true, acceptDataLoss: true });
+  assert.deepEqual(await states(), ["active"]);
+  const { stdout } = await operate("remove offsite");
+  assert.match(stdout, new RegExp(`draining.*\\n.* free\\n.*\\n  ${api.client.clientId}  photos/\\n$`));
+  assert.deepEqual(await states(), ["draining"]);
+  await assert.rejects(client.rules.plan({ folder: "docs/", remote: "offsite" }), /being removed/);
+  assert.equal((await remotes.cancelRemoval("offsite")).state, "active");
+  assert.match((await operate("remove offsite --accept-data-loss")).stdout, /0 files had no other replica/);
+  assert.deepEqual(await client.rules.list(), [{ folder: "photos/", remote: "none" }]);
+});
