@@ -18,6 +18,7 @@ import {
 import type { Outcome } from "../model/types.ts";
 import {
   countRemoteFiles,
+  overtakenBackups,
   readRemote,
   readRemoteByName,
   readRemoteScanDue,
@@ -144,6 +145,8 @@ function noteBackup(
   const kept = remote.backups.filter(({ id }) => !expire.includes(id));
   if (finish !== undefined && !kept.some(({ id }) => id === finish.id))
     return refuse("precondition-failed", "the backup expired before it was finished");
+  if (overtakenBackups(kept).some(({ id }) => id === finish?.id))
+    return refuse("precondition-failed", "later backups have overtaken this one: see deposito remote ls");
   const backups = kept.map((backup) => (backup.id === finish?.id ? { ...backup, ...finish } : backup));
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
     if (remote.state !== "active") return refuse("precondition-failed", `the remote ${remote.name} is being removed`);

@@ -118,6 +118,11 @@ export function remoteTaskOfRow({ key, value }: Row): RemoteTask {
   return { ...parseRemoteTaskKey(key), sizeBytes: decode(integer, value, "a task") };
 }
 
+/** The unfinished backups after which two others were begun. They cannot finish, so their objects may be deleted. */
+export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord["backups"] {
+  return backups.slice(0, -2).filter(({ sizeBytes }) => sizeBytes === undefined);
+}
+
 /** Whether a backup that is retained or being written may refer to the object, which must then not be deleted. */
 export function isNeededByBackup(view: CatalogView, { remoteId, deadAtIndex }: RemoteObject): boolean {
   if (deadAtIndex === undefined) return false;

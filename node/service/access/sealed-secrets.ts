@@ -38,7 +38,7 @@ export class SealedSecrets {
   }
 
   async seal({ clientId }: Pick<ClientRecord, "clientId">, secret: string): Promise<Uint8Array> {
-    const [key = Buffer.alloc(0)] = await this.#allKeys();
+    const [key = Buffer.alloc(0)] = await this.sealingKeys();
     return seal(key, secret, this.#options.random, clientId);
   }
 
@@ -66,7 +66,7 @@ export class SealedSecrets {
 
   async #unseal({ clientId, secretHash, sealedSecret, isSecretChosen }: SealedRow) {
     if (sealedSecret === undefined) return undefined;
-    for (const [at, key] of (await this.#allKeys()).entries()) {
+    for (const [at, key] of (await this.sealingKeys()).entries()) {
       const secret = unseal(key, sealedSecret, clientId);
       // A key never changes its secret, and the seal is bound to its id, so a chosen secret needs no slow hash here.
       if (secret !== undefined && (isSecretChosen || hash("sha256", secret) === secretHash))
@@ -76,7 +76,7 @@ export class SealedSecrets {
   }
 
   /** Derives the keys on first use, because that takes about 100 ms and not every node needs them. */
-  #allKeys(): Promise<readonly Buffer[]> {
+  sealingKeys(): Promise<readonly Buffer[]> {
     return (this.#keys ??= deriveKeys(this.#options, purpose));
   }
 }

@@ -1,0 +1,119 @@
+/**
+ * Writes and reads one backup on a remote. The object `backups/<id>` is a sealed stream (`remote/format/`) of
+ *
+ *   u32 length │ cover, in JSON │ a backup file (`backup/format.ts`)
+ *
+ * The cover orders the backups, and holds the keys that open the catalog's sealed rows. They are derived from the
+ * cluster's secret and do not reveal it, so a backup lets nobody speak to the cluster as a node.
+ */
+
+import { z } from "zod";
+import { damagedBackupError } from "../../backup/format.ts";
+import { hasCode } from "../../base/errors.ts";
+import { idSchema } from "../../base/id-schema.ts";
+import { parseClusterId } from "../../base/ids.ts";
+import type { RandomSource } from "../../base/random-source.ts";
+import { ByteReader } from "../../remote/format/byte-reader.ts";
+import type { Keyring } from "../../remote/format/keyring.ts";
+import { openStream, sealStream } from "../../remote/format/sealed-stream.ts";
+import { backupsPrefix, listObjects } from "../../remote/layout.ts";
+import { type RemoteStore, type UploadedPart, uploadLimits } from "../../remote/types.ts";
+
+const sealingKeys = z.array(z.base64());
+const coverSchema = z.object({
+  clusterId: idSchema(parseClusterId),
+  /** The remote that the backup was written to. */
+  remoteId: z.int(),
+  /** The last log entry in the backup. */
+  index: z.int(),
+  at: z.int(),
+  /** Two of each while the cluster's secret is being rotated. */
+  sealingKeys: z.object({ clients: sealingKeys, remotes: sealingKeys }),
+});
+
+export type BackupCover = z.infer<typeof coverSchema>;
+
+/** One backup's object, and what is needed to reach it. */
+export interface BackupObject {
+  readonly store: RemoteStore;
+  readonly keys: Keyring;
+  readonly id: string;
+}
+
+const lengthBytes = 4;
+const chunkBytes = 1 << 20;
+const maxListedPages = 1000;
+
+export function backupKey(id: string): string {
+  return backupsPrefix + id;
+}
+
+export interface StoredBackup {
+  readonly id: string;
+  readonly sizeBytes: number;
+}
+
+/** Leaves out names that no cluster can have chosen. @throws the errors of `RemoteStore`. */
+export async function listBackupObjects(store: RemoteStore, signal: AbortSignal): Promise<readonly StoredBackup[]> {
+  const pages = await Array.fromAsync(listObjects(store, backupsPrefix, signal, maxListedPages));
+  const objects = pages.flat().map(({ key, sizeBytes }) => ({ id: key.slice(backupsPrefix.length), sizeBytes }));
+  return objects.filter(({ id }) => /^[0-9a-f-]{36}$/.test(id));
+}
+
+/** Holds one part in memory. Returns the object's size. @throws the errors of `RemoteStore` and of `file`. */
+export async function writeBackupObject(
+  { store, keys, id }: BackupObject,
+  content: { readonly cover: BackupCover; readonly file: AsyncIterable<Uint8Array> },
+  random: Pick<RandomSource, "secret">,
+  signal: AbortSignal,
+): Promise<number> {
+  async function* plain(): AsyncGenerator<Uint8Array> {
+    const cover = Buffer.from(JSON.stringify(content.cover));
+    const length = Buffer.alloc(lengthBytes);
+    length.writeUInt32BE(cover.length);
+    yield Buffer.concat([length, cover]);
+    yield* content.file;
+  }
+  const key = backupKey(id);
+  await using reader = new ByteReader(sealStream(keys, key, plain(), random));
+  let part = await reader.take(uploadLimits.minPartBytes);
+  if (part.length < uploadLimits.minPartBytes) {
+    await store.put(key, part, signal);
+    return part.length;
+  }
+  const uploadId = await store.beginUpload(key, signal);
+  const parts: UploadedPart[] = [];
+  let sizeBytes = 0;
+  for (; part.length > 0; part = await reader.take(uploadLimits.minPartBytes)) {
+    const number = parts.length + 1;
+    parts.push({ number, etag: await store.putPart(key, uploadId, number, part, signal) });
+    sizeBytes += part.length;
+  }
+  await store.completeUpload(key, uploadId, parts, signal).catch((error: unknown) => {
+    // An earlier attempt may have completed it. Reading it back tells.
+    if (!hasCode(error, "remote-not-found")) throw error;
+  });
+  return sizeBytes;
+}
+
+/**
+ * Calls `consume` with the cover and the backup file, which it need not read.
+ * @throws {DepositoError} `remote-damaged`, `backup-damaged`, and the errors of `RemoteStore`.
+ */
+export async function readBackupObject<Result>(
+  { store, keys, id }: BackupObject,
+  signal: AbortSignal,
+  consume: (cover: BackupCover, file: AsyncIterable<Uint8Array>) => Promise<Result>,
+): Promise<Result> {
+  const key = backupKey(id);
+  await using reader = new ByteReader(openStream(keys, key, store.get(key, undefined, signal)));
+  // These bytes are authentic, so only another release can have written something else here.
+  const length = Buffer.from(await reader.take(lengthBytes)).readUInt32BE();
+  const cover = coverSchema.safeParse(JSON.parse(Buffer.from(await reader.take(length)).toString())).data;
+  if (cover === undefined) throw damagedBackupError("its cover has an unknown format");
+  async function* file(): AsyncGenerator<Uint8Array> {
+    // Copied, because the reader reuses its buffer.
+    while (!(await reader.isAtEnd())) yield Buffer.from(await reader.take(chunkBytes));
+  }
+  return await consume(cover, file());
+}

@@ -1,0 +1,192 @@
+/**
+ * Finds the backup to restore on a remote, with nothing but the recovery key, and verifies it. It only reads: the new
+ * cluster takes over the remote at its first start.
+ */
+
+import type { BackupHeader } from "../../backup/format.ts";
+import type { BackupRow } from "../../backup/read.ts";
+import { readRevisedBackup } from "../../backup/revise.ts";
+import { DepositoError, hasCode } from "../../base/errors.ts";
+import { type ClientId, logIndex } from "../../base/ids.ts";
+import { isHidden, originalName } from "../../catalog/model/names.ts";
+import type { RemoteBackup } from "../../catalog/model/remote-types.ts";
+import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
+import { isFileKey } from "../../catalog/tables/keys.ts";
+import { fileOfRow } from "../../catalog/tables/read-rows.ts";
+import { isRemotesKey } from "../../catalog/tables/remote-keys.ts";
+import type { Keyring, MasterKey } from "../../remote/format/keyring.ts";
+import { type Owner, readOwner } from "../../remote/owner.ts";
+import type { RemoteStore } from "../../remote/types.ts";
+import { type BackupCover, listBackupObjects, readBackupObject, type StoredBackup } from "./backup-object.ts";
+import { type RowChanges, restoredRows } from "./restored-rows.ts";
+
+export interface RestoreRequest extends Pick<RowChanges, "address" | "credentials" | "sealingKeys"> {
+  readonly store: RemoteStore;
+  readonly recoveryKey: MasterKey;
+  /** Default: the newest intact backup. */
+  readonly backupId: string | undefined;
+  /** Whether the new cluster takes over the remotes. */
+  readonly ownership: "leave" | "take" | "take-if-idle";
+  readonly nowMs: number;
+  /** Called for each damaged backup that may be newer than the chosen one. */
+  readonly onDamaged: (id: string, error: DepositoError) => void;
+  readonly signal: AbortSignal;
+}
+
+/** The files and versions that were on no remote when the backup was made. */
+export interface LostFiles {
+  count: number;
+  bytes: number;
+  readonly examples: { readonly clientId: ClientId; readonly name: string; readonly isCurrent: boolean }[];
+}
+
+export interface RestorePlan {
+  readonly id: string;
+  /** Describes the rows that `read` passes on, which are the same for the same request and remote. */
+  readonly header: BackupHeader;
+  readonly read: (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
+  readonly lost: LostFiles;
+  readonly otherRemotes: readonly string[];
+}
+
+interface Candidate extends StoredBackup {
+  readonly cover: BackupCover;
+}
+
+/** What the remote holds. The backups are sorted from newest to oldest. */
+interface Survey {
+  readonly owner: Owner | undefined;
+  readonly keys: Keyring;
+  readonly candidates: readonly Candidate[];
+}
+
+const idleMs = 24 * 3_600_000;
+const maxExamples = 20;
+
+/** @throws {DepositoError} that says what to do; also the errors of `RemoteStore`. */
+export async function planRestore(request: RestoreRequest): Promise<RestorePlan> {
+  const { backupId, onDamaged } = request;
+  const survey = await surveyRemote(request);
+  const wanted = survey.candidates.filter(({ id }) => backupId === undefined || id === backupId);
+  if (wanted.length === 0) {
+    const listed = survey.candidates.map(({ id, cover }) => `${id} (${timeOf(cover)})`).join(", ");
+    throw new DepositoError("config-invalid", `the remote has no intact backup ${backupId}: choose one of ${listed}`);
+  }
+  requireConsent(request, survey);
+  for (const candidate of wanted) {
+    try {
+      return await verify(request, survey, candidate);
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      onDamaged(`${candidate.id} of ${timeOf(candidate.cover)}`, error);
+    }
+  }
+  throw noIntactBackup(backupId);
+}
+
+async function surveyRemote({ store, recoveryKey, onDamaged, signal }: RestoreRequest): Promise<Survey> {
+  const owner = await readOwner(store, recoveryKey, signal);
+  const stored = await listBackupObjects(store, signal);
+  if (stored.length === 0)
+    throw new DepositoError(
+      "remote-not-found",
+      owner === undefined
+        ? "no cluster has used this bucket and prefix: give the address exactly as in deposito remote add"
+        : "the remote has no backup: if the cluster still runs, make one with deposito remote backup",
+    );
+  const keys = owner?.keys ?? [recoveryKey];
+  const candidates: Candidate[] = [];
+  for (const backup of stored) {
+    try {
+      const cover = await readBackupObject({ store, keys, id: backup.id }, signal, async (read) => read);
+      candidates.push({ ...backup, cover });
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      onDamaged(`${backup.id} of unknown age`, error);
+    }
+  }
+  if (candidates.length === 0) throw noIntactBackup(undefined);
+  // Log indexes order the backups of one cluster. Its predecessor may have gone on counting after the take-over.
+  const isOwners = ({ cover }: Candidate) => Number(cover.clusterId === owner?.clusterId);
+  candidates.sort((a, b) => isOwners(b) - isOwners(a) || b.cover.index - a.cover.index);
+  return { owner, keys, candidates };
+}
+
+function requireConsent({ ownership, nowMs }: RestoreRequest, { owner, candidates }: Survey): void {
+  // A cluster claims a remote that has no owner.
+  if (ownership === "leave" && owner === undefined)
+    throw new DepositoError(
+      "remote-damaged",
+      'the remote has lost its object "owner", so a read-only cluster would claim it: try again once the old cluster has written it anew, or use --take-over',
+    );
+  const recent = candidates.find(({ cover }) => nowMs - cover.at < idleMs);
+  if (ownership === "take-if-idle" && recent !== undefined)
+    throw new DepositoError(
+      "remote-foreign",
+      `a cluster wrote to this remote at ${timeOf(recent.cover)}, and may still be running: pass --take-over if it is gone for good, or --read-only to rehearse`,
+    );
+}
+
+async function verify(request: RestoreRequest, survey: Survey, chosen: Candidate): Promise<RestorePlan> {
+  const { store, signal } = request;
+  const { id, cover } = chosen;
+  const { keys, owner } = survey;
+  const takeOver =
+    request.ownership === "leave" ? undefined : { owner: owner?.clusterId, backups: inherited(survey, chosen) };
+  const revise = restoredRows(cover, { ...request, keys, takeOver });
+  const read: RestorePlan["read"] = (onRows) =>
+    readBackupObject({ store, keys, id }, signal, (_, file) => readRevisedBackup(file, revise, onRows));
+  const lost: LostFiles = { count: 0, bytes: 0, examples: [] };
+  let otherRemotes: readonly string[] = [];
+  const header = await read(async (rows) => {
+    for (const row of rows) {
+      if (isFileKey(row.key)) countIfLost(lost, row);
+      if (isRemotesKey(row.key))
+        otherRemotes = readRemotes({ get: () => row.value }).flatMap(({ id, name }) =>
+          id === cover.remoteId ? [] : name,
+        );
+    }
+  });
+  return { id, header, read, lost, otherRemotes };
+}
+
+/**
+ * The backups that the new cluster retains at first, oldest first. A newer one than its own may need objects that its
+ * catalog does not know, so it gets index 0, which holds back all garbage collection until it has expired.
+ */
+function inherited({ candidates }: Survey, chosen: Candidate): readonly RemoteBackup[] {
+  const position = candidates.indexOf(chosen);
+  const backups = candidates.map(({ id, sizeBytes, cover }, at) => {
+    return { id, sizeBytes, at: cover.at, index: logIndex(at < position ? 0 : cover.index) };
+  });
+  return backups.reverse();
+}
+
+function countIfLost(lost: LostFiles, row: BackupRow): void {
+  const { clientId, name, blob, remote } = fileOfRow(row);
+  const original = originalName(name);
+  const isUploadPart = isHidden(name) && original === undefined;
+  if (isUploadPart || remote?.location !== undefined) return;
+  lost.count += 1;
+  lost.bytes += blob.sizeBytes;
+  if (lost.examples.length < maxExamples)
+    lost.examples.push({ clientId, name: original ?? name, isCurrent: original === undefined });
+}
+
+/** A remote that is down or refuses says nothing about a backup, and is no reason to settle for an older one. */
+function isDamage(error: unknown): error is DepositoError {
+  return hasCode(error, "remote-damaged") || hasCode(error, "backup-damaged") || hasCode(error, "remote-not-found");
+}
+
+function noIntactBackup(backupId: string | undefined): DepositoError {
+  return new DepositoError(
+    "backup-damaged",
+    backupId === undefined
+      ? "every backup on the remote is damaged, or needs another recovery key: try again, or restore from another remote or a file"
+      : `backup ${backupId} is damaged: leave out --backup to get the newest intact one`,
+  );
+}
+
+function timeOf({ at }: BackupCover): string {
+  return new Date(at).toISOString();
+}

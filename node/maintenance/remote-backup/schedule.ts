@@ -1,0 +1,76 @@
+/** Decides when the leader backs up the metadata to one remote. A check that finds nothing to do sends no request. */
+
+import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { objectOfRow, readRemote, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
+import { table } from "../../catalog/tables/key-space.ts";
+import { allRowsRange } from "../../catalog/tables/keys.ts";
+import { rangePages } from "../leader/range-pages.ts";
+import { type BackupOptions, backUp, isFinished } from "./back-up.ts";
+import { Fingerprint } from "./fingerprint.ts";
+
+const pollMs = 1000;
+/** A backup costs as much as the catalog is large, so a trickle of uploads waits for the schedule. */
+const backlog = { files: 100, bytes: 64 << 20 } as const;
+/** The backup after a backlog keeps this share of the interval from the one before: a minute by default. */
+const earlyShare = 1 / 15;
+
+/** Lives as long as this node leads. */
+export class BackupSchedule {
+  readonly #options: BackupOptions;
+  readonly #remoteId: RemoteId;
+  #hadBacklog = false;
+  /** Set until a backup succeeds, so that retries do not scan the catalog again. */
+  #isWanted = false;
+  /** The last scan that found nothing to back up. */
+  #unchanged = { atMs: Number.NEGATIVE_INFINITY, applied: 0 };
+
+  constructor(options: BackupOptions, remoteId: RemoteId) {
+    this.#options = options;
+    this.#remoteId = remoteId;
+  }
+
+  /** Makes a backup if one is due. Returns the delay before the next step. @throws {DepositoError} as `backUp` */
+  async step(signal: AbortSignal): Promise<number> {
+    const { replication, clock } = this.#options;
+    const record = readRemote(replication.catalog, this.#remoteId);
+    if (record?.state !== "active" || record.settings.backupEveryMs === 0) return pollMs;
+    const { missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
+    this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
+    const hasDrained = this.#hadBacklog && missingFiles === 0;
+    const intervalMs = record.settings.backupEveryMs * (hasDrained ? earlyShare : 1);
+    if (!this.#isWanted && this.#isDue(record, intervalMs)) {
+      const { applied } = replication;
+      this.#isWanted = applied !== this.#unchanged.applied && (await this.#isWorthIt(record, signal));
+      if (!this.#isWanted) this.#unchanged = { atMs: clock.monotonicMs(), applied };
+      if (hasDrained) this.#hadBacklog = false;
+    }
+    if (this.#isWanted) await backUp(this.#options, record.id, signal);
+    this.#isWanted = false;
+    return pollMs;
+  }
+
+  #isDue({ backups }: RemoteRecord, intervalMs: number): boolean {
+    const { clock } = this.#options;
+    const newest = backups.findLast(isFinished);
+    // A backup without a fingerprint is the previous cluster's.
+    if (newest?.fingerprint === undefined) return true;
+    // The absolute value, so that a clock that was once far ahead does not suspend backups.
+    const ageMs = Math.abs(clock.wallMs() - newest.at);
+    return Math.min(ageMs, clock.monotonicMs() - this.#unchanged.atMs) >= intervalMs;
+  }
+
+  /** Whether the catalog has changed, or an older backup must be rotated out so that dead objects can be deleted. */
+  async #isWorthIt({ backups }: RemoteRecord, signal: AbortSignal): Promise<boolean> {
+    const newest = backups.findLast(isFinished)?.fingerprint;
+    if (newest === undefined) return true;
+    const oldestIndex = Math.min(...backups.map(({ index }) => index));
+    const fingerprint = new Fingerprint();
+    for await (const rows of rangePages(this.#options.replication, allRowsRange)) {
+      signal.throwIfAborted();
+      const objects = rows.filter(({ key }) => key[0] === table.remoteObject).map(objectOfRow);
+      if (objects.some(({ deadAtIndex = 0 }) => deadAtIndex > oldestIndex)) return true;
+      fingerprint.add(rows);
+    }
+    return fingerprint.finish() !== newest;
+  }
+}

@@ -1,0 +1,111 @@
+import assert from "node:assert/strict";
+import { randomBytes, randomUUID } from "node:crypto";
+import { test } from "node:test";
+import type { ClusterId } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { readBackupObject, writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
+import { BackupSchedule } from "../../../node/maintenance/remote-backup/schedule.ts";
+import { checkOwner } from "../../../node/remote/owner.ts";
+import { chunksOf, collect } from "../../support/in-process-cluster.ts";
+import { clusterWithRemote, intervalMs, signal } from "./support.ts";
+
+test("Remote backup: it is in the catalog before it is sent, shows no name, and the oldest are deleted", async (t) => {
+  const { cluster, store, record, backUp, storedIds } = await clusterWithRemote(t);
+  await cluster.deposit(0, "a telling name", Buffer.from("bytes"));
+  store.objects.set(`backups/${randomUUID()}`, Buffer.from("left by a deposed leader"));
+  store.objects.set("backups/readme", Buffer.from("not ours"));
+  store.beforeCall = ({ method, key }) => {
+    if (method === "put" && key !== "owner") assert.equal(key, `backups/${record().backups.at(-1)?.id}`);
+  };
+
+  const [, ...kept] = [await backUp(), await backUp(), await backUp()];
+
+  assert.deepEqual(record().backups, kept);
+  assert.deepEqual(storedIds(), [...kept.map(({ id }) => id), "readme"].sort());
+  assert.ok(store.objects.values().every((bytes) => !bytes.includes("telling")));
+});
+
+test("Remote backup: one that does not read back replaces none, and such attempts do not pile up", async (t) => {
+  const { store, record, backUp, storedIds } = await clusterWithRemote(t, { keepBackups: 1 });
+  const good = await backUp();
+  store.beforeCall = ({ method, key }) => {
+    if (method === "get" && key !== "owner") store.objects.get(key)?.fill(0, 100, 120);
+  };
+
+  for (let count = 0; count < 5; count++) await assert.rejects(backUp(), { code: "remote-damaged" });
+
+  assert.deepEqual([record().backups[0], record().backups.length, storedIds().length], [good, 4, 4]);
+  store.beforeCall = undefined;
+  const next = await backUp();
+  assert.deepEqual([record().backups, storedIds()], [[next], [next.id]]);
+});
+
+test("Remote backup: one that later attempts may delete cannot finish, and so replaces none", async (t) => {
+  const { store, options, record, backUp, storedIds } = await clusterWithRemote(t, { keepBackups: 1 });
+  const good = await backUp();
+  store.beforeCall = ({ method }) => {
+    if (method !== "put") return;
+    for (const id of [randomUUID(), randomUUID()])
+      void options.replication.propose({ type: "note-backup", remoteId: record().id, begin: { id, at: 0 } });
+  };
+
+  await assert.rejects(backUp(), /overtaken/);
+
+  assert.deepEqual(record().backups[0], good);
+  assert.ok(storedIds().includes(good.id));
+});
+
+test("Remote backup: a cluster that has lost the remote to another writes and deletes nothing", async (t) => {
+  const { store, keys, clusterId, backUp } = await clusterWithRemote(t, { keepBackups: 1 });
+  await backUp();
+  await checkOwner(
+    store,
+    { clusterId: randomUUID() as ClusterId, keys, takeOverFrom: clusterId },
+    systemRandom,
+    signal,
+  );
+  const before = new Map(store.objects);
+
+  await assert.rejects(backUp(), { code: "remote-foreign" });
+
+  assert.deepEqual(store.objects, before);
+});
+
+test("Remote backup: a large one goes in parts", async (t) => {
+  const { store, keys, clusterId } = await clusterWithRemote(t);
+  const object = { store, keys, id: randomUUID() };
+  const cover = { clusterId, remoteId: 1, index: 2, at: 3, sealingKeys: { clients: [], remotes: [] } };
+  const bytes = randomBytes(11 << 20);
+
+  const sizeBytes = await writeBackupObject(object, { cover, file: chunksOf(bytes) }, systemRandom, signal);
+
+  assert.equal(store.calls.filter(({ method }) => method === "putPart").length, 3);
+  assert.equal(sizeBytes, store.objects.get(`backups/${object.id}`)?.length);
+  assert.ok((await readBackupObject(object, signal, (_, file) => collect(file))).equals(bytes));
+});
+
+test("Backup schedule: a change is backed up after the interval, and an idle cluster sends nothing", async (t) => {
+  const { cluster, store, options, record } = await clusterWithRemote(t, { keepBackups: 9 });
+  const countAfter = async (waitMs: number, schedule: BackupSchedule) => {
+    cluster.clock.advance(waitMs);
+    await schedule.step(signal);
+    return record().backups.length;
+  };
+  const [leader, nextLeader] = [new BackupSchedule(options, record().id), new BackupSchedule(options, record().id)];
+
+  assert.equal(await countAfter(0, leader), 1);
+  await cluster.deposit(0, "a", Buffer.from("bytes"));
+  assert.deepEqual([await countAfter(intervalMs - 1, leader), await countAfter(1, leader)], [1, 2]);
+  const calls = store.calls.length;
+  await options.replication.propose({ type: "note-backup", remoteId: record().id, expire: ["none"] });
+  assert.deepEqual([await countAfter(intervalMs, leader), await countAfter(intervalMs, nextLeader)], [2, 2]);
+  assert.equal(store.calls.length, calls);
+});
+
+test("Backup schedule: an interval of 0 makes no backups", async (t) => {
+  const { store, options, record } = await clusterWithRemote(t, { backupEveryMs: 0 });
+
+  await new BackupSchedule(options, record().id).step(signal);
+
+  assert.deepEqual(store.calls, []);
+});

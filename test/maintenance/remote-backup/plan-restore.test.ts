@@ -1,0 +1,131 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { readRemotes } from "../../../node/catalog/remotes/read-remotes.ts";
+import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
+import { keyText } from "../../../node/catalog/tables/keys.ts";
+import { readMeta } from "../../../node/catalog/tables/meta.ts";
+import type { RestorePlan } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { newestKey, newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
+import { checkOwner } from "../../../node/remote/owner.ts";
+import { RemoteSecrets } from "../../../node/remote/secrets.ts";
+import { clusterWithRemote, newSealingKeys, signal } from "./support.ts";
+
+const newSecrets = new RemoteSecrets(newSealingKeys.remotes, systemRandom);
+
+/** Also checks that the digest fits the rows. */
+async function remotesIn(plan: RestorePlan) {
+  const rows = new Map<string, Uint8Array>();
+  const digest = new DigestAccumulator();
+  await plan.read(async (batch) => {
+    for (const { key, value } of batch) {
+      rows.set(keyText(key), value);
+      digest.add(key, value);
+    }
+  });
+  const view = { get: (key: Uint8Array) => rows.get(keyText(key)) };
+  assert.deepEqual(
+    [digestHex(readMeta(view).digest), digestHex(digest.value)],
+    [plan.header.digest, plan.header.digest],
+  );
+  const [source = assert.fail(), other] = readRemotes(view);
+  return { source, other };
+}
+
+test("Restore plan: the newest backup, with the given address and credentials, the same on every node", async (t) => {
+  const { cluster, store, keys, clusterId, add, backUp, plan } = await clusterWithRemote(t);
+  await add("second");
+  const older = await backUp();
+  await cluster.deposit(0, "only here", Buffer.from("bytes"));
+  const newest = await backUp();
+  store.calls.length = 0;
+
+  const chosen = await plan();
+
+  const { source, other = assert.fail() } = await remotesIn(chosen);
+  assert.deepEqual([chosen.id, chosen.otherRemotes], [newest.id, ["second"]]);
+  assert.deepEqual(chosen.lost.examples, [{ clientId: cluster.client, name: "only here", isCurrent: true }]);
+  assert.deepEqual([source.bucket, source.takeOverFrom, other.bucket], ["moved", clusterId, "bucket"]);
+  assert.equal(newSecrets.openCredentials(source.sealedCredentials).accessKeyId, "new");
+  assert.equal(newSecrets.openCredentials(other.sealedCredentials).accessKeyId, "second");
+  assert.deepEqual(newSecrets.openKeys(other.sealedKeys), keys);
+  assert.deepEqual(
+    source.backups.map(({ id, sizeBytes }) => [id, sizeBytes]),
+    [older, newest].map(({ id, sizeBytes }) => [id, sizeBytes]),
+  );
+  assert.deepEqual((await plan()).header, chosen.header);
+  assert.deepEqual(new Set(store.calls.map(({ method }) => method)), new Set(["get", "list"]));
+});
+
+test("Restore plan: a damaged backup is passed over aloud, and fails if it was asked for or is the last", async (t) => {
+  const { store, damaged, backUp, plan } = await clusterWithRemote(t);
+  const [older, newest] = [await backUp(), await backUp()];
+  const damage = ({ id }: { readonly id: string }) => store.objects.get(`backups/${id}`)?.fill(0, 100, 120);
+  damage(newest);
+
+  assert.equal((await plan()).id, older.id);
+  assert.deepEqual(damaged, [`${newest.id} of unknown age`]);
+  await assert.rejects(plan({ backupId: newest.id }), new RegExp(`no intact backup .* choose one of ${older.id}`));
+  damage(older);
+  await assert.rejects(plan(), /every backup on the remote is damaged/);
+});
+
+test("Restore plan: a remote that fails is no reason to take an older backup", async (t) => {
+  const { store, damaged, backUp, plan } = await clusterWithRemote(t);
+  const [, newest] = [await backUp(), await backUp()];
+  let reads = 0;
+  store.beforeCall = ({ key }) => {
+    store.faults.set("down", Number(key.endsWith(newest.id) && ++reads === 2));
+  };
+
+  await assert.rejects(plan(), { code: "remote-unreachable" });
+  assert.deepEqual(damaged, []);
+});
+
+test("Restore plan: backups that are newer than the chosen one hold back garbage collection", async (t) => {
+  const { backUp, plan } = await clusterWithRemote(t);
+  const [older, newest] = [await backUp(), await backUp()];
+
+  const { source } = await remotesIn(await plan({ backupId: older.id }));
+
+  assert.deepEqual(
+    source.backups.map(({ id, index }) => [id, index]),
+    [
+      [older.id, older.index],
+      [newest.id, 0],
+    ],
+  );
+});
+
+test("Restore plan: a recent backup needs consent, and a rehearsal takes over nothing", async (t) => {
+  const { backUp, plan } = await clusterWithRemote(t);
+  const { at } = await backUp();
+
+  await assert.rejects(plan({ ownership: "take-if-idle" }), /may still be running: pass --take-over/);
+  await plan({ ownership: "take-if-idle", nowMs: at + 86_400_000 });
+  assert.equal((await remotesIn(await plan({ ownership: "leave" }))).source.takeOverFrom, undefined);
+});
+
+test("Restore plan: after a key rotation, the new recovery key opens an older backup", async (t) => {
+  const { store, keys, clusterId, backUp, plan } = await clusterWithRemote(t);
+  await backUp();
+  const rotated = rotateKeyring(keys, systemRandom);
+  await checkOwner(store, { clusterId, keys: rotated }, systemRandom, signal);
+
+  const { source } = await remotesIn(await plan({ recoveryKey: newestKey(rotated) }));
+
+  assert.deepEqual(newSecrets.openKeys(source.sealedKeys), rotated);
+});
+
+test("Restore plan: a wrong prefix, a wrong key and a missing backup are told apart", async (t) => {
+  const { store, keys, clusterId, backUp, plan } = await clusterWithRemote(t);
+
+  await assert.rejects(plan(), /no cluster has used this bucket and prefix/);
+  await checkOwner(store, { clusterId, keys }, systemRandom, signal);
+  await assert.rejects(plan(), /the remote has no backup/);
+  await assert.rejects(plan({ recoveryKey: newestKey(newKeyring(systemRandom)) }), /recovery key does not open/);
+  const { id } = await backUp();
+  store.objects.delete("owner");
+  assert.equal((await plan()).id, id);
+  await assert.rejects(plan({ ownership: "leave" }), /a read-only cluster would claim it/);
+});
