@@ -10,6 +10,7 @@ import { Semaphore } from "../base/flow/semaphore.ts";
 import { TickLimiter } from "../base/flow/tick-limiter.ts";
 import { ReadBufferPool } from "../storage/blobs/read-buffer-pool.ts";
 import type { BlobSink, LocalHolder } from "../storage/local-holder.ts";
+import { RemoteReadSlots } from "./remote-read-slots.ts";
 
 /**
  * The node counts as idle this long after the last request. Until then, the client's next request may be in transit.
@@ -50,6 +51,8 @@ export class ClientTraffic {
   readonly largeChunkSlots = new FairSharePool(largeChunkSlotCount);
   /** Buffers for the file content that clients read. */
   readonly buffers = new ReadBufferPool(this.bufferMemory);
+  /** Slots for the reads that a remote serves. */
+  readonly remoteReads: RemoteReadSlots;
   #inFlight = 0;
   #lastActivityMs = Number.NEGATIVE_INFINITY;
   #lastRemoteActivityMs = Number.NEGATIVE_INFINITY;
@@ -58,6 +61,7 @@ export class ClientTraffic {
     this.#clock = clock;
     this.abortCleanups = new TickLimiter(clock);
     this.transferMemory = new Semaphore(transferMemoryBytes, clock);
+    this.remoteReads = new RemoteReadSlots(clock, this.bufferMemory);
     const warmUpEndMs = clock.monotonicMs() + warmUpMs;
     const isIdle = () =>
       this.isIdle &&

@@ -53,7 +53,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     record,
     onCompared,
     reportLost: (lost) => reconciler.reportLost(lost),
-    replaceUnreadable: (blobId) => replaceUnreadableReplica(options, blobId),
+    replaceUnreadable: (blobId, signal) => replaceUnreadableReplica(options, blobId, signal),
   });
   return {
     start: () => {

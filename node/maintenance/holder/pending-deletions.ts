@@ -7,8 +7,9 @@ import type { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { PeriodicTask } from "../../base/flow/periodic-task.ts";
 import type { BlobId } from "../../base/ids.ts";
+import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { TaskRow } from "../../catalog/model/types.ts";
-import { readBlob, readTask } from "../../catalog/tables/read-rows.ts";
+import { readFileByBlob, readTask } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { existsOnDisk } from "../replica-check.ts";
@@ -21,6 +22,8 @@ const readersGraceMs = 2000;
 const pollIntervalMs = 2000;
 const maxWaiting = 65_536;
 const maxBatchSize = 256;
+/** A proof from a remote costs a request for each object, so a batch takes as much of one object as it can. */
+const maxRemoteBatchSize = 8192;
 const maxBatchBytes = 64 * 1024 * 1024;
 /** While clients are active, each batch is followed by a pause as long as the batch took, up to this limit. */
 const maxPauseMs = 500;
@@ -35,47 +38,50 @@ export interface DeletionDependencies {
   recheck(blobId: BlobId): void;
 }
 
+interface PendingDeletion {
+  readonly dueMs: number;
+  readonly bytesToProve: number;
+  /** The remote's object that the proof reads, if it is not a node's. */
+  readonly objectId: ObjectId | undefined;
+}
+
 /** Blobs pending deletion, in the order in which their grace periods end. */
-type Lane = Map<BlobId, { readonly dueMs: number; readonly bytesToProve: number }>;
+type Lane = Map<BlobId, PendingDeletion>;
 
 /**
  * If a file still has a replica's content, the replica stays until another holder has verified its own
  * (`replica-proofs.ts`), however long that takes. Until then other nodes can pull it from here. Very large replicas
- * have their own lane, because their proofs are slow.
+ * have their own lane, because their proofs are slow. So do the replicas that a remote proves, because it may hang.
  */
 export class PendingDeletions {
   readonly #options: MaintenanceOptions;
   readonly #dependencies: DeletionDependencies;
-  readonly #normalLane: Lane = new Map();
-  readonly #largeLane: Lane = new Map();
+  readonly #lanes = new Map<string, Lane>();
   readonly #deleting = new Set<BlobId>();
-  readonly #loops: readonly PeriodicTask[];
+  readonly #loops: PeriodicTask[] = [];
+  #isClosed = false;
 
   constructor(options: MaintenanceOptions, dependencies: DeletionDependencies) {
-    const { clock, logger, onFatal } = options;
     this.#options = options;
     this.#dependencies = dependencies;
-    const onFailure = (error: DepositoError) => {
-      logger.info({ err: error }, "could not delete replicas; retrying");
-      return pollIntervalMs;
-    };
-    this.#loops = [this.#normalLane, this.#largeLane].map(
-      (lane) => new PeriodicTask({ clock, runOnce: (signal) => this.#deleteDue(lane, signal), onFailure, onFatal }),
-    );
   }
 
   start(): void {
-    for (const loop of this.#loops) loop.start();
+    for (const isLarge of [false, true]) this.#laneOf(undefined, isLarge);
   }
 
   /** Returns false if the queue is full. */
   add({ blob: { blobId, sizeBytes } }: TaskRow): boolean {
-    if (this.#deleting.has(blobId) || this.#normalLane.has(blobId) || this.#largeLane.has(blobId)) return true;
-    if (this.#normalLane.size + this.#largeLane.size >= maxWaiting) return false;
-    const { clock, replication } = this.#options;
-    const bytesToProve = readBlob(replication.catalog, blobId) === undefined ? 0 : sizeBytes;
-    const lane = bytesToProve > maxBatchBytes ? this.#largeLane : this.#normalLane;
-    lane.set(blobId, { dueMs: clock.monotonicMs() + readersGraceMs, bytesToProve });
+    const lanes = [...this.#lanes.values()];
+    if (this.#deleting.has(blobId) || lanes.some((lane) => lane.has(blobId))) return true;
+    const { self, clock, replication } = this.#options;
+    const file = readFileByBlob(replication.catalog, blobId);
+    const { remoteId, objectId } = (file && this.#dependencies.proofs.remoteProverOf(file, self)) ?? {};
+    const bytesToProve = file === undefined ? 0 : sizeBytes;
+    const lane = this.#laneOf(remoteId, bytesToProve > maxBatchBytes);
+    // The next scan finds a row that a remote's lane has no room for. The scan must not wait for that remote.
+    if (lane.size >= maxWaiting) return remoteId !== undefined;
+    lane.set(blobId, { dueMs: clock.monotonicMs() + readersGraceMs, bytesToProve, objectId });
     return true;
   }
 
@@ -84,18 +90,38 @@ export class PendingDeletions {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all(this.#loops.map((loop) => loop.close()));
+  }
+
+  /** Starts a lane on first use. */
+  #laneOf(remoteId: RemoteId | undefined, isLarge: boolean): Lane {
+    const key = `${remoteId} ${isLarge}`;
+    const existing = this.#lanes.get(key);
+    const lane: Lane = existing ?? new Map();
+    if (existing !== undefined || this.#isClosed) return lane;
+    const { clock, logger, onFatal } = this.#options;
+    const onFailure = (error: DepositoError) => {
+      logger.info({ err: error }, "could not delete replicas; retrying");
+      return pollIntervalMs;
+    };
+    const loop = new PeriodicTask({ clock, runOnce: (signal) => this.#deleteDue(lane, signal), onFailure, onFatal });
+    this.#lanes.set(key, lane);
+    this.#loops.push(loop);
+    loop.start();
+    return lane;
   }
 
   async #deleteDue(lane: Lane, signal: AbortSignal): Promise<number> {
     const { clients, clock } = this.#options;
     while (!signal.aborted) {
       const startedMs = clock.monotonicMs();
-      const blobIds = this.#takeDue(lane);
+      const [first] = lane.values();
+      const blobIds = this.#takeDue(lane, first?.objectId);
       if (blobIds.length === 0) break;
       for (const blobId of blobIds) this.#deleting.add(blobId);
       try {
-        await this.#delete(blobIds);
+        await this.#delete(blobIds, first?.objectId !== undefined);
       } finally {
         for (const blobId of blobIds) this.#deleting.delete(blobId);
         for (const blobId of blobIds) this.#dependencies.recheck(blobId);
@@ -105,35 +131,44 @@ export class PendingDeletions {
     return pollIntervalMs;
   }
 
-  #takeDue(lane: Lane): readonly BlobId[] {
+  #takeDue(lane: Lane, ofObject: ObjectId | undefined): readonly BlobId[] {
     const nowMs = this.#options.clock.monotonicMs();
     const taken: BlobId[] = [];
     let bytes = 0;
-    for (const [blobId, { dueMs, bytesToProve }] of lane) {
+    const maxSize = ofObject === undefined ? maxBatchSize : maxRemoteBatchSize;
+    for (const [blobId, { dueMs, bytesToProve, objectId }] of lane) {
+      if (dueMs > nowMs || taken.length === maxSize) break;
+      if (objectId !== ofObject) continue;
       bytes += bytesToProve;
-      if (dueMs > nowMs || taken.length === maxBatchSize || (taken.length > 0 && bytes > maxBatchBytes)) break;
+      if (taken.length > 0 && bytes > maxBatchBytes) break;
       lane.delete(blobId);
       if (!this.#dependencies.isBusy(blobId)) taken.push(blobId);
     }
     return taken;
   }
 
-  async #delete(blobIds: readonly BlobId[]): Promise<void> {
+  async #delete(blobIds: readonly BlobId[], isProvedByRemote: boolean): Promise<void> {
     const { self, holder } = this.#options;
     const { reports, proofs } = this.#dependencies;
     // After a power cut the catalog may show stale rows until it has caught up, and some of these replicas may be
     // needed again.
     await reports.announceStart();
     const deleted = new Set<BlobId>();
-    await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
+    // A remote's proof is a download, which a copy that never arrived is not worth.
+    const unneeded = new Set(isProvedByRemote ? await this.#absentAmong(blobIds) : []);
+    const toProve = blobIds.filter((blobId) => !unneeded.has(blobId));
+    await proofs.deleteWhenProven(self, toProve, async (deletable) => {
       const pending = deletable.filter((blobId) => this.#isPending(blobId));
       if (pending.length > 0) await holder.discard(pending);
       for (const blobId of pending) deleted.add(blobId);
     });
-    const remaining = blobIds.filter((blobId) => !deleted.has(blobId));
-    const exist = await inParallel(remaining, checkConcurrency, (blobId) => existsOnDisk(holder, blobId));
-    const absent = remaining.filter((_, index) => exist[index] === false);
+    const absent = await this.#absentAmong(blobIds.filter((blobId) => !deleted.has(blobId)));
     await Promise.all([...deleted, ...absent].map((blobId) => reports.add({ type: "dropped", blobId })));
+  }
+
+  async #absentAmong(blobIds: readonly BlobId[]): Promise<readonly BlobId[]> {
+    const exist = await inParallel(blobIds, checkConcurrency, (blobId) => existsOnDisk(this.#options.holder, blobId));
+    return blobIds.filter((_, index) => exist[index] === false);
   }
 
   #isPending(blobId: BlobId): boolean {

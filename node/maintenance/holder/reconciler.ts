@@ -7,15 +7,18 @@
  *                        └───────────────── report "lost" ◄───────────────┘
  *   replace, remove, edit ──► doomed ──delete──► report "dropped" ──► no row
  *
+ * A replica that no node can supply is pulled from the file's remote (`remote-pulls.ts`).
+ *
  * Loss reports do not queue behind pulls: while a lost replica still counts, other replicas may be given up.
  *
  * The reconciler handles a row when it changes, and periodically scans all rows in case it missed a change. It reads
  * the row again just before acting, and never pulls and deletes the same blob concurrently.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { BlobId, BlobSequence, NodeId } from "../../base/ids.ts";
 import type { FileRecord, TaskRow } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
+import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { MaintenanceOptions } from "../options.ts";
@@ -28,6 +31,7 @@ import type { PullPriority } from "./pull-priority-queue.ts";
 import { maxPullWeight, PullRateLimiter, PullScheduler } from "./pull-scheduler.ts";
 import { PullSources } from "./pull-sources.ts";
 import { reassignReplica } from "./reassign-replica.ts";
+import { RemotePulls } from "./remote-pulls.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 import { ReplicaReporter } from "./replica-reporter.ts";
 import { TaskScanner } from "./task-scanner.ts";
@@ -49,6 +53,8 @@ const firstDiskFullRetryMs = 2000;
 const diskFullRetryMs = 30_000;
 /** The minimum interval between handovers to overcommitted nodes, which may hand the replica on again. */
 const overcommitIntervalMs = 100;
+/** After this many failed pulls from nodes that seem to have the replica, its remote is tried too. */
+const maxNodeFailures = 3;
 
 export interface ReconcilerOptions extends MaintenanceOptions {
   readonly proofs: ReplicaProofs;
@@ -58,6 +64,7 @@ export class Reconciler {
   readonly #options: ReconcilerOptions;
   readonly #reports: ReplicaReporter;
   readonly #pulls: PullScheduler<BlobId>;
+  readonly #remotePulls: RemotePulls;
   readonly #rates: PullRateLimiter;
   readonly #sources: PullSources;
   readonly #metrics: ReturnType<typeof createPullMetrics>;
@@ -87,17 +94,23 @@ export class Reconciler {
       onEvicted: () => this.#scan.requestScan("missing"),
       onFatal,
     });
+    this.#remotePulls = new RemotePulls(options, {
+      rates: this.#rates,
+      wanted: (blobId) => this.#wantedFromRemote(blobId),
+      reportMade: (blobId, staged) => this.#reportPulledFromRemote(blobId, staged),
+      recheck: (blobId) => this.#recheck(blobId),
+    });
     this.#metrics = createPullMetrics(metrics, (lane) => this.#pulls.waitingIn(lane));
     this.#deletions = new PendingDeletions(options, {
       reports: this.#reports,
       proofs: options.proofs,
-      isBusy: (blobId) => this.#pulls.isRunning(blobId),
+      isBusy: (blobId) => this.#pulls.isRunning(blobId) || this.#remotePulls.deferIfPulling(blobId),
       recheck: (blobId) => this.#recheck(blobId),
     });
     this.#search = new LostFileSearch(options);
     this.#scan = new TaskScanner(
       { ...options, throttle: clients.urgentThrottle },
-      (row, isSearch) => (!isSearch && this.#hasNoSource(row)) || this.#enqueue(row),
+      (row, isSearch) => (!isSearch && this.#skipIfNoNodeHasIt(row)) || this.#enqueue(row),
       this.#search,
     );
     this.#losses = createLossMetrics(metrics);
@@ -123,7 +136,8 @@ export class Reconciler {
     this.#unsubscribe?.();
     this.#reports.close();
     this.#search.close();
-    await Promise.all([this.#scan.close(), this.#lost.close(), this.#pulls.close(), this.#deletions.close()]);
+    const workers = [this.#scan, this.#lost, this.#pulls, this.#remotePulls, this.#deletions];
+    await Promise.all(workers.map((worker) => worker.close()));
   }
 
   /** See `LostReplicaReporter.add`. */
@@ -147,10 +161,16 @@ export class Reconciler {
     }
   }
 
-  /** Whether the row is a missing replica with no known reachable source. Such a row waits for the next search. */
-  #hasNoSource(row: TaskRow): boolean {
-    const record = row.state === "missing" && readFile(this.#options.replication.catalog, row.clientId, row.name);
-    return record !== undefined && record !== false && !this.#search.hasLiveSource(record);
+  /**
+   * Returns true for a missing replica that no reachable node is known to have. It is pulled from its remote if it has
+   * one, and otherwise waits for the next search.
+   */
+  #skipIfNoNodeHasIt(row: TaskRow): boolean {
+    if (row.state !== "missing") return false;
+    const record = readFile(this.#options.replication.catalog, row.clientId, row.name);
+    if (record === undefined || this.#search.hasLiveSource(record)) return false;
+    if (intactLocation(record) !== undefined) this.#remotePulls.add(record, row.lane);
+    return true;
   }
 
   #recheck(blobId: BlobId): void {
@@ -189,6 +209,7 @@ export class Reconciler {
    */
   async #reconcile(blobId: BlobId, priority: PullPriority, onTransferred: () => void): Promise<number | undefined> {
     if (this.#deletions.isDeleting(blobId)) return undefined; // the deletion rechecks the row when it finishes
+    if (this.#remotePulls.deferIfPulling(blobId)) return undefined;
     try {
       if (this.#readTask(blobId)?.state === "missing") await this.#pullReplica(blobId, priority, onTransferred);
       this.#failures.delete(blobId);
@@ -214,8 +235,7 @@ export class Reconciler {
   async #pullReplica(blobId: BlobId, priority: PullPriority, onTransferred: () => void): Promise<void> {
     const record = this.#recordOf(blobId);
     if (record === undefined) return;
-    const { self, holder } = this.#options;
-    const wasLost = record.holders.some((entry) => entry.node === self && entry.state === "missing" && entry.damaged);
+    const { holder } = this.#options;
     const failures = this.#failures.get(blobId) ?? 0;
     let receivedBytes = 0;
     const onBytes = (bytes: number) => {
@@ -229,18 +249,41 @@ export class Reconciler {
       onTransferred();
       if (staged === undefined) {
         this.#rates.charge(priority.lane, receivedBytes - priority.bytes);
-        return this.#search.noteNotFound();
+        if (intactLocation(record) === undefined) this.#search.noteNotFound();
+        return this.#remotePulls.add(record, priority.lane);
       }
-      await this.#reports.add({ type: "made", blobId, staged });
-      this.#metrics.made(priority);
-      if (wasLost) this.#losses.replaced();
+      await this.#reportMade(record, priority, staged);
     } catch (error) {
       // Refund the bytes that never arrived, so that they do not delay other pulls.
       this.#rates.charge(priority.lane, receivedBytes - priority.bytes);
-      if (!hasCode(error, "not-enough-space")) throw error;
+      if (!hasCode(error, "not-enough-space")) {
+        this.#remotePulls.add(record, priority.lane);
+        throw error;
+      }
       await this.#discardDamagedCopy(blobId);
       if (failures === 0 || !(await this.#reassign(blobId))) throw error;
     }
+  }
+
+  async #reportMade({ blob, holders }: FileRecord, priority: PullPriority, staged: BlobSequence): Promise<void> {
+    const { self } = this.#options;
+    const wasLost = holders.some((entry) => entry.node === self && entry.state === "missing" && entry.damaged);
+    await this.#reports.add({ type: "made", blobId: blob.blobId, staged });
+    this.#metrics.made(priority);
+    if (wasLost) this.#losses.replaced();
+  }
+
+  #wantedFromRemote(blobId: BlobId): FileRecord | undefined {
+    const record = this.#recordOf(blobId);
+    if (record === undefined || this.#pulls.isRunning(blobId) || this.#deletions.isDeleting(blobId)) return undefined;
+    const haveNodesFailed = (this.#failures.get(blobId) ?? 0) >= maxNodeFailures;
+    return haveNodesFailed || !this.#search.hasLiveSource(record) ? record : undefined;
+  }
+
+  /** A copy that is not needed any more is left to its pending deletion or to garbage collection. */
+  async #reportPulledFromRemote(blobId: BlobId, staged: BlobSequence): Promise<void> {
+    const [row, record] = [this.#readTask(blobId), this.#recordOf(blobId)];
+    if (row !== undefined && record !== undefined) await this.#reportMade(record, this.#priorityOf(row), staged);
   }
 
   /**

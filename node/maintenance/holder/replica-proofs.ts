@@ -1,9 +1,10 @@
 /**
  * Protects the last copy of a file: **no node deletes a copy of a blob that a record references until another holder,
- * which is not leaving, has just verified every byte of its own copy.** That verification is called a proof.
+ * which is not leaving, has just had every byte of its own copy verified.** That verification is called a proof. The
+ * prover is another node, or the file's remote if no other node can be one.
  *
  *   copy to delete ──► does a record reference the blob? ──no──────────────────────────────────────────► deleted
- *                             └─yes─► a present holder reads its whole copy ──intact──► still present? ──► deleted
+ *                             └─yes─► a present holder's whole copy is read ──intact──► still present? ──► deleted
  *                                             └─ damaged, gone or unreachable: try the next; none left: keep the copy
  *
  * So `decide` may choose any holders: a wrong choice costs disk space, never a file.
@@ -14,6 +15,10 @@
  * one. Suppose that all copies were deleted, and take the deletion with the highest position. Its prover was present
  * there, so the prover deleted its own copy at a higher position, which is a contradiction.
  *
+ * A remote fits into the same argument. Its row is the record's `remote`, which becomes present only after the upload
+ * was read back. Its copy is deleted only once no record points to it, and that takes a proof too: a node's
+ * (`whenProvenByNode`), or for a repack the read-back of the new object. A replica that is `leaving` proves nothing.
+ *
  *   two holders delete at once  each needs a prover present at its position; the later one finds the other absent
  *   the row changes meanwhile   it is read again after the proof, in the same tick that starts the deletion
  *   count lowered, then raised  a row that is needed again is not pending deletion; a new deletion needs a new proof
@@ -22,19 +27,24 @@
  *   a partition or a pause      a proof counts only after a read barrier that follows it
  *   the prover is leaving       it will lose its copy, so it is not asked and its proof does not count
  *   a silent node is removed    the leader gets the proof for it; the position is the leader's when it proposes
+ *   the upload was read back    that is no proof: a node may get to its deletion days later, so it reads for itself
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { BlobInfo, FileRecord, MemberRecord } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
+import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
+import { maxBlobsPerRead } from "../../peers/types.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { presentSources } from "../read-sources.ts";
+import { type RemoteBlob, remoteBlobOf } from "../remote-replicas.ts";
 import type { LocalProver } from "./local-prover.ts";
+import { RemoteProver } from "./remote-prover.ts";
 
 export interface ReplicaProofsOptions
-  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger"> {
+  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "peers" | "remotes" | "clock" | "logger"> {
   readonly localProver: Pick<LocalProver, "prove">;
 }
 
@@ -52,18 +62,19 @@ const maxUnreadable = 65_536;
 
 export class ReplicaProofs {
   readonly #options: ReplicaProofsOptions;
+  readonly #remoteProver: RemoteProver;
   readonly #closing = new AbortController();
   /** For each unreadable replica, the time until which its holder is not asked for another proof. */
   readonly #backoffUntilMs = new Map<string, number>();
 
   constructor(options: ReplicaProofsOptions) {
     this.#options = options;
+    this.#remoteProver = new RemoteProver(options);
   }
 
   /**
    * Calls `destroy` for those of `node`'s copies that are safe to delete: immediately for blobs that no file
-   * references, and for the others right after each proof, so that no proof goes stale. Pass at most `maxBlobsPerRead`
-   * blobs.
+   * references, and for the others right after each proof, so that no proof goes stale.
    *
    * `destroy` is called in the same tick as the safety check, and calls may overlap. It must itself check, in that
    * tick, that the copies should still be deleted.
@@ -75,14 +86,27 @@ export class ReplicaProofs {
   ): Promise<void> {
     const { replication } = this.#options;
     const files = blobIds.flatMap((blobId) => readFileByBlob(replication.catalog, blobId) ?? []);
-    const unreferenced = blobIds.filter((blobId) => !files.some(({ blob }) => blob.blobId === blobId));
+    const referenced = new Set(files.map(({ blob }) => blob.blobId));
+    const unreferenced = blobIds.filter((blobId) => !referenced.has(blobId));
+    const onRemotes = files.flatMap((file) => this.remoteProverOf(file, node) ?? []);
     if (unreferenced.length > 0) await destroy(unreferenced);
     await this.#proveOnNodes(files, node, destroy);
+    for (const [objectId, replicas] of Map.groupBy(onRemotes, ({ objectId }) => objectId)) {
+      const proved = await this.#remoteProver.prove(replicas, this.#closing.signal);
+      await this.#actIfKept(proved, (file) => this.#keptReplicaOf(file)?.objectId === objectId, destroy);
+    }
+  }
+
+  /** The replica on a remote that must be read before `node` deletes its copy, if no other node can prove one. */
+  remoteProverOf(file: FileRecord, node: NodeId): RemoteBlob | undefined {
+    const replica = this.#keptReplicaOf(file);
+    if (replica === undefined) return undefined;
+    return file.holders.some((other) => other.node !== node && this.#isKeptBy(file, other.node)) ? undefined : replica;
   }
 
   /**
    * Calls `act` for those blobs that a node has just proved, in the same tick as the safety check. A remote's replica
-   * may then be given up. Pass at most `maxBlobsPerRead` blobs.
+   * may then be given up.
    */
   async whenProvenByNode(blobIds: readonly BlobId[], act: OnProved): Promise<void> {
     const { catalog } = this.#options.replication;
@@ -172,15 +196,23 @@ export class ReplicaProofs {
     return isPresent && this.#eligibleProvers().some(({ id }) => id === node);
   }
 
+  /** The file's replica on a remote, if it is present and the remote is not being drained. */
+  #keptReplicaOf(file: FileRecord): RemoteBlob | undefined {
+    if (file.remote?.state !== "present") return undefined;
+    const isActive = readRemote(this.#options.replication.catalog, file.remote.id)?.state === "active";
+    return isActive ? remoteBlobOf(file) : undefined;
+  }
+
   /** The nodes whose proof counts. */
   #eligibleProvers(): readonly MemberRecord[] {
     return stayingMembers(this.#options.replication.members()).filter(({ away }) => !away);
   }
 }
 
-/** One batch for all small replicas, and one for each large replica. */
+/** As few batches as possible for the small replicas, and one for each large replica. */
 function proofBatchesOf(blobs: readonly BlobInfo[]): readonly (readonly BlobInfo[])[] {
   const small = blobs.filter(({ sizeBytes }) => sizeBytes <= smallBytes);
   const large = blobs.filter(({ sizeBytes }) => sizeBytes > smallBytes);
-  return [...(small.length > 0 ? [small] : []), ...large.map((blob) => [blob])];
+  const smallBatches = Map.groupBy(small, (_, at) => Math.floor(at / maxBlobsPerRead)).values();
+  return [...smallBatches, ...large.map((blob) => [blob])];
 }

@@ -10,7 +10,7 @@
  * again within the interval, wherever it falls in each round.
  */
 
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
@@ -23,10 +23,12 @@ import type { LostReplica } from "../../storage/local-holder.ts";
 import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { sourcesOf } from "../read-sources.ts";
+import { remoteBlobOf } from "../remote-replicas.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
 import { idFraction } from "../scrub-progress.ts";
 import { checkCatalog } from "./catalog-check.ts";
 import { createScrubMetrics } from "./metrics.ts";
+import { pullFromRemote } from "./remote-pulls.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
 /** The fraction of the scrub interval that a round takes. The remainder is slack for slow reads. */
@@ -50,7 +52,7 @@ export interface ScrubOptions
   /** Returns false if the queue of lost replicas is full; the caller must then retry. */
   readonly reportLost: (lost: LostReplica) => boolean;
   /** Replaces an unreadable replica with another holder's copy. Returns whether that succeeded. */
-  readonly replaceUnreadable: (blobId: BlobId) => Promise<boolean>;
+  readonly replaceUnreadable: (blobId: BlobId, signal: AbortSignal) => Promise<boolean>;
   /**
    * Set if the catalog was restored from a backup and may not match the disk. The scrub then verifies everything at
    * once, at the repair rate limit, and calls this function afterwards.
@@ -137,7 +139,7 @@ export class Scrub {
           const condition = await this.#check(blob);
           if (condition === "stopped" || !(await this.#rate.acquire(checkOverheadBytes))) return;
           this.#metrics.checked(condition, blob.sizeBytes);
-          if (condition === "unreadable") await this.#replaceUnreadable(blob);
+          if (condition === "unreadable") await this.#replaceUnreadable(blob, signal);
           else if (condition !== "sound") await this.#report({ blobId: blob.blobId, how: condition }, signal);
         }
         await this.#advanceCursor(blob.blobId);
@@ -154,9 +156,9 @@ export class Scrub {
   }
 
   /** If the replacement fails, the next round tries again. */
-  async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo): Promise<void> {
+  async #replaceUnreadable({ blobId, sizeBytes }: BlobInfo, signal: AbortSignal): Promise<void> {
     if (!(await this.#rate.acquire(sizeBytes))) return;
-    const isRenewed = await this.#options.replaceUnreadable(blobId);
+    const isRenewed = await this.#options.replaceUnreadable(blobId, signal);
     this.#options.logger.warn({ blob: blobId, isRenewed }, "the scrub could not read a replica from the disk");
   }
 
@@ -223,8 +225,9 @@ function firstRound(roundStartedAt: number): ScrubProgress {
  * bytes may be intact, so no loss is reported, and they stay until the new copy is verified and synced.
  */
 export async function replaceUnreadableReplica(
-  options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "logger">,
+  options: Pick<MaintenanceOptions, "self" | "gossip" | "replication" | "holder" | "remotes" | "clock" | "logger">,
   blobId: BlobId,
+  signal: AbortSignal,
 ): Promise<boolean> {
   const { self, replication, holder, logger } = options;
   const record = readFileByBlob(replication.catalog, blobId);
@@ -241,5 +244,17 @@ export async function replaceUnreadableReplica(
       );
     }
   }
-  return false;
+  const replica = remoteBlobOf(record);
+  if (replica === undefined) return false;
+  try {
+    await pullFromRemote(options, replica, signal);
+    return true;
+  } catch (error) {
+    if (!signal.aborted)
+      logger.info(
+        { blob: blobId, err: asExpectedError(error) },
+        "could not replace an unreadable replica from its remote",
+      );
+    return false;
+  }
 }

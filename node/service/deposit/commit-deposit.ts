@@ -25,7 +25,7 @@ import {
 import type { DepositResult } from "../types.ts";
 import { addCopies, type CopyPlan, type DurableCopies, discardCopies } from "./copies.ts";
 import type { PendingDeposit } from "./pending-deposit.ts";
-import { hasReadableReplica } from "./replica-probe.ts";
+import { hasReadableReplica, isReadableOnNode } from "./replica-probe.ts";
 
 /** A deposit whose copies are durable. */
 export interface StoredDeposit {
@@ -101,8 +101,10 @@ export async function commitIdentical(
   existing: FileRecord,
 ): Promise<DepositResult | undefined> {
   const { ledger, replication } = options;
-  const { grant, isAborted } = deposit.request;
-  if (!(await hasReadableReplica(options, existing))) return undefined;
+  const { grant, isAborted, copySource } = deposit.request;
+  // A client's bytes are not dropped on the word of a remote. A copy of a file onto itself has no bytes to lose.
+  const isReadable = copySource?.blob.blobId === existing.blob.blobId ? hasReadableReplica : isReadableOnNode;
+  if (!(await isReadable(options, existing))) return undefined;
   if (isAborted?.() === true) throw clientAborted();
   const { sha256, sizeBytes } = existing.blob;
   const { ranking, release } = await ledger.runPlan(() => {

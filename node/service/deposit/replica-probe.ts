@@ -7,6 +7,7 @@ import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
+import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { presentSources } from "../../maintenance/read-sources.ts";
 import { checkReplica } from "../../maintenance/replica-check.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -21,8 +22,16 @@ const timeoutMs = 2000;
 /** A replica up to this size is verified completely. Of a larger one, only the first block is verified. */
 const smallBytes = 64 * 1024;
 
-/** Whether any holder can read its replica of the file. False if none responds in time. */
+/**
+ * Whether the bytes that an earlier attempt of a request stored still exist. A remote is not asked, since no deposit
+ * waits for one: it was read back when it got them.
+ */
 export async function hasReadableReplica(options: ProbeOptions, record: FileRecord): Promise<boolean> {
+  return intactLocation(record) !== undefined || (await isReadableOnNode(options, record));
+}
+
+/** Whether any node can read its replica of the file. False if none responds in time. */
+export async function isReadableOnNode(options: ProbeOptions, record: FileRecord): Promise<boolean> {
   const probe = new AbortController();
   const timeoutError = new DepositoError("peer-unreachable", `no holder responded within ${timeoutMs} ms`);
   void sleep(options.clock, timeoutMs, probe.signal).then(() => probe.abort(timeoutError));

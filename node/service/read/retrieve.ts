@@ -1,6 +1,6 @@
 /**
- * The read path of a GET. It looks up the file's record, and streams the bytes from the cache, the local disk or a
- * peer. If a replica fails in mid-stream, the next one continues at the same offset.
+ * The read path of a GET. It looks up the file's record, and streams the bytes from the cache, the local disk, a
+ * peer or a remote. If a replica fails in mid-stream, the next one continues at the same offset.
  */
 
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
@@ -8,10 +8,12 @@ import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { readFile } from "../../catalog/tables/read-rows.ts";
+import { readRemote } from "../../catalog/remotes/read-remotes.ts";
+import { readFile, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { ClientTraffic } from "../../maintenance/client-traffic.ts";
 import { reachabilityOf } from "../../maintenance/health/file-state.ts";
-import { sourcesOf } from "../../maintenance/read-sources.ts";
+import { presentSources, sourcesOf } from "../../maintenance/read-sources.ts";
+import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import { currentFileState, currentNodes } from "../health/file-health.ts";
@@ -23,6 +25,12 @@ import type { BlobCache } from "./blob-cache.ts";
 
 /** Bytes `[start, end)` of a file. */
 type ByteRange = { readonly start: number; readonly end: number };
+
+/** Why each source could not be read, in one pass over all of them. */
+interface Failures {
+  readonly nodes: { readonly node: NodeId; readonly error: DepositoError }[];
+  remote?: { readonly name: string; readonly error: DepositoError };
+}
 
 export interface RetrieveOptions extends ServiceOptions {
   readonly blobCache: BlobCache;
@@ -39,7 +47,7 @@ export function retrieve(options: RetrieveOptions, grant: Grant, name: FileName)
 /**
  * Returns the record with functions that read its bytes from these sources, in order:
  *
- *   memory ──► local disk ──► first peer ──► next peer ──► …
+ *   memory ──► local disk ──► first peer ──► next peer ──► … ──► remote
  *   (small     ✗ at byte k    ✗ at byte m
  *   blobs)     [start, k)     [k, m)         [m, end)      the reader gets one unbroken range
  */
@@ -67,36 +75,86 @@ async function* readAndCache(
 
 async function* readReplicas(
   options: RetrieveOptions,
-  record: FileRecord,
+  requested: FileRecord,
   { start, end }: ByteRange,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  invariant(0 <= start && start <= end && end <= record.blob.sizeBytes, () => `[${start}, ${end}) of ${record.name}`);
-  let failures: { readonly node: NodeId; readonly error: DepositoError }[] = [];
-  let at = start;
-  // A long download can outlive many holder restarts, so all holders are tried again as long as a pass makes progress.
-  for (let passStart = -1; passStart < at && at < end; ) {
-    passStart = at;
-    failures = [];
-    for (const node of sourcesOf(options, record)) {
-      if (at === end) return;
+  const { replication } = options;
+  const { blobId, sizeBytes } = requested.blob;
+  let record = requested;
+  invariant(0 <= start && start <= end && end <= sizeBytes, () => `[${start}, ${end}) of ${record.name}`);
+  for (let at = start; at < end; ) {
+    const passStart = at;
+    const failures: Failures = { nodes: [] };
+    for (const source of sourcesToRead(options, record)) {
       try {
-        for await (const chunk of await open(options, node, record, { start: at, end }, signal)) {
+        const range = { start: at, end };
+        const chunks =
+          typeof source === "string"
+            ? await open(options, source, record, range, signal)
+            : readFromRemote(options, record, source, range, signal);
+        for await (const chunk of chunks) {
           at += chunk.length;
-          invariant(at <= end, () => `${node} sent ${at - end} bytes beyond [${start}, ${end}) of ${record.name}`);
+          invariant(at <= end, () => `a holder sent ${at - end} bytes beyond [${start}, ${end}) of ${record.name}`);
           yield chunk;
         }
-        if (at < end) throw new DepositoError("peer-unreachable", `${node} ended ${end - at} bytes early`);
+        if (at < end) throw new DepositoError("peer-unreachable", `the holder ended ${end - at} bytes early`);
       } catch (error) {
         if (signal.aborted || !(error instanceof DepositoError)) throw error;
-        failures.push({ node, error });
-        const { blobId } = record.blob;
-        options.logger.warn({ holder: node, blob: blobId, at, err: error }, "reading a replica failed");
-        if (node === options.self) reportLocalLoss(options.reportLost, blobId, error);
+        noteFailure(options, failures, { source, blobId, at, error });
       }
+      if (at === end) return;
     }
+    // A long download can outlive many holder restarts, so all holders are tried again while a pass makes progress.
+    if (at > passStart) continue;
+    await replication.barrier();
+    // The nodes may have given the file up to a remote since its record was read.
+    const current = readFileByBlob(replication.catalog, blobId);
+    if (current === undefined || failures.remote !== undefined || remoteBlobOf(current) === undefined)
+      throw unreadableError(options, record, failures);
+    record = current;
   }
-  if (at < end) throw await unreadableError(options, record, failures);
+}
+
+/** A remote comes after the reachable nodes with a replica, and before the nodes that are unlikely to help. */
+function sourcesToRead(options: RetrieveOptions, record: FileRecord): readonly (NodeId | RemoteBlob)[] {
+  const nodes = sourcesOf(options, record);
+  const replica = remoteBlobOf(record);
+  if (replica === undefined) return nodes;
+  const first = presentSources(options, record).filter((node) => !options.gossip.isSilent(node));
+  return [...first, replica, ...nodes.filter((node) => !first.includes(node))];
+}
+
+function readFromRemote(
+  options: RetrieveOptions,
+  { clientId }: FileRecord,
+  replica: RemoteBlob,
+  range: ByteRange,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> {
+  const chunks = readRemoteReplica(options, replica, range, signal);
+  return options.clients.remoteReads.read(replica.remoteId, clientId, chunks, signal);
+}
+
+function noteFailure(
+  { self, replication, logger, reportLost }: RetrieveOptions,
+  failures: Failures,
+  failure: {
+    readonly source: NodeId | RemoteBlob;
+    readonly blobId: BlobId;
+    readonly at: number;
+    readonly error: DepositoError;
+  },
+): void {
+  const { source, blobId, at, error } = failure;
+  const holder =
+    typeof source === "string"
+      ? source
+      : `remote ${readRemote(replication.catalog, source.remoteId)?.name ?? "(removed)"}`;
+  logger.warn({ holder, blob: blobId, at, err: error }, "reading a replica failed");
+  if (typeof source === "string") failures.nodes.push({ node: source, error });
+  else failures.remote = { name: holder, error };
+  if (source === self) reportLocalLoss(reportLost, blobId, error);
 }
 
 function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range: ByteRange, signal: AbortSignal) {
@@ -112,16 +170,14 @@ function reportLocalLoss(reportLost: (lost: LostReplica) => void, blobId: BlobId
   if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
-/** Explains why no replica could be read. The file may have been replaced, and its bytes deleted, during the read. */
-async function unreadableError(
-  options: ServiceOptions,
-  record: FileRecord,
-  failures: readonly { readonly node: NodeId; readonly error: DepositoError }[],
-): Promise<DepositoError> {
-  const { replication } = options;
-  await replication.barrier();
-  const current = readFile(replication.catalog, record.clientId, record.name);
-  const cause = failures[0]?.error;
+/**
+ * Explains why no replica could be read. Call it after the read barrier: the file may have been replaced, and its bytes
+ * deleted, during the read.
+ */
+function unreadableError(options: ServiceOptions, record: FileRecord, failures: Failures): DepositoError {
+  const current = readFile(options.replication.catalog, record.clientId, record.name);
+  const { remote } = failures;
+  const cause = (remote ?? failures.nodes[0])?.error;
   if (current?.blob.blobId !== record.blob.blobId) {
     return new DepositoError(
       "not-enough-nodes",
@@ -130,14 +186,18 @@ async function unreadableError(
     );
   }
   const nodes = currentNodes(options);
-  const tried = failures.filter(({ node }) => reachabilityOf(nodes, node) !== "gone");
-  const reasons =
-    tried.map(({ node, error }) => `${node}: ${describeFailure(error.code)}`).join(", ") || "no node has one";
+  const tried = failures.nodes.filter(({ node }) => reachabilityOf(nodes, node) !== "gone");
+  const reasons = describeFailures(current, { ...failures, nodes: tried });
+  if (remote !== undefined && !isRemoteLoss(remote.error)) {
+    const when = `retry the request when ${remote.name} is readable again`;
+    return new DepositoError("not-enough-nodes", `no replica can be read now (${reasons}): ${when}`, { cause });
+  }
   const lostOn = tried.filter(({ error }) => isLost(error.code)).map(({ node }) => node);
   // A node that the record does not list may still have the bytes: they were moved there, or it has yet to delete them.
   const unknown = tried.map(({ node }) => node).filter((node) => !lostOn.includes(node));
   const holders = current.holders.filter(({ node }) => !lostOn.includes(node));
-  if (unknown.length === 0 && currentFileState(options, { ...current, holders }) === "lost")
+  const onNodes = { ...current, holders, remote: undefined };
+  if (unknown.length === 0 && currentFileState(options, onNodes) === "lost")
     return new DepositoError("file-lost", `every replica is damaged or gone (${reasons}): deposit the file again`, {
       cause,
     });
@@ -151,11 +211,28 @@ function isLost(code: ErrorCode): boolean {
   return code === "blob-damaged" || code === "blob-not-found";
 }
 
-function describeFailure(code: ErrorCode): string {
-  if (code === "blob-damaged") return "damaged";
-  if (code === "storage-unreadable") return "its disk cannot be read now";
-  return code === "blob-not-found" ? "gone" : code;
+/** Only codes are described: the remote's own message may contain its address, which is not for clients. */
+function describeFailures({ holders }: FileRecord, { nodes, remote }: Failures): string {
+  // A file on a remote is not gone from the nodes that were never meant to have it.
+  const isExpected = ({ node, error }: Failures["nodes"][number]) =>
+    remote !== undefined && error.code === "blob-not-found" && holders.every((holder) => holder.node !== node);
+  const failed = nodes.filter((each) => !isExpected(each)).map(({ node, error }) => ({ name: node, error }));
+  const all = remote === undefined ? failed : [...failed, remote];
+  return (
+    all.map(({ name, error }) => `${name}: ${failureTexts[error.code] ?? error.code}`).join(", ") || "no node has one"
+  );
 }
+
+const failureTexts: Partial<Record<ErrorCode, string>> = {
+  "blob-damaged": "damaged",
+  "blob-not-found": "gone",
+  "storage-unreadable": "its disk cannot be read now",
+  "remote-damaged": "damaged",
+  "remote-not-found": "gone",
+  "remote-unreachable": "down or too slow",
+  "remote-refused": "it refuses the cluster's requests",
+  "node-busy": "too many reads are waiting for it",
+};
 
 /** Wraps a retrieval so that each chunk the client reads counts as client traffic. */
 export function withTrafficTracking(clients: ClientTraffic, retrieval: Retrieval): Retrieval {

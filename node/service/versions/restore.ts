@@ -14,7 +14,8 @@ import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { storingMembers } from "../../catalog/placement/members.ts";
+import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { chooseNodes } from "../placement/choose-nodes.ts";
@@ -71,7 +72,8 @@ export async function restoreByCopy(
   const { replication } = options;
   const { blob, contentType, attributes } = source;
   const isPublic = staysPublic(replication.catalog, source, request.name);
-  const maxReplicas = storingMembers(replication.members()).length;
+  const rules = rulesOf(replication.catalog, { clientId: source.clientId, name: request.name });
+  const maxReplicas = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
   const replicas = source.hasDefaultCount === true ? undefined : Math.min(source.replicas, maxReplicas);
   const { record } = await options.deposit({
     ...request,

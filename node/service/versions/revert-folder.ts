@@ -18,7 +18,7 @@ import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { fileTag } from "../../catalog/model/preconditions.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
-import { countPresent } from "../../catalog/placement/holders.ts";
+import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { FileRules } from "../../catalog/tables/rules.ts";
 import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
@@ -154,7 +154,7 @@ function planStep(
       command: { type: "remove", clientId, name, preconditions, at: nowMs, ...keeps },
     };
   }
-  if (countPresent(source.holders) === 0) return nothing("lost");
+  if (!hasReplica(source)) return nothing("lost");
   const sourceName = originalName(source.name) ?? source.name;
   const within = isExact === true ? undefined : grant.narrowPrefix(folder).find((each) => sourceName.startsWith(each));
   const command = restoreCommand(options, source, { name, within, seen });

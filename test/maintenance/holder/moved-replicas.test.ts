@@ -6,6 +6,7 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { GarbageCollector } from "../../../node/maintenance/holder/garbage-collector.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { blobOf } from "../../storage/blobs/builders.ts";
 import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 import { InProcessPeers } from "../../support/in-process-peers.ts";
@@ -50,7 +51,16 @@ function yearlyCollector(at: number): GarbageCollector {
     self,
     replication,
     holder,
-    proofs: new ReplicaProofs({ self, replication, gossip, peers, clock, logger, localProver: service }),
+    proofs: new ReplicaProofs({
+      self,
+      replication,
+      gossip,
+      peers,
+      remotes: createTestRemotes({ connect: async () => cluster.remote }),
+      clock,
+      logger,
+      localProver: service,
+    }),
     clock,
     random: systemRandom,
     scanProgress: { saved: undefined, save: async () => undefined },

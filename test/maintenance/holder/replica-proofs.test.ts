@@ -6,6 +6,7 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
+import { createTestRemotes } from "../../remote/support/test-remotes.ts";
 import { headerBytes } from "../../support/encoded-replica.ts";
 import { grantTo } from "../../support/grants.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
@@ -184,6 +185,7 @@ test("Proofs: each copy is deleted as soon as its proof arrives, without waiting
     peers: new InProcessPeers(self, cluster),
     clock: cluster.clock,
     logger: silentLogger,
+    remotes: createTestRemotes({ connect: async () => cluster.remote }),
     localProver: cluster.node(0).service,
   });
   const gone: BlobId[] = [];

@@ -30,7 +30,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     edits: [
       {
         file: "service/deposit/commit-deposit.ts",
-        from: "if (!(await hasReadableReplica(options, existing))) return undefined;",
+        from: "if (!(await isReadable(options, existing))) return undefined;",
         to: "",
       },
     ],

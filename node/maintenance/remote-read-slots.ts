@@ -1,0 +1,123 @@
+/**
+ * Limits the client reads that a node has open on each remote. A remote may take many seconds to fail, and each waiting
+ * read occupies memory and one of the node's requests in flight, which deposits and other reads need too.
+ */
+
+import type { Clock } from "../base/clock.ts";
+import { DepositoError, hasCode } from "../base/errors.ts";
+import { sleep } from "../base/flow/abort.ts";
+import { FairSharePool } from "../base/flow/fair-share-pool.ts";
+import type { ClientId } from "../base/ids.ts";
+import type { RemoteId } from "../catalog/model/remote-types.ts";
+
+/** One client gets at most half of a remote's slots. */
+export const slotsPerRemote = 128;
+/** A sealed block, its plaintext, and what the socket has buffered. */
+const bytesPerRead = 192 * 1024;
+/** Several archive downloads that read ahead need more slots than there are, but each only briefly. */
+export const waitersPerRemote = 512;
+const maxWaitMs = 10_000;
+/**
+ * A remote that took this long to fail is not asked for as long again. Otherwise each file of an archive would wait for
+ * its own timeout.
+ */
+const hangMs = 5000;
+
+interface RemoteSlots {
+  readonly open: FairSharePool;
+  readonly waiting: FairSharePool;
+  /** Oldest first. Each takes a slot if it can. */
+  readonly waiters: Set<() => boolean>;
+  hangsUntilMs: number;
+}
+
+export class RemoteReadSlots {
+  readonly #clock: Clock;
+  readonly #memory: FairSharePool;
+  readonly #remotes = new Map<RemoteId, RemoteSlots>();
+
+  /** Each open read is charged to `memory`. */
+  constructor(clock: Clock, memory: FairSharePool) {
+    this.#clock = clock;
+    this.#memory = memory;
+  }
+
+  /**
+   * Passes on `chunks`, which must not have started, once a slot is free.
+   * @throws {DepositoError} `node-busy` if too many reads wait already, or no slot becomes free in time;
+   * `remote-unreachable` if another read has just timed out; the signal's reason
+   */
+  async *read<Chunk>(
+    remote: RemoteId,
+    client: ClientId,
+    chunks: AsyncIterable<Chunk>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Chunk, void, undefined> {
+    const slots = this.#slotsOf(remote);
+    const release = await this.#acquire(remote, client, signal);
+    let askedMs = this.#clock.monotonicMs();
+    try {
+      if (askedMs < slots.hangsUntilMs)
+        throw new DepositoError("remote-unreachable", "another read has just timed out");
+      for await (const chunk of chunks) {
+        yield chunk;
+        askedMs = this.#clock.monotonicMs();
+      }
+    } catch (error) {
+      const nowMs = this.#clock.monotonicMs();
+      if (hasCode(error, "remote-unreachable") && nowMs - askedMs >= hangMs) slots.hangsUntilMs = nowMs + hangMs;
+      throw error;
+    } finally {
+      release();
+    }
+  }
+
+  /** Resolves to the function that releases the slot. */
+  async #acquire(remote: RemoteId, client: ClientId, signal: AbortSignal): Promise<() => void> {
+    const slots = this.#slotsOf(remote);
+    const account = `remote ${remote}`;
+    const tryAcquire = () => {
+      // The first read always starts, since only the end of another read wakes a waiter.
+      const hasMemory = !this.#memory.has(account) || this.#memory.canAcquire(account, bytesPerRead);
+      if (!hasMemory || !slots.open.tryAcquire(client)) return false;
+      this.#memory.charge(account, bytesPerRead);
+      return true;
+    };
+    if (!tryAcquire() && !(await this.#wait(slots, client, tryAcquire, signal))) {
+      signal.throwIfAborted();
+      throw new DepositoError("node-busy", "too many reads are waiting for it");
+    }
+    return () => {
+      slots.open.release(client);
+      this.#memory.release(account, bytesPerRead);
+      for (const waiter of slots.waiters) if (waiter()) break;
+    };
+  }
+
+  async #wait(slots: RemoteSlots, client: ClientId, tryAcquire: () => boolean, signal: AbortSignal): Promise<boolean> {
+    if (!slots.waiting.tryAcquire(client)) return false;
+    const granted = new AbortController();
+    const waiter = () => {
+      if (!tryAcquire()) return false;
+      slots.waiters.delete(waiter);
+      granted.abort();
+      return true;
+    };
+    slots.waiters.add(waiter);
+    await sleep(this.#clock, maxWaitMs, AbortSignal.any([signal, granted.signal]));
+    slots.waiters.delete(waiter);
+    slots.waiting.release(client);
+    return granted.signal.aborted;
+  }
+
+  #slotsOf(remote: RemoteId): RemoteSlots {
+    const slots = this.#remotes.get(remote) ?? {
+      open: new FairSharePool(slotsPerRemote),
+      waiting: new FairSharePool(waitersPerRemote),
+      waiters: new Set(),
+      hangsUntilMs: Number.NEGATIVE_INFINITY,
+    };
+    this.#remotes.set(remote, slots);
+    return slots;
+  }
+}
