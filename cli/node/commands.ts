@@ -18,12 +18,13 @@ import { exitCodes } from "../errors/exit-codes.ts";
 import { sanitize } from "../output/terminal-text.ts";
 import { forceExit } from "../process/force-exit.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
-import { backupSourceOf, restoreServer } from "../server/recovery.ts";
+import { backupSourceOf, chooseSecret, restoreServer } from "../server/recovery.ts";
 import { textsFor } from "../texts/texts.ts";
 import { type BackupSource, saveBackup } from "./backup.ts";
 import { type CheckOptions, checkConfig } from "./check-config.ts";
 import { onStopSignal, runNodeProcess } from "./node-process.ts";
-import { restoreNode } from "./restore.ts";
+import type { RemoteRestoreFlags } from "./remote-restore.ts";
+import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
 
 /** Selects a configuration file and one of its nodes. */
 export interface NodeSelection {
@@ -42,11 +43,10 @@ export interface BackupOptions {
   readonly ca?: string;
 }
 
-export interface RestoreOptions {
+export type RestoreOptions = ({ readonly from: string } | RemoteRestoreFlags) & {
   readonly with?: readonly string[];
-  readonly from: string;
   readonly replace: boolean;
-}
+};
 
 /**
  * Loads the selected node's configuration, and sets the umask so that files written afterwards are private.
@@ -104,29 +104,56 @@ function trustedCertificates(certificate: string, option: string | undefined): s
 
 /** `deposito restore` */
 export async function restore(options: RecoveryTarget & RestoreOptions): Promise<void> {
-  if ("directory" in options)
-    return await restoreServerDirectory(options.directory, fileSecrets(options.secrets), options);
+  if ("directory" in options) return await restoreServerDirectory(options.directory, options);
   const { config, self } = loadNodeConfig(options);
-  const { from, replace } = options;
+  const { replace } = options;
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
-  const header = await runUntilSignal((stop) => restoreNode({ self, from, replace, logger, stop }));
+  const { result: header, notes } = await withBackup(options, config.secret, (from, stop) =>
+    restoreNode({ self, from, replace, logger, stop }),
+  );
   const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
-  const rest = `; restore ${others.join(", ")} from the same file, unless the restored cluster is already running`;
+  const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
+  const rest = `; restore ${others.join(", ")} ${same}, unless the restored cluster is already running`;
   const next = others.length === 0 ? "" : rest;
   print(`${self.dataDir}: ${describeBackup(header)}${next}, then start every node`);
+  printNotes(notes);
 }
 
-async function restoreServerDirectory(
-  directory: string,
-  secrets: NodeJS.Dict<string>,
-  options: RestoreOptions,
-): Promise<void> {
-  const { from, replace, with: others = [] } = options;
+async function restoreServerDirectory(directory: string, options: RecoveryTarget & RestoreOptions): Promise<void> {
+  const { replace, with: others = [] } = options;
   process.umask(privateUmask);
-  const request = { directory, secrets, others, from, replace, logger: createLogger({}, "warn", process.stderr.fd) };
-  const { header, advice } = await runUntilSignal((stop) => restoreServer({ ...request, stop }));
-  print(`${directory}: ${describeBackup(header)}; deposito server starts the new cluster`);
-  for (const line of advice) print(`note: ${line}`);
+  const given = fileSecrets(options.secrets);
+  const { secret, generated } = chooseSecret(directory, { ...given, ...process.env });
+  // The rows of a backup file stay sealed under the old secret, which the operator may still supply.
+  const secrets = "from" in options ? given : { ...given, ...generated };
+  const request = { directory, secrets, others, replace, logger: createLogger({}, "warn", process.stderr.fd) };
+  const { result, notes } = await withBackup(options, secret, (from, stop) =>
+    restoreServer({ ...request, from, stop }),
+  );
+  print(`${directory}: ${describeBackup(result.header)}; deposito server starts the new cluster`);
+  const isSecretUnstored = "fromRemote" in options && Boolean(process.env["DEPOSITO_SECRET"]);
+  const secretNote = "start the server with the same DEPOSITO_SECRET, or it cannot open the keys and the remotes";
+  printNotes([...notes, ...result.advice, ...(isSecretUnstored ? [secretNote] : [])]);
+}
+
+/** Calls `work` with the backup that the options name. A backup on a remote is sealed again under `secret`. */
+function withBackup<Result>(
+  options: RecoveryTarget & RestoreOptions,
+  secret: string,
+  work: (from: RestoreCommandOptions["from"], stop: AbortSignal) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly notes: readonly string[] }> {
+  return runUntilSignal(async (stop) => {
+    if ("from" in options) return { result: await work(options.from, stop), notes: [] };
+    const { restoreFromRemote } = await import("./remote-restore.ts");
+    const variables = { ...fileSecrets(options.secrets), ...process.env };
+    const warn = (line: string) => process.stderr.write(`${sanitize(`warning: ${line}`, process.stderr)}\n`);
+    return await restoreFromRemote({ flags: options, variables, secret, warn, stop }, (from) => work(from, stop));
+  });
+}
+
+/** An indented line continues the note before it. */
+function printNotes(lines: readonly string[]): void {
+  for (const line of lines) print(line.startsWith(" ") ? line : `note: ${line}`);
 }
 
 /** `deposito check-config` */

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { exitCodes } from "../errors/exit-codes.ts";
-import { type OptionScope, withOptionRules } from "../options/option-rules.ts";
+import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
 import type { BackupOptions, RecoveryTarget, RestoreOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";
 
@@ -24,9 +24,25 @@ const targetRules = {
   "--node": { only: configured },
   "--secrets": "always",
 } as const;
+const restoreRules: OptionRules = {
+  ...targetRules,
+  "--from": { conflicts: ["--from-remote"] },
+  "--from-remote": "always",
+  "--recovery-key-file": { needs: ["--from-remote"] },
+  "--backup": { needs: ["--from-remote"] },
+  "--read-only": { needs: ["--from-remote"], conflicts: ["--take-over"] },
+  "--take-over": { needs: ["--from-remote"] },
+  "--with": { only: served },
+  "--replace": "always",
+};
 const directoryArgument = ["[dir]", "the directory of deposito server, instead of --config and --node"] as const;
 
 export function addRecoveryCommands(program: Command): void {
+  addBackupCommand(program);
+  addRestoreCommand(program);
+}
+
+function addBackupCommand(program: Command): void {
   withOptionRules(
     program
       .command("backup")
@@ -48,6 +64,9 @@ export function addRecoveryCommands(program: Command): void {
     const target = targetOf(directory, command);
     await (await import("./commands.ts")).backup({ ...options, ...target }).catch(exitWithError);
   });
+}
+
+function addRestoreCommand(program: Command): void {
   withOptionRules(
     program
       .command("restore")
@@ -56,16 +75,28 @@ export function addRecoveryCommands(program: Command): void {
       .option("--config <file>", "the new cluster's configuration file")
       .option("--node <id>", "the id of the node to prepare")
       .option(...secretsOption)
-      .requiredOption("--from <file>", "the backup file; use the same one on every node")
+      .option("--from <file>", "the backup file; use the same one on every node")
+      .option(
+        "--from-remote <url/bucket[/prefix]>",
+        "restore the newest intact backup on this remote, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
+      )
+      .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
+      .option("--backup <id>", "restore this backup of the remote instead of the newest")
+      .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
+      .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")
       .option(
         "--with <id=host:port>",
         "with dir: another node of the new cluster, and its peer address; repeat for each",
         (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
       )
       .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),
-    { ...targetRules, "--from": "always", "--with": { only: served }, "--replace": "always" },
+    restoreRules,
   ).action(async (directory: string | undefined, options: RestoreOptions, command: Command) => {
     const target = targetOf(directory, command);
+    if (!("from" in options || "fromRemote" in options))
+      command.error("error: name the backup with --from FILE or --from-remote URL/BUCKET[/PREFIX]", {
+        exitCode: exitCodes.usage.code,
+      });
     await (await import("./commands.ts")).restore({ ...options, ...target }).catch(exitWithError);
   });
 }

@@ -4,7 +4,7 @@
  */
 
 import { type BackupHeader, backupId } from "../../node/backup/format.ts";
-import { readBackup } from "../../node/backup/read.ts";
+import { type BackupRow, readBackup } from "../../node/backup/read.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
@@ -15,10 +15,13 @@ import { streamFile } from "../../node/storage/system/atomic-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
 
+/** Reads and verifies a whole backup, as `readBackup` does. */
+export type ReadRows = (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader>;
+
 export interface RestoreCommandOptions {
   readonly self: Pick<NodeConfig, "id" | "dataDir">;
-  /** The path of the backup file. */
-  readonly from: string;
+  /** The path of the backup file, or a backup elsewhere that has been verified. */
+  readonly from: string | { readonly name: string; readonly header: BackupHeader; readonly read: ReadRows };
   /** Allow overwriting the metadata of another cluster in the data directory. */
   readonly replace: boolean;
   readonly logger: Logger;
@@ -34,7 +37,7 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
   const { self, from, replace, logger, stop } = options;
   const throwIfAborted = () => stop?.throwIfAborted();
   // Verify the backup before changing anything. It is verified again during the restore, in case the disk is faulty.
-  const header = await readBackup(streamFile(from), async () => throwIfAborted());
+  const { name, header, read } = typeof from === "string" ? await verifyFile(from, throwIfAborted) : from;
   const firstCreated = await firstMissingAncestor(self.dataDir);
   await restoreDirectory({
     path: self.dataDir,
@@ -47,7 +50,7 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
     replace,
     onReleased: () => chownToDirectoryOwner(self.dataDir, logger, firstCreated),
     fill: async (write) => {
-      const written = await readBackup(streamFile(from), async (rows) => {
+      const written = await read(async (rows) => {
         throwIfAborted();
         await write(rows);
       });
@@ -56,9 +59,14 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
       if (backupId(written) !== backupId(header))
         throw new DepositoError(
           "backup-damaged",
-          `${from} changed while it was being read; restore again, using the same file for every node`,
+          `${name} changed while it was being read; restore again, using the same file for every node`,
         );
     },
   });
   return header;
+}
+
+async function verifyFile(path: string, throwIfAborted: () => void) {
+  const read: ReadRows = (onRows) => readBackup(streamFile(path), onRows);
+  return { name: path, header: await read(async () => throwIfAborted()), read };
 }

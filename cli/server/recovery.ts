@@ -1,5 +1,6 @@
 /** What `deposito backup DIR` and `deposito restore DIR` need to know and to change in a directory of `deposito server`. */
 
+import { randomBytes } from "node:crypto";
 import type { BackupHeader } from "../../node/backup/format.ts";
 import { type NodeId, parseNodeId } from "../../node/base/ids.ts";
 import { type Logger, silentLogger } from "../../node/base/telemetry/logger.ts";
@@ -29,6 +30,16 @@ export function backupSourceOf(directory: string, variables: Variables, offline:
     throw refusal(`${layout.secrets} has no admin token: set DEPOSITO_ADMIN_TOKEN as for the server`);
   const self = { id: checkedNodeId(facts.nodeId), api: lastStart.api, dataDir: layout.data };
   return { self, adminToken: adminToken ?? "", certificate: lastStart.certificate, isOnThisMachine: true };
+}
+
+/**
+ * Returns the cluster secret that the directory's server will run with. If there is none yet, it is new, and the caller
+ * must store `generated`.
+ */
+export function chooseSecret(directory: string, variables: Variables): { secret: string; generated: Variables } {
+  const known = variables["DEPOSITO_SECRET"] || readSecrets(serverLayout(directory))["DEPOSITO_SECRET"];
+  const secret = known || randomBytes(32).toString("base64url");
+  return { secret, generated: known ? {} : { DEPOSITO_SECRET: secret } };
 }
 
 export interface ServerRestoreOptions extends Omit<RestoreCommandOptions, "self"> {
@@ -68,11 +79,13 @@ export async function restoreServer(
     return restored;
   });
   const left = header.members.filter((member) => member !== id && !others.some((other) => other.id === member));
-  const hasNewSecret = stored === undefined && secrets["DEPOSITO_SECRET"] === undefined;
+  const isFile = typeof options.from === "string";
+  const hasNewSecret = isFile && stored === undefined && secrets["DEPOSITO_SECRET"] === undefined;
   const advice = [
     others.length > 0 &&
-      `restore ${others.map((other) => other.id).join(", ")} from the same file before you start any of them`,
-    left.length > 0 &&
+      `restore ${others.map((other) => other.id).join(", ")} from the same ${isFile ? "file" : "backup"} before you start any of them`,
+    isFile &&
+      left.length > 0 &&
       `the replicas on ${left.join(", ")} will count as lost, except on disks of this machine that are restored too. ` +
         "To keep another machine's, restore again with --with ID=HOST:PORT",
     hasNewSecret &&

@@ -1,0 +1,108 @@
+/**
+ * The part of `deposito restore --from-remote` that precedes any change to the disk: it reads the credentials and the
+ * recovery key, has the backup found and verified, and describes what the operator will get.
+ */
+
+import { formatRemoteAddress, parseRemoteAddress } from "../../client/base/remote-address.ts";
+import { systemClock } from "../../node/base/clock.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { systemRandom } from "../../node/base/random-source.ts";
+import { deriveKeys } from "../../node/base/sealing.ts";
+import { readTextFile } from "../../node/config/settings-file.ts";
+import { planRestore, type RestorePlan } from "../../node/maintenance/remote-backup/plan-restore.ts";
+import type { SealingKeys } from "../../node/maintenance/remote-backup/restored-rows.ts";
+import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
+import { remoteSecretsPurpose } from "../../node/remote/secrets.ts";
+import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
+import { systemNetwork } from "../../node/startup/network.ts";
+import { readRegion, readRemoteCredentials } from "../commands/cluster/remote-credentials.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { textsFor } from "../texts/texts.ts";
+import type { RestoreCommandOptions } from "./restore.ts";
+
+export interface RemoteRestoreFlags {
+  readonly fromRemote: string;
+  readonly recoveryKeyFile?: string | undefined;
+  readonly backup?: string | undefined;
+  readonly readOnly?: boolean | undefined;
+  readonly takeOver?: boolean | undefined;
+}
+
+export interface RemoteRestoreOptions {
+  readonly flags: RemoteRestoreFlags;
+  readonly variables: NodeJS.ProcessEnv;
+  /** The secret that the new cluster will run with. */
+  readonly secret: string;
+  readonly warn: (line: string) => void;
+  readonly stop: AbortSignal;
+}
+
+/**
+ * Calls `restore` with the chosen backup. Returns its result, and lines for the operator.
+ * @throws {DepositoError} with advice, before `restore` is called; {CommandError} `usage`
+ */
+export async function restoreFromRemote<Result>(
+  { flags, variables, secret, warn, stop: signal }: RemoteRestoreOptions,
+  restore: (from: RestoreCommandOptions["from"]) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly notes: readonly string[] }> {
+  const location = parseRemoteAddress(flags.fromRemote);
+  if ("problem" in location) throw new CommandError("usage", `the address in --from-remote ${location.problem}`);
+  const credentials = readRemoteCredentials(variables);
+  const recoveryKey = parseRecoveryKey(await readRecoveryKey(flags.recoveryKeyFile, variables, signal));
+  const address = { ...location, region: readRegion(variables) ?? "us-east-1" };
+  const clock = systemClock;
+  const store = await systemNetwork.remoteStore({ ...address, credentials, clock, random: systemRandom.random });
+  try {
+    const plan = await planRestore({
+      store,
+      address,
+      credentials,
+      recoveryKey,
+      sealingKeys: await sealingKeysOf(secret),
+      backupId: flags.backup,
+      ownership: flags.readOnly ? "leave" : flags.takeOver ? "take" : "take-if-idle",
+      nowMs: clock.wallMs(),
+      onDamaged: (id, error) => warn(`passing over backup ${id}: ${error.message}`),
+      signal,
+    });
+    const result = await restore({ ...plan, name: `backup ${plan.id} on ${formatRemoteAddress(location)}` });
+    return { result, notes: describePlan(plan, flags) };
+  } finally {
+    await store.close();
+  }
+}
+
+async function sealingKeysOf(secret: string): Promise<SealingKeys> {
+  const clients = await new SealedSecrets({ secret, random: systemRandom }).sealingKeys();
+  return { clients, remotes: await deriveKeys({ secret }, remoteSecretsPurpose) };
+}
+
+async function readRecoveryKey(file: string | undefined, variables: NodeJS.ProcessEnv, signal: AbortSignal) {
+  if (file !== undefined) return readTextFile(file);
+  const given = variables["DEPOSITO_RECOVERY_KEY"];
+  if (given) return given;
+  if (!process.stdin.isTTY)
+    throw new DepositoError(
+      "config-invalid",
+      "the recovery key is missing: pass --recovery-key-file, set DEPOSITO_RECOVERY_KEY, or run this in a terminal",
+    );
+  const { password } = await textsFor({}).prompts();
+  return await password({ message: "Recovery key", mask: true }, { signal });
+}
+
+function describePlan({ id, header, lost, otherRemotes }: RestorePlan, flags: RemoteRestoreFlags): readonly string[] {
+  const unnamed = lost.count - lost.examples.length;
+  const lostLines = [
+    `files and versions that were on no remote: ${lost.count}, with ${lost.bytes} bytes. They are lost, unless a restored disk has them:`,
+    ...lost.examples.map(({ clientId, name, isCurrent }) => `  ${clientId} ${name}${isCurrent ? "" : " (a version)"}`),
+    ...(unnamed > 0 ? [`  and ${unnamed} more; once the cluster runs, deposito status --files lists lost files`] : []),
+  ];
+  return [
+    `this is backup ${id}. Changes after ${header.madeAt} are lost. If you expected a later time, the remote may be hiding newer backups`,
+    ...(lost.count === 0 ? ["every file and version in it was on a remote"] : lostLines),
+    ...otherRemotes.map((name) => `the remote ${name} keeps the address and credentials that it had in the backup`),
+    flags.readOnly
+      ? "the new cluster reads from its remotes, and does not write or delete there"
+      : "at its first start, the new cluster takes over the remotes, and the old one stops writing and deleting there",
+  ];
+}
