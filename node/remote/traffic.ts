@@ -2,7 +2,7 @@
 
 import type { Clock } from "../base/clock.ts";
 import { DepositoError, type ErrorCode } from "../base/errors.ts";
-import { sleep } from "../base/flow/abort.ts";
+import { unlessAborted } from "../base/flow/abort.ts";
 import type { ByteSpan, RemoteStore } from "./types.ts";
 
 export interface RemoteError {
@@ -28,6 +28,8 @@ export class RemoteTraffic {
   #maxBytesPerSecond: number | undefined;
   /** Each direction has the whole rate, so that uploads do not delay readers. */
   #paidUntilMs: Record<Direction, number> = { sent: 0, received: 0 };
+  /** Wakes the transfers that wait for the limit. */
+  readonly #waiting = new Set<() => void>();
   readonly #failures = new Map<Ability, ErrorCode>();
 
   constructor(clock: Clock) {
@@ -41,8 +43,11 @@ export class RemoteTraffic {
 
   /** Undefined or 0: no limit. */
   limitTo(maxBytesPerSecond: number | undefined): void {
-    if (maxBytesPerSecond !== this.#maxBytesPerSecond) this.#paidUntilMs = { sent: 0, received: 0 };
+    if (maxBytesPerSecond === this.#maxBytesPerSecond) return;
     this.#maxBytesPerSecond = maxBytesPerSecond;
+    this.#paidUntilMs = { sent: 0, received: 0 };
+    // Under a limit that was far too low, they would wait for hours.
+    for (const wake of this.#waiting) wake();
   }
 
   noteSuccess(ability: Ability): void {
@@ -117,8 +122,19 @@ export class RemoteTraffic {
     const waitMs = Math.max(0, paidUntilMs[direction] - nowMs);
     const costMs = (1000 * sizeBytes) / this.#maxBytesPerSecond;
     paidUntilMs[direction] = nowMs + waitMs + costMs;
-    if (waitMs >= minWaitMs) await sleep(this.#clock, waitMs, signal);
-    if (signal.aborted) paidUntilMs[direction] -= costMs;
-    signal.throwIfAborted();
+    if (waitMs < minWaitMs) return;
+    const { promise: woken, resolve: wake } = Promise.withResolvers<void>();
+    const cancel = this.#clock.after(waitMs, wake);
+    this.#waiting.add(wake);
+    try {
+      await unlessAborted(signal, woken);
+    } catch (error) {
+      paidUntilMs[direction] -= costMs;
+      throw error;
+    } finally {
+      cancel();
+      this.#waiting.delete(wake);
+    }
+    if (paidUntilMs !== this.#paidUntilMs) await this.#admit(direction, sizeBytes, signal);
   }
 }
