@@ -14,7 +14,7 @@ import type { RandomSource } from "../base/random-source.ts";
 import { ByteReader } from "./format/byte-reader.ts";
 import { decodeKeyring, encodeKeyring, type Keyring, type MasterKey, newestKey } from "./format/keyring.ts";
 import { openStream, sealStream } from "./format/sealed-stream.ts";
-import { backupsPrefix, dataKey, dataPrefix, ownerKey } from "./layout.ts";
+import { ownerKey } from "./layout.ts";
 import type { RemoteStore } from "./types.ts";
 
 export interface Owner {
@@ -29,36 +29,6 @@ export interface Claimant extends Owner {
 
 const checksumBytes = 32;
 const maxOwnerBytes = 64 * 1024;
-
-/** Proves that objects can be written, read by range, listed and deleted. @throws the errors of `RemoteStore`. */
-export async function probeStore(store: RemoteStore, random: RandomSource, signal: AbortSignal): Promise<void> {
-  const key = dataKey(random.uuid());
-  const bytes = random.secret(64);
-  const isListed = async () => (await store.list(key, undefined, signal)).objects.length > 0;
-  await store.put(key, bytes, signal);
-  try {
-    const read = Buffer.concat(await Array.fromAsync(store.get(key, { offset: 16, length: 32 }, signal)));
-    if (!read.equals(bytes.subarray(16, 48)))
-      throw new DepositoError("remote-damaged", "the remote returned other bytes than were written");
-    if (!(await isListed())) throw new DepositoError("remote-damaged", "the remote does not list what was written");
-  } finally {
-    await store.delete([key], signal);
-  }
-  if (await isListed()) throw new DepositoError("remote-refused", "the remote keeps objects that were deleted");
-}
-
-/** @throws {DepositoError} `remote-foreign` if the prefix is in use, and the errors of `RemoteStore`. */
-export async function requireUnused(store: RemoteStore, signal: AbortSignal): Promise<void> {
-  // Objects without an owner count too, because garbage collection would delete them.
-  for (const prefix of [ownerKey, dataPrefix, backupsPrefix]) {
-    const first = (await store.list(prefix, undefined, signal)).objects[0]?.key;
-    if (prefix === ownerKey ? first === ownerKey : first !== undefined)
-      throw new DepositoError(
-        "remote-foreign",
-        `another cluster or program uses this prefix, since it has "${prefix}": choose another prefix`,
-      );
-  }
-}
 
 /**
  * Checks that this cluster owns the prefix. Claims it if it has no owner, takes it over from `takeOverFrom`, and writes

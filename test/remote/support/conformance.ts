@@ -5,12 +5,9 @@ import { randomBytes } from "node:crypto";
 import type { TestContext } from "node:test";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import { type ByteSpan, type RemoteStore, type RemoteStoreSettings, uploadLimits } from "../../../node/remote/types.ts";
+import { bytesOf } from "./bytes.ts";
 
 const { signal } = new AbortController();
-
-export async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
-  return Buffer.concat(await Array.fromAsync(chunks));
-}
 
 /** `store` must be empty. */
 export async function testConformance(t: TestContext, store: RemoteStore): Promise<void> {

@@ -6,6 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
+import { runLoan } from "../../../cli/server/lend/lend.ts";
+import { openLoan, readLendSettings } from "../../../cli/server/lend/open-loan.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { defaultS3Tuning, S3Connection } from "../../../node/remote/s3/connection.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
@@ -39,6 +41,27 @@ export async function startDepositoStore(t: TestContext): Promise<RemoteStoreSet
   return await withBucket(server.s3Url);
 }
 
+/** Runs the steps of `deposito lend`, and takes the address and the key from the line that it prints. */
+export async function startLentStore(t: TestContext): Promise<RemoteStoreSettings> {
+  const server = await InProcessServer.create(t);
+  const [address, consoleAddress, peerAddress] = Object.values(server.ports).map((port) => `127.0.0.1:${port}`);
+  const flags = { address, consoleAddress, peerAddress, quota: "1GiB" };
+  await server.run(
+    () => openLoan(readLendSettings(server.directory, flags, {}), flags),
+    (opened, options) =>
+      runLoan(opened, {
+        ...options,
+        print: (lines) => {
+          options.print(lines);
+          options.onReady();
+        },
+      }),
+  );
+  const line = /AWS_ACCESS_KEY_ID=(\S+) AWS_SECRET_ACCESS_KEY=(\S+) deposito remote add \S+ (\S+)\/(\S+)$/m;
+  const [, accessKeyId = "", secretAccessKey = "", url = "", bucket = ""] = line.exec(server.printed.join("\n")) ?? [];
+  return { ...settingsFor(url), bucket, credentials: { accessKeyId, secretAccessKey } };
+}
+
 export async function startMinioStore(t: TestContext): Promise<RemoteStoreSettings> {
   const [port] = await freePorts(1);
   run(
@@ -66,11 +89,19 @@ export async function startSeaweedStore(t: TestContext): Promise<RemoteStoreSett
     const keys = [{ accessKey: credentials.accessKeyId, secretKey: credentials.secretAccessKey }];
     const identities = [{ name: "tests", credentials: keys, actions: ["Admin", "Read", "Write", "List"] }];
     writeFileSync(join(folder, "s3.json"), JSON.stringify({ identities }));
-    return [
-      ...["server", "-s3", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-s3.port.iceberg=0"],
-      ...[`-dir=${folder}`, `-s3.config=${folder}/s3.json`, "-master.volumeSizeLimitMB=64", "-volume.max=32"],
-      ...[`-s3.localSocket=${folder}/s3.sock`, `-filer.localSocket=${folder}/filer.sock`, ...portFlags],
-    ];
+    const flags = {
+      ip: "127.0.0.1",
+      "ip.bind": "127.0.0.1",
+      dir: folder,
+      "master.telemetry": false,
+      "master.volumeSizeLimitMB": 64,
+      "volume.max": 32,
+      "filer.localSocket": `${folder}/filer.sock`,
+      "s3.localSocket": `${folder}/s3.sock`,
+      "s3.config": `${folder}/s3.json`,
+      "s3.port.iceberg": 0,
+    };
+    return ["server", "-s3", ...portFlags, ...Object.entries(flags).map(([name, value]) => `-${name}=${value}`)];
   });
   return await withBucket(`http://127.0.0.1:${ports[0]}`);
 }

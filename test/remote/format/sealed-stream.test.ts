@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { hash } from "node:crypto";
+import { test } from "node:test";
+import fc from "fast-check";
+import { hasCode } from "../../../node/base/errors.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { blockBytes, sealedBlockBytes } from "../../../node/remote/format/blocks.ts";
+import { newKeyring, rotateKeyring } from "../../../node/remote/format/keyring.ts";
+import { openStream, sealStream } from "../../../node/remote/format/sealed-stream.ts";
+import { bytesOf, countingBytes, inChunks, noiseBytes, readUntilError, sizesNearBlocks } from "../support/bytes.ts";
+
+const keys = [{ number: 258, key: countingBytes(32) }];
+const name = "backups/one";
+const headerBytes = 35;
+const seal = (plain: Buffer) => bytesOf(sealStream(keys, name, [plain], { secret: (size) => Buffer.alloc(size, 9) }));
+const damaged = { code: "remote-damaged" };
+
+test("Sealed stream: the stored format is fixed", async () => {
+  // Computed from the description of the format, with Python's `cryptography` package.
+  assert.equal(
+    hash("sha256", await seal(Buffer.from("deposito"))),
+    "4c792bd6ff4656d9c31698e340c829658d7ae86f4ab055e3d18e9d71c9af1b40",
+  );
+  assert.equal(
+    hash("sha256", await seal(countingBytes(blockBytes))),
+    "33adc3413f352648f64e69e6c07300bd1b9bd60ad72dcb41056ccc4ada6d21e9",
+  );
+});
+
+test("Sealed stream: it opens to the same bytes, however it is cut into chunks", async () => {
+  const chunkSizes = fc.integer({ min: 1000, max: 100_000 });
+  const property = fc.asyncProperty(sizesNearBlocks, chunkSizes, async (sizeBytes, chunkBytes) => {
+    const plain = noiseBytes(sizeBytes);
+    const sealed = await bytesOf(sealStream(keys, name, inChunks(plain, chunkBytes), systemRandom));
+    assert.ok(plain.equals(await bytesOf(openStream(keys, name, inChunks(sealed, chunkBytes)))));
+  });
+  await fc.assert(property);
+});
+
+test("Sealed stream: a changed, shortened or extended stream fails, and yields no wrong byte", async () => {
+  const positions = fc.oneof(
+    fc.nat(),
+    fc.nat(headerBytes),
+    fc.nat(3).map((blocks) => headerBytes + blocks * sealedBlockBytes),
+  );
+  const property = fc.asyncProperty(sizesNearBlocks, positions, async (sizeBytes, position) => {
+    const plain = noiseBytes(sizeBytes);
+    const sealed = await seal(plain);
+    const at = position % sealed.length;
+    const flipped = Buffer.from(sealed).fill(sealed.readUInt8(at) ^ 1, at, at + 1);
+    for (const chunks of [[flipped], [sealed.subarray(0, at)], [sealed, sealed.subarray(at)]]) {
+      const { bytes, error } = await readUntilError(openStream(keys, name, chunks));
+      assert.ok(hasCode(error, "remote-damaged"));
+      assert.ok(bytes.equals(plain.subarray(0, bytes.length)));
+    }
+  });
+  await fc.assert(property);
+});
+
+test("Sealed stream: it does not open under another name, and a second write uses another key", async () => {
+  const plain = noiseBytes(100);
+  const write = () => bytesOf(sealStream(keys, name, [plain], systemRandom));
+  const [first, second] = [await write(), await write()];
+
+  await assert.rejects(bytesOf(openStream(keys, "backups/two", [first])), damaged);
+  assert.notDeepEqual(first.subarray(headerBytes), second.subarray(headerBytes));
+});
+
+test("Sealed stream: after a rotation old streams still open, and the old key opens no new one", async () => {
+  const before = newKeyring(systemRandom);
+  const after = rotateKeyring(before, systemRandom);
+  const plain = noiseBytes(100);
+
+  assert.deepEqual(await bytesOf(openStream(after, name, sealStream(before, name, [plain], systemRandom))), plain);
+  await assert.rejects(bytesOf(openStream(before, name, sealStream(after, name, [plain], systemRandom))), {
+    ...damaged,
+    message: /needs key number 2/,
+  });
+});

@@ -1,0 +1,226 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import http, { type IncomingMessage, type ServerResponse } from "node:http";
+import https from "node:https";
+import { type TestContext, test } from "node:test";
+import { bucketUrl, defaultS3Tuning } from "../../../node/remote/s3/connection.ts";
+import { S3Store } from "../../../node/remote/s3/s3-store.ts";
+import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
+import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";
+import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
+import { ManualClock } from "../../support/manual-clock.ts";
+import { temporaryFolder } from "../../support/serve.ts";
+import { bytesOf, noiseBytes } from "../support/bytes.ts";
+import { settingsFor } from "../support/real-stores.ts";
+
+type Reply = (response: ServerResponse, request: IncomingMessage) => void;
+
+const { signal } = new AbortController();
+const small = Buffer.from("bytes");
+const reply =
+  (status: number, body: string | Buffer = "", headers = {}): Reply =>
+  (response) =>
+    response.writeHead(status, headers).end(body);
+const errorXml = (code: string, more = "") => `<Error><Code>${code}</Code>${more}</Error>`;
+const listing = (keys: readonly string[], more = "") =>
+  reply(
+    200,
+    `<ListBucketResult>${keys.map((key) => `<Contents><Key>${key}</Key><Size>1</Size></Contents>`).join("")}${more}</ListBucketResult>`,
+  );
+
+/** Its deadlines pass only when the test advances the clock, and it retries without a pause. */
+function openStore(t: TestContext, url: string, changes: Partial<RemoteStoreSettings> = {}) {
+  const clock = new ManualClock();
+  const store = new S3Store({ ...settingsFor(url), clock, random: () => 0, ...changes });
+  t.after(() => store.close());
+  return { store, clock };
+}
+
+/** Starts a store that gives these replies in order, and repeats the last one. */
+async function scripted(t: TestContext, ...replies: Reply[]) {
+  const requests: IncomingMessage[] = [];
+  const server = http.createServer({ keepAliveTimeout: 0 }, (request, response) => {
+    const next = replies[Math.min(requests.push(request), replies.length) - 1];
+    request.resume().on("end", () => next?.(response, request));
+  });
+  return { ...openStore(t, `http://127.0.0.1:${await listenOnFreePort(server)}`), requests, server };
+}
+
+test("S3 client: each error has its meaning, and only transient ones are retried", async (t) => {
+  const { maxAttempts } = defaultS3Tuning;
+  for (const [status, code, meaning, attempts] of [
+    [500, "InternalError", "remote-unreachable", maxAttempts],
+    [503, "SlowDown", "remote-unreachable", maxAttempts],
+    [400, "RequestTimeout", "remote-unreachable", maxAttempts],
+    [409, "ConditionalRequestConflict", "remote-unreachable", maxAttempts],
+    [429, "", "remote-unreachable", maxAttempts],
+    [502, "", "remote-unreachable", maxAttempts],
+    [404, "", "remote-unreachable", 1],
+    [404, "NoSuchKey", "remote-not-found", 1],
+    [404, "NoSuchBucket", "remote-refused", 1],
+    [403, "RequestTimeTooSkewed", "remote-refused", 1],
+    [403, "InvalidObjectState", "remote-refused", 1],
+    [501, "NotImplemented", "remote-refused", 1],
+    [403, "QuotaExceeded", "remote-full", 1],
+    [507, "XMinioStorageFull", "remote-full", 1],
+  ] as const) {
+    const { store, requests } = await scripted(t, reply(status, code === "" ? "<html>a proxy" : errorXml(code)));
+    await assert.rejects(store.put("a", small, signal), { code: meaning, message: new RegExp(`${status}.*${code}`) });
+    await assert.rejects(bytesOf(store.get("a", undefined, signal)), { code: meaning });
+    assert.equal(requests.length, 2 * attempts, `${status} ${code}`);
+  }
+});
+
+test("S3 client: a request succeeds after throttling and a broken connection", async (t) => {
+  const cut: Reply = (response) => response.destroy();
+  const { store, requests } = await scripted(t, reply(503, errorXml("SlowDown")), cut, reply(200));
+  assert.equal(await store.put("a", small, signal), true);
+  assert.equal(requests.length, 3);
+});
+
+test("S3 client: a Retry-After beyond the deadline fails the call, and is passed on", async (t) => {
+  const { store, requests } = await scripted(t, reply(503, errorXml("SlowDown"), { "retry-after": "3600" }));
+  await assert.rejects(store.put("a", small, signal), { code: "remote-unreachable", retryAfterSeconds: 3600 });
+  assert.equal(requests.length, 1);
+});
+
+test("S3 client: an error inside a 200 response is an error", async (t) => {
+  const completed = reply(200, "  \n<CompleteMultipartUploadResult/>");
+  const denied = reply(200, `<DeleteResult>${errorXml("AccessDenied")}</DeleteResult>`);
+  const { store, requests } = await scripted(t, reply(200, `  ${errorXml("InternalError")}`), completed, denied);
+
+  await store.completeUpload("a", "id", [{ number: 1, etag: '"e"' }], signal);
+  assert.equal(requests.length, 2);
+  await assert.rejects(store.delete(["a"], signal), { code: "remote-refused" });
+});
+
+test("S3 client: a redirect is not followed, and its message names the bucket's region", async (t) => {
+  const headers = { location: "/elsewhere", "x-amz-bucket-region": "eu-west-1" };
+  const { store, requests } = await scripted(t, reply(301, errorXml("PermanentRedirect"), headers));
+  await assert.rejects(store.put("a", small, signal), { code: "remote-refused", message: /region eu-west-1/ });
+  assert.equal(requests.length, 1);
+});
+
+test("S3 client: a store's message is shortened, and has no control characters", async (t) => {
+  const { store } = await scripted(
+    t,
+    reply(403, errorXml("AccessDenied", `<Message>${"a\n\u009b".repeat(999)}</Message>`)),
+  );
+  await assert.rejects(store.put("a", small, signal), { message: /^[ -~]{1,250}$/ });
+});
+
+test("S3 client: a download that breaks is resumed where it stopped", async (t) => {
+  const bytes = noiseBytes(3000);
+  let cut = () => {};
+  const half: Reply = (response) => {
+    response.writeHead(206, { "content-range": "bytes 100-2099/3000", "content-length": 2000 });
+    response.write(bytes.subarray(100, 1100));
+    cut = () => response.destroy();
+  };
+  const rest = reply(206, bytes.subarray(1100, 2100), { "content-range": "bytes 1100-2099/3000" });
+  const { store, requests } = await scripted(t, half, rest);
+
+  let received = Buffer.alloc(0);
+  for await (const chunk of store.get("a", { offset: 100, length: 2000 }, signal)) {
+    received = Buffer.concat([received, chunk]);
+    if (received.length === 1000) cut();
+  }
+
+  assert.deepEqual(received, bytes.subarray(100, 2100));
+  assert.deepEqual(
+    requests.map(({ headers }) => headers.range),
+    ["bytes=100-2099", "bytes=1100-2099"],
+  );
+});
+
+test("S3 client: a response with another range is not taken for the requested one, nor for damage", async (t) => {
+  for (const [wrong, code] of [
+    [reply(200, "0123456789"), "remote-refused"],
+    [reply(206, "01", { "content-range": "bytes 0-1/10" }), "remote-refused"],
+    [reply(206, "23456789", { "content-range": "bytes 2-9/10" }), "remote-unreachable"],
+  ] as const) {
+    const { store } = await scripted(t, wrong);
+    await assert.rejects(bytesOf(store.get("a", { offset: 2, length: 2 }, signal)), { code });
+  }
+});
+
+test("S3 client: a store that never responds is given up, and an abort ends the wait", async (t) => {
+  const stop = new AbortController();
+  const { store, clock } = await scripted(
+    t,
+    () => stop.abort(new Error("stop")),
+    () => clock.advance(defaultS3Tuning.stallMs.GET),
+  );
+  await assert.rejects(store.list("", undefined, stop.signal), /stop/);
+  await assert.rejects(store.list("", undefined, signal), { code: "remote-unreachable", message: /does not respond/ });
+});
+
+test("S3 client: the time that a reader takes does not count against the store", async (t) => {
+  const bytes = noiseBytes(500_000);
+  const { store, clock, requests } = await scripted(t, reply(200, bytes));
+  const chunks = [];
+  for await (const chunk of store.get("a", undefined, signal)) {
+    chunks.push(chunk);
+    clock.advance(3_600_000);
+  }
+  assert.ok(bytes.equals(Buffer.concat(chunks)));
+  assert.equal(requests.length, 1);
+});
+
+test("S3 client: a refused part is not sent, and the store's reason is reported", async (t) => {
+  const { store, server, requests } = await scripted(t, reply(200));
+  server.on("checkContinue", (request, response) => reply(507, errorXml("StorageFull"))(response, request));
+  await assert.rejects(store.putPart("a", "id", 1, Buffer.alloc(5 << 20), signal), { code: "remote-full" });
+  assert.equal(requests.length, 0);
+});
+
+test("S3 client: a listing skips empty pages", async (t) => {
+  const more = "<IsTruncated>true</IsTruncated><NextContinuationToken>t+1</NextContinuationToken>";
+  const { store, requests } = await scripted(t, listing([], more), listing(["data/a"]));
+  assert.deepEqual((await store.list("data/", undefined, signal)).objects, [{ key: "data/a", sizeBytes: 1 }]);
+  assert.match(requests[1]?.url ?? "", /continuation-token=t%2B1/);
+});
+
+test("S3 client: a listing that is malformed, too large or endless is refused", async (t) => {
+  for (const [wrong, message] of [
+    [listing(["data/b", "data/a"]), /out of order/],
+    [listing(["other/a"]), /not requested/],
+    [listing([], "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"), /does not end/],
+    [listing([], "<a/>".repeat(30_000)), /other than a ListBucketResult/],
+    [reply(200, "<!DOCTYPE html><html></html>"), /URL is that of an S3 API/],
+    [reply(200, Buffer.alloc(5 << 20, " ")), /more than \d+ bytes/],
+  ] as const) {
+    const { store } = await scripted(t, wrong);
+    await assert.rejects(store.list("data/", undefined, signal), { code: "remote-unreachable", message });
+  }
+});
+
+test("S3 client: without conditional writes, a listing decides whether the object exists", async (t) => {
+  const unsupported = reply(501, errorXml("NotImplemented"));
+  const { store, requests } = await scripted(t, unsupported, listing(["owner"]), unsupported, listing([]), reply(200));
+  assert.equal(await store.put("owner", small, signal, { ifAbsent: true }), false);
+  assert.equal(await store.put("owner", small, signal, { ifAbsent: true }), true);
+  assert.equal(requests.length, 5);
+});
+
+test("S3 client: a private certificate is trusted only with its authority", { skip: lacksOpenssl }, async (t) => {
+  const authority = new TestAuthority(temporaryFolder(t));
+  const files = authority.issue();
+  const options = { cert: readFileSync(files.certificate), key: readFileSync(files.key) };
+  const server = https.createServer(options, (_request, response) => response.end("bytes"));
+  const url = `https://127.0.0.1:${await listenOnFreePort(server)}`;
+  const read = (caCertificate?: string) =>
+    bytesOf(openStore(t, url, { caCertificate }).store.get("a", undefined, signal));
+
+  await assert.rejects(read(), { code: "remote-refused", message: /certificate is not trusted/ });
+  assert.deepEqual(await read(readFileSync(authority.caFile, "utf8")), small);
+});
+
+test("S3 client: the bucket is named in the host for Amazon, and in the path elsewhere", () => {
+  const urlOf = (url: string, bucket: string, addressing?: "virtual-host") =>
+    bucketUrl({ url, bucket, prefix: "", region: "", addressing }).href;
+  assert.equal(urlOf("https://s3.eu-west-1.amazonaws.com", "b"), "https://b.s3.eu-west-1.amazonaws.com/");
+  assert.equal(urlOf("https://s3.amazonaws.com", "a.b"), "https://s3.amazonaws.com/a.b/");
+  assert.equal(urlOf("http://store.test:9000", "b"), "http://store.test:9000/b/");
+  assert.equal(urlOf("http://store.test:9000", "b", "virtual-host"), "http://b.store.test:9000/");
+});
