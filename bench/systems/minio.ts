@@ -5,7 +5,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../../test/support/free-ports.ts";
 import type { Processes } from "./processes.ts";
-import { s3Requests } from "./s3.ts";
+import { type S3Access, s3Requests } from "./s3.ts";
 import { fetchWhenReady, type System } from "./system.ts";
 
 /** Set inside the benchmark's own network namespace. */
@@ -26,8 +26,13 @@ export function ensureMinioAddress(): void {
   process.execve?.("/usr/bin/env", command, { ...process.env, [addressVariable]: namespaceAddress });
 }
 
-/** Starts MinIO with one drive for each node. Three nodes keep two data shards and one parity shard, which is their default. */
 export async function startMinio(nodeCount: number, processes: Processes): Promise<System> {
+  const access = await startMinioNodes(nodeCount, processes);
+  return { name: "MinIO", pids: processes.pids, ...(await s3Requests(access)) };
+}
+
+/** Starts MinIO with one drive for each node. Three nodes keep two data shards and one parity shard, which is their default. */
+export async function startMinioNodes(nodeCount: number, processes: Processes): Promise<S3Access> {
   const host = process.env[addressVariable] ?? "127.0.0.1";
   const addresses = (await freePorts(nodeCount)).map((port) => `${host}:${port}`);
   const s3 = addresses.map((address) => `http://${address}`);
@@ -45,5 +50,5 @@ export async function startMinio(nodeCount: number, processes: Processes): Promi
     processes.start("minio", ["server", ...flags, ...drives], {}, environment);
   }
   for (const url of s3) await fetchWhenReady(`${url}/minio/health/cluster`);
-  return { name: "MinIO", pids: processes.pids, ...(await s3Requests({ s3, clientId, secret })) };
+  return { s3, clientId, secret };
 }
