@@ -234,6 +234,10 @@ tests:
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="idle", state="present"}', values: "10x200" }
       - { series: 'deposito_remote_backup_age_seconds{job="depot", instance="n1", remote="idle"}', values: "90000+60x200" }
       - { series: 'deposito_remote_backup_interval_seconds{job="depot", instance="n1", remote="idle"}', values: "900x200" }
+      - { series: 'deposito_remote_backup_unfinished{job="depot", instance="n1", remote="attic"}', values: "1x200" }
+      - { series: 'deposito_remote_backup_unfinished{job="depot", instance="n1", remote="idle"}', values: "0x170 1x30" }
+      - { series: 'deposito_remote_file_bytes{job="depot", instance="n1", remote="slow", state="backlog"}', values: "0+1000x500" }
+      - { series: 'deposito_remote_file_bytes{job="depot", instance="n1", remote="import", state="backlog"}', values: "0x200 900000-1000x300" }
       - { series: 'deposito_remote_state{job="depot", instance="n1", remote="cloud", state="up"}', values: "1x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="present"}', values: "10+5x200" }
       - { series: 'deposito_remote_files{job="depot", instance="n1", remote="cloud", state="backlog"}', values: "4x200" }
@@ -269,3 +273,17 @@ tests:
             exp_annotations:
               summary: The remote attic has had no metadata backup for hours, although its files changed.
               description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+      - eval_time: 3h
+        alertname: DepositoRemoteBackupFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: attic }
+            exp_annotations:
+              summary: Metadata backups to the remote attic start, but do not finish.
+              description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
+      - eval_time: 7h30m
+        alertname: DepositoRemoteFallingBehind
+        exp_alerts:
+          - exp_labels: { severity: warning, job: depot, remote: slow }
+            exp_annotations:
+              summary: The backlog of the remote slow has been growing for hours.
+              description: Files arrive faster than they are uploaded. Check the remote's rate limit and the leader's bandwidth.

@@ -104,12 +104,31 @@ groups:
         annotations:
           summary: "No upload to the remote {{ $labels.remote }} finishes, although files wait."
           description: Check `deposito status` for errors, and the remote's rate limit. The waiting files are only on the nodes.
+      - alert: DepositoRemoteFallingBehind
+        # One large import raises the backlog only once, so it meets the condition for two hours at most.
+        expr: >
+          max by (job, remote) (min_over_time(deposito_remote_file_bytes{state="backlog"}[1h]))
+          > max by (job, remote) (max_over_time(deposito_remote_file_bytes{state="backlog"}[1h] offset 3h))
+        for: 3h
+        labels: { severity: warning }
+        annotations:
+          summary: "The backlog of the remote {{ $labels.remote }} has been growing for hours."
+          description: Files arrive faster than they are uploaded. Check the remote's rate limit and the leader's bandwidth.
       - alert: DepositoRemoteDamaged
         expr: max by (job, remote) (deposito_remote_files{state="damaged"}) > 0
         labels: { severity: warning }
         annotations:
           summary: "The remote {{ $labels.remote }} has lost or damaged replicas."
           description: They are uploaded again from the nodes. Run `deposito remote verify` to check the others.
+      - alert: DepositoRemoteBackupFailing
+        expr: >
+          min by (job, remote) (deposito_remote_backup_age_seconds) > 3600
+          and max by (job, remote) (deposito_remote_backup_unfinished) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "Metadata backups to the remote {{ $labels.remote }} start, but do not finish."
+          description: A restore from it would lose the changes since its last backup. The leader's log gives the cause.
       - alert: DepositoRemoteBackupLate
         # An unchanged catalog is not backed up again, so age alone is no fault.
         expr: >

@@ -1,7 +1,6 @@
 /** The remotes' part of the cluster status, and its gauges at `/metrics`. */
 
-import type { Metrics } from "../../base/telemetry/metrics.ts";
-import { meterOf } from "../../base/telemetry/metrics.ts";
+import { type Metrics, meterOf } from "../../base/telemetry/metrics.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
 import { readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import type { RemoteView } from "../../maintenance/health/remote-state.ts";
@@ -46,20 +45,25 @@ export function registerRemoteMetrics(metrics: Metrics | undefined, remotes: () 
     present: remote.stored.bytes,
     backlog: remote.backlog.bytes,
   }));
-  const ofBackups = (name: string, help: string, readMs: (remote: RemoteStatus) => number) =>
+  const ofBackups = (name: string, help: string, read: (remote: RemoteStatus) => number) =>
     labeledGauge(name, help, ["remote"], () =>
       remotes()
         .filter(({ record }) => record.state === "active" && record.settings.backupEveryMs > 0)
-        .map((remote) => [{ remote: remote.record.name }, readMs(remote) / 1000]),
+        .map((remote) => [{ remote: remote.record.name }, read(remote)]),
     );
   ofBackups(
     "deposito_remote_backup_age_seconds",
     "The age of the newest metadata backup on each remote",
-    ({ lastBackup }) => lastBackup?.ageMs ?? Number.POSITIVE_INFINITY,
+    ({ lastBackup }) => (lastBackup?.ageMs ?? Number.POSITIVE_INFINITY) / 1000,
   );
   ofBackups(
     "deposito_remote_backup_interval_seconds",
     "How often a metadata backup to each remote is due",
-    ({ record }) => record.settings.backupEveryMs,
+    ({ record }) => record.settings.backupEveryMs / 1000,
+  );
+  ofBackups(
+    "deposito_remote_backup_unfinished",
+    "1 while the latest metadata backup to a remote is being written, or has failed",
+    ({ record: { backups } }) => Number(backups.length > 0 && backups.at(-1)?.sizeBytes === undefined),
   );
 }
