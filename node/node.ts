@@ -383,6 +383,7 @@ async function openApis(
     limits: config.limits,
     repair: config.repair,
     gc: gcSettings,
+    remoteTuning: environment.remoteTuning,
     blobCacheBytes,
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),

@@ -15,6 +15,7 @@ import type { Remotes } from "../remote/remotes.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { ClientTraffic } from "./client-traffic.ts";
 import type { LocalDisk } from "./local-disk.ts";
+import type { RemoteTuning } from "./remote/tuning.ts";
 
 export interface MaintenanceOptions {
   readonly self: NodeId;
@@ -32,6 +33,7 @@ export interface MaintenanceOptions {
   readonly limits: Limits;
   readonly repair: RepairSettings;
   readonly gc: GcSettings;
+  readonly remoteTuning?: Partial<RemoteTuning> | undefined;
   readonly metrics: Metrics | undefined;
   readonly scanProgress: ScanProgressStore;
   /**

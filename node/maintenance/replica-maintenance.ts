@@ -1,6 +1,7 @@
 /**
  * Creates and wires the background workers that maintain one node's replicas: the reconciler, the garbage collector,
- * the scrub, and the removal of unreachable nodes. This is the entry point to `holder/`.
+ * the scrub, the removal of unreachable nodes, and the jobs for remotes. This is the entry point to `holder/` and
+ * `remote/`.
  */
 
 import type { BlobInfo } from "../catalog/model/types.ts";
@@ -13,8 +14,10 @@ import { ReplicaProofs } from "./holder/replica-proofs.ts";
 import { replaceUnreadableReplica, Scrub } from "./holder/scrub.ts";
 import { createUnreachableNodeRemoval } from "./holder/unreachable-node-removal.ts";
 import type { MaintenanceOptions } from "./options.ts";
+import { RemoteJobs } from "./remote/remote-jobs.ts";
+import type { BackupOptions } from "./remote-backup/back-up.ts";
 
-export interface ReplicaMaintenanceOptions extends MaintenanceOptions {
+export interface ReplicaMaintenanceOptions extends MaintenanceOptions, Partial<Pick<BackupOptions, "sealedSecrets">> {
   /** Returns a snapshot of the applied catalog, which the caller must close. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
 }
@@ -55,10 +58,17 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     reportLost: (lost) => reconciler.reportLost(lost),
     replaceUnreadable: (blobId, signal) => replaceUnreadableReplica(options, blobId, signal),
   });
+  const remoteJobs = new RemoteJobs({
+    ...options,
+    proofs,
+    sealedSecrets: options.sealedSecrets,
+    reportLost: (lost) => void reconciler.reportLost(lost),
+  });
   return {
     start: () => {
       reconciler.start();
       nodeRemoval.start();
+      remoteJobs.start();
       // Until it has caught up, the catalog may list replicas that this node deleted before a crash, which would look
       // lost.
       void replication.caughtUp.then(() => {
@@ -69,7 +79,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
     close: async () => {
       localProver.close();
       proofs.close();
-      await Promise.all([reconciler, nodeRemoval, collector, scrub].map((worker) => worker.close()));
+      await Promise.all([reconciler, nodeRemoval, collector, scrub, remoteJobs].map((worker) => worker.close()));
     },
     reportLost: (lost) => void reconciler.reportLost(lost),
     prove: (blobs, signal) => localProver.prove(blobs, signal),

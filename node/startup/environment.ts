@@ -10,6 +10,7 @@ import { defaultBlobCacheBytes, defaultGcSettings, type GcSettings } from "../ba
 import { createProcessMetrics, type Metrics } from "../base/telemetry/metrics.ts";
 import { currentLevel } from "../catalog/model/level.ts";
 import { defaultTuning, type ReplicationObserver, type ReplicationTuning } from "../consensus/options.ts";
+import type { RemoteTuning } from "../maintenance/remote/tuning.ts";
 import { type SegmentTuning, segmentTuningFor } from "../storage/blobs/segments/segment-tuning.ts";
 import type { StorageTuning } from "../storage/disk/storage-context.ts";
 import type { StorageDisk } from "../storage/disk/storage-disk.ts";
@@ -31,6 +32,8 @@ export interface Environment {
   /** Overrides of the default storage tuning. */
   readonly storage: Partial<StorageTuning>;
   readonly gcSettings: GcSettings;
+  /** Overrides of the sizes and waits of the jobs for remotes. */
+  readonly remoteTuning?: Partial<RemoteTuning>;
   readonly blobCacheBytes: number;
   readonly segments: (minFreeBytes: number) => SegmentTuning;
   readonly observer: ReplicationObserver | undefined;

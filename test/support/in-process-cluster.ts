@@ -29,6 +29,7 @@ import { readMember, readReplica } from "../../node/catalog/tables/read-rows.ts"
 import type { Gossip } from "../../node/consensus/types.ts";
 import { ClientTraffic } from "../../node/maintenance/client-traffic.ts";
 import { BlobHolder } from "../../node/maintenance/disk/blob-holder.ts";
+import type { RemoteTuning } from "../../node/maintenance/remote/tuning.ts";
 import type { Hello } from "../../node/peers/calls/hello.ts";
 import type { NodeStatus } from "../../node/peers/streams/node-status.ts";
 import type { RemoteStore, RemoteStoreSettings } from "../../node/remote/types.ts";
@@ -367,6 +368,7 @@ export class InProcessCluster implements TestNetwork {
       },
       repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 64, ...this.#options.repair },
       gc: { collectEveryMs: 60_000 },
+      remoteTuning: this.#options.remoteTuning,
       blobCacheBytes: this.#options.blobCacheBytes ?? 0,
       metrics,
       snapshotCatalog: async () => replication.catalog.snapshot(),
@@ -433,6 +435,7 @@ export interface InProcessClusterOptions {
   readonly otherClusterSecret?: string;
   /** Returns the store behind a remote. Default: the cluster's `remote`. */
   readonly remoteStore?: (settings: RemoteStoreSettings) => RemoteStore | Promise<RemoteStore>;
+  readonly remoteTuning?: Partial<RemoteTuning>;
   /** The cluster's level. Default: the current one. */
   readonly level?: number;
   /** The nodes' clock. Default: the cluster's `clock`, which `until` advances. */

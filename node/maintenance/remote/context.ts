@@ -1,0 +1,172 @@
+/** What the jobs for one remote share: its rows in the catalog, its store, and the commands that they propose. */
+
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
+import type { BlobId } from "../../base/ids.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { RemoteCommand, WrittenBlob } from "../../catalog/commands/remote-commands.ts";
+import type {
+  ObjectId,
+  RemoteId,
+  RemoteObject,
+  RemoteRecord,
+  RemoteTask,
+  RemoteTotals,
+} from "../../catalog/model/remote-types.ts";
+import {
+  objectOfRow,
+  readObject,
+  readRemote,
+  readRemoteTotals,
+  remoteTaskOfRow,
+} from "../../catalog/remotes/read-remotes.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
+import { objectRange, remoteTaskRange } from "../../catalog/tables/remote-keys.ts";
+import type { OpenRemote } from "../../remote/open-remote.ts";
+import type { LostReplica } from "../../storage/local-holder.ts";
+import type { ReplicaProofs } from "../holder/replica-proofs.ts";
+import { rangePages } from "../leader/range-pages.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { ClientPacer } from "./client-pacer.ts";
+import { defaultRemoteTuning, type RemoteTuning } from "./tuning.ts";
+
+/** The parts of this node's replica maintenance that the leader's jobs use. */
+export interface LocalReplicas {
+  readonly proofs: Pick<ReplicaProofs, "whenProvenByNode">;
+  readonly reportLost: (lost: LostReplica) => void;
+}
+
+export type LeaderContext = RemoteContext & LocalReplicas;
+
+export class RemoteContext {
+  readonly options: MaintenanceOptions;
+  readonly id: RemoteId;
+  /** Aborts when this node must stop working on the remote. */
+  readonly signal: AbortSignal;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tuning: RemoteTuning;
+  readonly #pacer: ClientPacer;
+  readonly #writing = new Set<ObjectId>();
+
+  constructor(options: MaintenanceOptions, { id, name }: RemoteRecord, signal: AbortSignal) {
+    this.options = options;
+    this.id = id;
+    this.signal = signal;
+    this.clock = options.clock;
+    this.logger = options.logger.child({ remote: name });
+    this.tuning = { ...defaultRemoteTuning, ...options.remoteTuning };
+    this.#pacer = new ClientPacer(options.clock, options.clients);
+  }
+
+  /** @throws {DepositoError} `precondition-failed` if the remote has been removed */
+  record(): RemoteRecord {
+    const record = readRemote(this.options.replication.catalog, this.id);
+    if (record === undefined) throw new DepositoError("precondition-failed", "the remote has been removed");
+    return record;
+  }
+
+  get isActive(): boolean {
+    return this.record().state === "active";
+  }
+
+  totals(): RemoteTotals {
+    return readRemoteTotals(this.options.replication.catalog, this.id);
+  }
+
+  object(objectId: ObjectId): RemoteObject | undefined {
+    return readObject(this.options.replication.catalog, this.id, objectId);
+  }
+
+  /** Yields the object rows in pages, by id. */
+  async *objects(after?: ObjectId): AsyncGenerator<readonly RemoteObject[], void> {
+    for await (const rows of rangePages(this.options.replication, objectRange(this.id, after))) {
+      this.signal.throwIfAborted();
+      yield rows.map(objectOfRow);
+    }
+  }
+
+  /** Yields the tasks in pages, by blob id. */
+  async *tasks(state: RemoteTask["state"]): AsyncGenerator<readonly RemoteTask[], void> {
+    if (this.totals()[`${state}Files`] === 0) return;
+    for await (const rows of rangePages(this.options.replication, remoteTaskRange(this.id, state))) {
+      this.signal.throwIfAborted();
+      yield rows.map(remoteTaskOfRow);
+    }
+  }
+
+  needsUpload(blobId: BlobId): boolean {
+    const remote = readFileByBlob(this.options.replication.catalog, blobId)?.remote;
+    return remote?.id === this.id && remote.state === "missing" && this.isActive;
+  }
+
+  /** Call it for each piece of work, since credentials and keys may change. */
+  open(): Promise<OpenRemote> {
+    return this.options.remotes.open(this.record());
+  }
+
+  /** A write under a new name destroys nothing, so a recent check of the owner is enough. */
+  openForWriting(): Promise<OpenRemote> {
+    return this.#openOwned(2 * this.tuning.probeEveryMs);
+  }
+
+  openForDeleting(): Promise<OpenRemote> {
+    return this.#openOwned(0);
+  }
+
+  /** See `ClientPacer`. */
+  pace(bytes: number): Promise<void> {
+    return this.#pacer.pace(bytes, this.signal);
+  }
+
+  newObjectId(): ObjectId {
+    return this.options.random.uuid() as ObjectId;
+  }
+
+  /** Keeps garbage collection away from an unfinished object while `write` runs. */
+  async whileWriting(objectId: ObjectId, write: () => Promise<void>): Promise<void> {
+    this.#writing.add(objectId);
+    try {
+      await write();
+    } finally {
+      this.#writing.delete(objectId);
+    }
+  }
+
+  isWriting(objectId: ObjectId): boolean {
+    return this.#writing.has(objectId);
+  }
+
+  /** @throws {DepositoError} if the command is refused; the errors of `Replication.propose`; the signal's reason */
+  async propose(command: RemoteCommand): Promise<void> {
+    this.signal.throwIfAborted();
+    const outcome = await unlessAborted(this.signal, this.options.replication.propose(command));
+    if (outcome.type === "refused") throw refusalError(outcome);
+  }
+
+  barrier(): Promise<void> {
+    return unlessAborted(this.signal, this.options.replication.barrier());
+  }
+
+  beginObject(row: Pick<RemoteObject, "objectId" | "keyNumber" | "blobId" | "uploadId">): Promise<void> {
+    return this.propose({ type: "begin-object", remoteId: this.id, ...row, at: this.clock.wallMs() });
+  }
+
+  finishObject(objectId: ObjectId, sizeBytes: number, written: readonly WrittenBlob[]): Promise<void> {
+    const entries = written.map(({ blobId, offset, from }) => ({ blobId, offset, from }));
+    const at = this.clock.wallMs();
+    return this.propose({ type: "finish-object", remoteId: this.id, objectId, sizeBytes, entries, at });
+  }
+
+  async retireObjects(objectIds: readonly ObjectId[]): Promise<void> {
+    if (objectIds.length > 0) await this.propose({ type: "retire-objects", remoteId: this.id, objectIds });
+  }
+
+  async #openOwned(maxAgeMs: number): Promise<OpenRemote> {
+    const remote = await this.open();
+    await remote.requireOwner(this.signal, maxAgeMs);
+    return remote;
+  }
+}

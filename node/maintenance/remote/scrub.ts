@@ -1,0 +1,73 @@
+/** Reads the objects of a remote again, the least recently verified first, within the operator's budget. */
+
+import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
+import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
+import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
+import type { RemoteContext } from "./context.ts";
+import { confirmDamage, type Slice, transferBytes } from "./read-object.ts";
+import { earn } from "./scrub-budget.ts";
+
+/** How many objects one scan of the rows selects. */
+const queueLength = 1024;
+
+export class RemoteScrub {
+  readonly #context: RemoteContext;
+  /** The next object is last. */
+  #queue: ObjectId[] = [];
+  /** How far the check of a large object has come, so that an outage does not restart it. */
+  #progress: { readonly objectId: ObjectId; slices: number } | undefined;
+
+  constructor(context: RemoteContext) {
+    this.#context = context;
+  }
+
+  /** Checks one object, and returns the delay before the next. */
+  async step(): Promise<number> {
+    const context = this.#context;
+    if (this.#progress === undefined) {
+      if (this.#queue.length === 0) this.#queue = await this.#selectDue();
+      const objectId = this.#queue.pop();
+      if (objectId === undefined) return context.tuning.scanEveryMs;
+      this.#progress = { objectId, slices: 0 };
+    }
+    const progress = this.#progress;
+    const slicesBefore = progress.slices;
+    const object = context.object(progress.objectId);
+    try {
+      if (object !== undefined && this.#isDue(object)) await this.#check(object, progress);
+      this.#progress = undefined;
+    } finally {
+      // An object that the remote never returns must not hold up the others.
+      if (progress.slices === slicesBefore) this.#progress = undefined;
+    }
+    return 0;
+  }
+
+  async #check(object: RemoteObject, progress: { slices: number }): Promise<void> {
+    const context = this.#context;
+    const blobs = await liveBlobsOf(context, object);
+    const pay = (slice: Slice) => earn(context, { requests: 1, bytes: transferBytes(slice) });
+    let damaged: readonly PackedBlob[] = [];
+    for (const slice of slicesOf(context, object, blobs).slice(progress.slices)) {
+      damaged = await confirmDamage(context, slice, pay);
+      if (damaged.length > 0) break;
+      progress.slices += 1;
+    }
+    await reportCheck(context, object, blobs, damaged);
+  }
+
+  async #selectDue(): Promise<ObjectId[]> {
+    let due: readonly RemoteObject[] = [];
+    for await (const objects of this.#context.objects())
+      due = [...due, ...objects.filter((object) => this.#isDue(object))]
+        .sort((one, other) => (other.verifiedAt ?? 0) - (one.verifiedAt ?? 0))
+        .slice(-queueLength);
+    return due.map(({ objectId }) => objectId);
+  }
+
+  #isDue({ liveBlobs, verifiedAt = 0 }: RemoteObject): boolean {
+    const { clock, tuning } = this.#context;
+    // The absolute value, so that a clock that was once far ahead exempts no object.
+    return liveBlobs > 0 && Math.abs(clock.wallMs() - verifiedAt) >= tuning.minScrubAgeMs;
+  }
+}

@@ -1,0 +1,53 @@
+/** The sizes and waits of the leader's jobs for remotes. Tests and the simulator use smaller ones. */
+
+export interface RemoteTuning {
+  /** How often a job checks the catalog's totals for work. */
+  readonly pollMs: number;
+  /** A pack that is not full is sent when no blob has joined it for this long, … */
+  readonly packQuietMs: number;
+  /** … or when it has waited this long. */
+  readonly packWaitMs: number;
+  readonly packBytes: number;
+  /** Every node applies a pack's entries in one step, and clients wait meanwhile. */
+  readonly packBlobs: number;
+  /** A larger blob gets an object of its own, which is sent in parts of this size. S3 requires at least 5 MiB. */
+  readonly partBytes: number;
+  /** Only one blob above this size is sent at a time, so that smaller ones can pass it. */
+  readonly hugeBytes: number;
+  /** The first delay after a failure. It doubles up to `maxRetryMs`. */
+  readonly retryMs: number;
+  readonly maxRetryMs: number;
+  /** How often the leader reads the remote's owner, which also shows whether the remote is up. */
+  readonly probeEveryMs: number;
+  /** How often the object rows are scanned for objects to delete, scrub or repack. */
+  readonly scanEveryMs: number;
+  /** How long a dead object is kept for the reads that started before it died. */
+  readonly readerGraceMs: number;
+  /** How often the remote is listed for objects and multipart uploads without a row. */
+  readonly listEveryMs: number;
+  /** An object is not scrubbed more often than this, however large the budget. */
+  readonly minScrubAgeMs: number;
+  /** A page of `remote verify` starts no request after this long. */
+  readonly verifyPageMs: number;
+}
+
+const minuteMs = 60_000;
+const dayMs = 24 * 60 * minuteMs;
+
+export const defaultRemoteTuning: RemoteTuning = {
+  pollMs: 500,
+  packQuietMs: 1000,
+  packWaitMs: 20_000,
+  packBytes: 16 << 20,
+  packBlobs: 1024,
+  partBytes: 8 << 20,
+  hugeBytes: 256 << 20,
+  retryMs: 1000,
+  maxRetryMs: minuteMs,
+  probeEveryMs: 50_000,
+  scanEveryMs: 5 * minuteMs,
+  readerGraceMs: 60 * minuteMs,
+  listEveryMs: dayMs,
+  minScrubAgeMs: dayMs,
+  verifyPageMs: 2000,
+};

@@ -1,0 +1,119 @@
+/**
+ * Turns a remote's upload tasks into packs and single blobs, for the loops that send them. Each size class has its own
+ * pass over the tasks, so that no class waits for another, and a pass goes on after a failure, so that no blob is tried
+ * twice before the others have had their turn.
+ */
+
+import { hasCode } from "../../base/errors.ts";
+import { sleep } from "../../base/flow/abort.ts";
+import type { BlobId } from "../../base/ids.ts";
+import type { BlobIdentity } from "../../remote/format/sealed-blob.ts";
+import type { RemoteContext } from "./context.ts";
+
+type Batch = readonly BlobIdentity[];
+
+export interface SizeClass {
+  readonly minBytes: number;
+  readonly maxBytes: number;
+  /** The most blobs in one batch. */
+  readonly maxBlobs: number;
+}
+
+/** A pass that reads this many tasks is followed by one more poll interval, which keeps scans of a long backlog rare. */
+const tasksPerPoll = 2048;
+const maxPostponed = 65_536;
+
+export class UploadQueue {
+  readonly #context: RemoteContext;
+  readonly #sizeClass: SizeClass;
+  readonly #inFlight = new Set<BlobId>();
+  readonly #postponed = new Map<BlobId, { readonly untilMs: number; readonly delayMs: number }>();
+  #batches: AsyncGenerator<Batch, void> | undefined;
+
+  constructor(context: RemoteContext, sizeClass: SizeClass) {
+    this.#context = context;
+    this.#sizeClass = sizeClass;
+  }
+
+  /** Waits for the next batch and passes it to `send`, which returns the blobs that no node could read. */
+  async sendNext(send: (blobs: Batch) => Promise<readonly BlobId[]>): Promise<void> {
+    const batch = await this.#next();
+    // A batch may have waited for a free loop.
+    const blobs = batch.filter(({ blobId }) => this.#context.needsUpload(blobId));
+    let unreadable: readonly BlobId[] = [];
+    try {
+      if (blobs.length > 0) unreadable = await send(blobs);
+    } catch (error) {
+      if (!hasCode(error, "blob-not-found")) throw error;
+      unreadable = blobs.map(({ blobId }) => blobId);
+    } finally {
+      for (const { blobId } of batch) this.#inFlight.delete(blobId);
+    }
+    for (const blobId of unreadable) this.#postpone(blobId);
+  }
+
+  async #next(): Promise<Batch> {
+    for (;;) {
+      this.#context.signal.throwIfAborted();
+      const batches = (this.#batches ??= this.#passes());
+      const next = await batches.next();
+      if (next.done !== true) return next.value;
+      if (this.#batches === batches) this.#batches = undefined;
+    }
+  }
+
+  async *#passes(): AsyncGenerator<Batch, void> {
+    const context = this.#context;
+    const { clock, tuning, signal } = context;
+    const { minBytes, maxBytes, maxBlobs } = this.#sizeClass;
+    /** The batch that the last pass left unfilled. */
+    let waiting: { count: number; readonly sinceMs: number; grewMs: number } | undefined;
+    while (!signal.aborted) {
+      let batch: BlobIdentity[] = [];
+      let batchBytes = 0;
+      let scanned = 0;
+      const mayHaveWork = context.isActive && context.totals().missingBytes >= minBytes;
+      for await (const tasks of mayHaveWork ? context.tasks("missing") : []) {
+        scanned += tasks.length;
+        for (const blob of tasks) {
+          if (blob.sizeBytes < minBytes || blob.sizeBytes > maxBytes || !this.#isDue(blob.blobId)) continue;
+          batch.push(blob);
+          batchBytes += blob.sizeBytes;
+          if (batch.length < maxBlobs && batchBytes < tuning.packBytes) continue;
+          yield this.#claim(batch);
+          [batch, batchBytes, waiting] = [[], 0, undefined];
+        }
+      }
+      const nowMs = clock.monotonicMs();
+      waiting = batch.length === 0 ? undefined : (waiting ?? { count: 0, sinceMs: nowMs, grewMs: nowMs });
+      if (waiting !== undefined) {
+        if (batch.length > waiting.count) waiting.grewMs = nowMs;
+        waiting.count = batch.length;
+        if (nowMs - waiting.grewMs >= tuning.packQuietMs || nowMs - waiting.sinceMs >= tuning.packWaitMs) {
+          waiting = undefined;
+          yield this.#claim(batch);
+        }
+      }
+      await sleep(clock, Math.min(tuning.pollMs * (1 + Math.floor(scanned / tasksPerPoll)), tuning.maxRetryMs), signal);
+    }
+  }
+
+  #claim(batch: Batch): Batch {
+    for (const { blobId } of batch) this.#inFlight.add(blobId);
+    return batch;
+  }
+
+  #isDue(blobId: BlobId): boolean {
+    const untilMs = this.#postponed.get(blobId)?.untilMs ?? Number.NEGATIVE_INFINITY;
+    return !this.#inFlight.has(blobId) && untilMs <= this.#context.clock.monotonicMs();
+  }
+
+  #postpone(blobId: BlobId): void {
+    const { clock, tuning, logger } = this.#context;
+    logger.debug({ blobId }, "no node can read a blob for the remote; retrying later");
+    const delayMs = Math.min(2 * (this.#postponed.get(blobId)?.delayMs ?? tuning.retryMs / 2), tuning.maxRetryMs);
+    // Bound the map. Most entries probably belong to blobs that have been uploaded or deleted since.
+    if (this.#postponed.size >= maxPostponed) this.#postponed.clear();
+    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + delayMs, delayMs });
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Reads and authenticates every replica on a remote, for `remote verify`. Any node can do it. The work is cut into
+ * pages, so that no request of the operator runs for hours. It keeps to the rate limit, but not to the scrub's budget.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { ObjectId, RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
+import { RemoteContext } from "./context.ts";
+import { idInKey } from "./orphans.ts";
+import { confirmDamage } from "./read-object.ts";
+
+export interface VerifiedPage {
+  /** The replicas whose check ended in this page, damaged ones included. */
+  readonly files: number;
+  readonly bytes: number;
+  readonly damagedFiles: number;
+  /** Pass it as `after` for the next page. Undefined after the last. */
+  readonly next: string | undefined;
+}
+
+/** An object, and how many of its slices have been found intact. */
+interface Cursor {
+  readonly objectId: ObjectId;
+  readonly slices: number;
+}
+
+/**
+ * Verifies one page, and records lost and found replicas in the catalog.
+ * @throws {DepositoError} `invalid-request` for a wrong cursor; the errors of `RemoteStore` and of `propose`
+ */
+export async function verifyRemote(
+  options: MaintenanceOptions,
+  record: RemoteRecord,
+  after: string | undefined,
+  signal: AbortSignal,
+): Promise<VerifiedPage> {
+  const context = new RemoteContext(options, record, signal);
+  const { clock, tuning } = context;
+  const cursor = after === undefined ? undefined : parseCursor(after);
+  const endMs = clock.monotonicMs() + tuning.verifyPageMs;
+  const totals = { files: 0, bytes: 0, damagedFiles: 0 };
+  let hasRead = false;
+  for await (const object of objectsFrom(context, cursor?.objectId)) {
+    const blobs = await liveBlobsOf(context, object);
+    let slices = object.objectId === cursor?.objectId ? cursor.slices : 0;
+    let damaged: readonly PackedBlob[] = [];
+    for (const slice of slicesOf(context, object, blobs).slice(slices)) {
+      if (hasRead && clock.monotonicMs() >= endMs) return { ...totals, next: `${object.objectId}.${slices}` };
+      hasRead = true;
+      damaged = await confirmDamage(context, slice);
+      if (damaged.length > 0) break;
+      slices += 1;
+    }
+    await reportCheck(context, object, blobs, damaged);
+    totals.files += blobs.length;
+    totals.bytes += blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    totals.damagedFiles += damaged.length;
+  }
+  // A remote without replicas must answer too, or a dead one would pass.
+  if (!hasRead) await (await context.open()).requireOwner(signal);
+  return { ...totals, next: undefined };
+}
+
+async function* objectsFrom(context: RemoteContext, first: ObjectId | undefined): AsyncGenerator<RemoteObject, void> {
+  const resumed = first && context.object(first);
+  if (resumed !== undefined && resumed.liveBlobs > 0) yield resumed;
+  for await (const objects of context.objects(first)) yield* objects.filter(({ liveBlobs }) => liveBlobs > 0);
+}
+
+function parseCursor(text: string): Cursor {
+  const [, id = "", slices] = /^(.{36})\.(\d{1,9})$/.exec(text) ?? [];
+  const objectId = idInKey("", id);
+  if (objectId !== undefined) return { objectId, slices: Number(slices) };
+  throw new DepositoError(
+    "invalid-request",
+    "the cursor is not one that a verification returned: start again without it",
+  );
+}
