@@ -9,6 +9,7 @@ import { readPrefixes } from "../../../node/catalog/folders/read-folders.ts";
 import { noncurrentName, originalName, type PublicName } from "../../../node/catalog/model/names.ts";
 import type { ClientRecord, FileRecord, Holder, NodeTotals, Replica } from "../../../node/catalog/model/types.ts";
 import { placementMembers } from "../../../node/catalog/placement/members.ts";
+import { nodeReplicaCount, remotePlaces } from "../../../node/catalog/placement/remote-replica.ts";
 import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
 import {
   allFilesRange,
@@ -31,6 +32,7 @@ import {
   readMarkerPositions,
 } from "../../../node/catalog/versions/history-entries.ts";
 import type { TestCatalog } from "./fixture.ts";
+import { checkRemotes } from "./remote-invariants.ts";
 
 /** `isUnsettled` allows surplus holders: a node is available again, but its files have not been reassigned yet. */
 export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
@@ -43,6 +45,11 @@ export function checkCatalog(catalog: TestCatalog, isUnsettled = false): void {
   checkMarkers(catalog, files);
   checkFolders(catalog);
   checkPublications(catalog);
+  checkRemotes(
+    catalog,
+    files,
+    allClients(catalog).flatMap(({ clientId }) => foldersOf(catalog, clientId)),
+  );
   checkRecentCommands(catalog);
 }
 
@@ -89,7 +96,7 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   assert.ok(marked.every(({ cappedFrom = 0, replicas, hasDefaultCount }) => hasDefaultCount && cappedFrom > replicas));
   assert.deepEqual(
     capped.flatMap((count, replicas) => Array.from({ length: count }, () => replicas)),
-    marked.map(({ replicas }) => replicas).toSorted((one, other) => one - other),
+    marked.map((file) => file.replicas - remotePlaces(file)).toSorted((one, other) => one - other),
   );
   assert.deepEqual(nodes, perNode, "the rows of each node are counted");
   for (const client of allClients(catalog)) {
@@ -207,8 +214,11 @@ function checkHolders(catalog: TestCatalog, files: readonly FileRecord[], isUnse
   const placement = placementMembers(members).map(({ id }) => id);
   const isCounted = (holder: Holder) =>
     placement.includes(holder.node) && !(holder.state === "present" && holder.yielding);
-  for (const { holders, replicas } of files)
-    assert.ok(isUnsettled || holders.filter(isCounted).length <= replicas, "more holders than wanted");
+  for (const file of files)
+    assert.ok(
+      isUnsettled || file.holders.filter(isCounted).length <= nodeReplicaCount(file),
+      "more holders than wanted",
+    );
   for (const { node } of [...alive, ...allReplicas(catalog)])
     assert.ok(
       members.some(({ id }) => id === node),
