@@ -1,6 +1,6 @@
 /** Declares `deposito backup` and `deposito restore`. Each takes a server's directory, or a configuration file and a node. */
 
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { exitCodes } from "../errors/exit-codes.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
 import type { BackupOptions, RecoveryTarget, RestoreOptions } from "./commands.ts";
@@ -29,6 +29,9 @@ const restoreRules: OptionRules = {
   "--from": { conflicts: ["--from-remote"] },
   "--from-remote": "always",
   "--recovery-key-file": { needs: ["--from-remote"] },
+  "--region": { needs: ["--from-remote"] },
+  "--addressing": { needs: ["--from-remote"] },
+  "--store-ca": { needs: ["--from-remote"] },
   "--backup": { needs: ["--from-remote"] },
   "--read-only": { needs: ["--from-remote"], conflicts: ["--take-over"] },
   "--take-over": { needs: ["--from-remote"] },
@@ -70,7 +73,7 @@ function addRestoreCommand(program: Command): void {
   withOptionRules(
     program
       .command("restore")
-      .description("prepare a node's data directory to start a new cluster from a backup")
+      .description("prepare a node's data directory to start a new cluster from a backup file or a remote")
       .argument(...directoryArgument)
       .option("--config <file>", "the new cluster's configuration file")
       .option("--node <id>", "the id of the node to prepare")
@@ -81,6 +84,14 @@ function addRestoreCommand(program: Command): void {
         "restore the newest intact backup on this remote, with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
       )
       .option("--recovery-key-file <file>", "the remote's recovery key; default: DEPOSITO_RECOVERY_KEY, or a prompt")
+      .option("--region <name>", "the store's region; default: AWS_REGION, or us-east-1")
+      .addOption(
+        new Option("--addressing <style>", "whether requests name the bucket in the path or in the host name").choices([
+          "path",
+          "virtual-host",
+        ]),
+      )
+      .option("--store-ca <file>", "the CA certificate to verify the store with; default: the system's authorities")
       .option("--backup <id>", "restore this backup of the remote instead of the newest")
       .option("--read-only", "rehearse: the new cluster never writes to its remotes or deletes there")
       .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")

@@ -4,6 +4,7 @@
  */
 
 import { formatRemoteAddress, parseRemoteAddress } from "../../client/base/remote-address.ts";
+import { remoteEdit } from "../../client/remotes-wire.ts";
 import { systemClock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
@@ -13,16 +14,21 @@ import { planRestore, type RestorePlan } from "../../node/maintenance/remote-bac
 import type { SealingKeys } from "../../node/maintenance/remote-backup/restored-rows.ts";
 import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
 import { remoteSecretsPurpose } from "../../node/remote/secrets.ts";
+import type { RemoteAddress } from "../../node/remote/types.ts";
 import { SealedSecrets } from "../../node/service/access/sealed-secrets.ts";
 import { systemNetwork } from "../../node/startup/network.ts";
 import { readRegion, readRemoteCredentials } from "../commands/cluster/remote-credentials.ts";
 import { CommandError } from "../errors/command-error.ts";
+import { loadCaCertificates } from "../profile/certificate-authority.ts";
 import { textsFor } from "../texts/texts.ts";
 import type { RestoreCommandOptions } from "./restore.ts";
 
 export interface RemoteRestoreFlags {
   readonly fromRemote: string;
   readonly recoveryKeyFile?: string | undefined;
+  readonly region?: string | undefined;
+  readonly addressing?: RemoteAddress["addressing"];
+  readonly storeCa?: string | undefined;
   readonly backup?: string | undefined;
   readonly readOnly?: boolean | undefined;
   readonly takeOver?: boolean | undefined;
@@ -45,11 +51,9 @@ export async function restoreFromRemote<Result>(
   { flags, variables, secret, warn, stop: signal }: RemoteRestoreOptions,
   restore: (from: RestoreCommandOptions["from"]) => Promise<Result>,
 ): Promise<{ readonly result: Result; readonly notes: readonly string[] }> {
-  const location = parseRemoteAddress(flags.fromRemote);
-  if ("problem" in location) throw new CommandError("usage", `the address in --from-remote ${location.problem}`);
+  const address = addressOf(flags, variables);
   const credentials = readRemoteCredentials(variables);
   const recoveryKey = parseRecoveryKey(await readRecoveryKey(flags.recoveryKeyFile, variables, signal));
-  const address = { ...location, region: readRegion(variables) ?? "us-east-1" };
   const clock = systemClock;
   const store = await systemNetwork.remoteStore({ ...address, credentials, clock, random: systemRandom.random });
   try {
@@ -65,11 +69,21 @@ export async function restoreFromRemote<Result>(
       onDamaged: (id, error) => warn(`passing over backup ${id}: ${error.message}`),
       signal,
     });
-    const result = await restore({ ...plan, name: `backup ${plan.id} on ${formatRemoteAddress(location)}` });
+    const result = await restore({ ...plan, name: `backup ${plan.id} on ${formatRemoteAddress(address)}` });
     return { result, notes: describePlan(plan, flags) };
   } finally {
     await store.close();
   }
+}
+
+function addressOf(flags: RemoteRestoreFlags, variables: NodeJS.ProcessEnv): RemoteAddress {
+  const { addressing, storeCa, region = readRegion(variables) ?? "us-east-1" } = flags;
+  const location = parseRemoteAddress(flags.fromRemote);
+  if ("problem" in location) throw new CommandError("usage", `the address in --from-remote ${location.problem}`);
+  if (!remoteEdit.safeParse({ region }).success)
+    throw new CommandError("usage", `${region} is not a region: write one such as eu-central-1`);
+  const caCertificate = storeCa === "system" ? undefined : loadCaCertificates(storeCa, {}, textsFor({}));
+  return { ...location, region, addressing, caCertificate };
 }
 
 async function sealingKeysOf(secret: string): Promise<SealingKeys> {

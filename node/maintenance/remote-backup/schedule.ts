@@ -7,6 +7,7 @@ import { allRowsRange } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../leader/range-pages.ts";
 import { type BackupOptions, backUp, isFinished } from "./back-up.ts";
 import { Fingerprint } from "./fingerprint.ts";
+import { completeTakeOver } from "./take-over.ts";
 
 const pollMs = 1000;
 /** A backup costs as much as the catalog is large, so a trickle of uploads waits for the schedule. */
@@ -29,11 +30,16 @@ export class BackupSchedule {
     this.#remoteId = remoteId;
   }
 
-  /** Makes a backup if one is due. Returns the delay before the next step. @throws {DepositoError} as `backUp` */
+  /**
+   * Completes a take-over, and makes a backup if one is due. Returns the delay before the next step.
+   * @throws {DepositoError} as `backUp`
+   */
   async step(signal: AbortSignal): Promise<number> {
     const { replication, clock } = this.#options;
     const record = readRemote(replication.catalog, this.#remoteId);
-    if (record?.state !== "active" || record.settings.backupEveryMs === 0) return pollMs;
+    if (record?.state !== "active") return pollMs;
+    await completeTakeOver(this.#options, record, signal);
+    if (record.settings.backupEveryMs === 0) return pollMs;
     const { missingFiles, missingBytes } = readRemoteTotals(replication.catalog, record.id);
     this.#hadBacklog ||= missingFiles >= backlog.files || missingBytes >= backlog.bytes;
     const hasDrained = this.#hadBacklog && missingFiles === 0;

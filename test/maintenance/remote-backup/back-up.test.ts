@@ -5,7 +5,8 @@ import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { readBackupObject, writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { BackupSchedule } from "../../../node/maintenance/remote-backup/schedule.ts";
-import { checkOwner } from "../../../node/remote/owner.ts";
+import { newestKey } from "../../../node/remote/format/keyring.ts";
+import { checkOwner, readOwner } from "../../../node/remote/owner.ts";
 import { chunksOf, collect } from "../../support/in-process-cluster.ts";
 import { clusterWithRemote, intervalMs, signal } from "./support.ts";
 
@@ -108,4 +109,20 @@ test("Backup schedule: an interval of 0 makes no backups", async (t) => {
   await new BackupSchedule(options, record().id).step(signal);
 
   assert.deepEqual(store.calls, []);
+});
+
+test("Backup schedule: a restored cluster takes the remote over once, even if it makes no backups", async (t) => {
+  const { store, keys, clusterId, options, record } = await clusterWithRemote(t, { backupEveryMs: 0 });
+  const previous = { clusterId: randomUUID() as ClusterId, keys, takeOverFrom: clusterId };
+  await checkOwner(store, previous, systemRandom, signal);
+  await options.replication.propose({ type: "set-remote", remoteId: record().id, takeOverFrom: previous.clusterId });
+
+  await new BackupSchedule(options, record().id).step(signal);
+
+  assert.equal((await readOwner(store, newestKey(keys), signal))?.clusterId, clusterId);
+  const fromBackupFile = { clusterId: randomUUID() as ClusterId, keys, takeOverFrom: record().takeOverFrom };
+  await assert.rejects(checkOwner(store, fromBackupFile, systemRandom, signal), { code: "remote-foreign" });
+  await checkOwner(store, previous, systemRandom, signal);
+  const remote = await options.remotes.open(record());
+  await assert.rejects(remote.requireOwner(signal), { code: "remote-foreign" });
 });
