@@ -98,11 +98,11 @@ test("Upload: the parts of a file that was deleted meanwhile are removed", async
 test("Upload: a file that is replaced while its pack is sent gets its new content uploaded", async (t) => {
   const far = await startWithRemote(t);
   await far.put("far/file", 100);
-  far.store.beforeCall = async ({ method, key }) => {
-    if (method !== "put" || !key.startsWith("data/")) return;
-    far.store.beforeCall = undefined;
-    await far.put("far/file", 200);
-  };
+  const { promise: replaced, resolve } = Promise.withResolvers<void>();
+  far.store.beforeCall = ({ method }) => (method === "put" ? replaced : undefined);
+  await far.cluster.until(() => far.count("put") === 1, "the pack is being sent");
+  await far.put("far/file", 200);
+  resolve();
   await far.cluster.until(
     () => far.totals().presentBytes === 200 && far.totals().objects === 1,
     "only the new is left",

@@ -1,0 +1,149 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
+import { MemoryRemote } from "../../remote/support/memory-remote.ts";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { offsite, partBytes, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
+
+const bytes = Buffer.from("bytes");
+
+/** Resolves once two sweeps have started after the call, so that one has ended. */
+async function untilSwept({ cluster, store }: RemoteCluster): Promise<void> {
+  store.calls.length = 0;
+  const listings = () => store.calls.filter(({ method, key }) => method === "list" && key === "data/").length;
+  await cluster.until(() => listings() >= 6, "the remote has been swept");
+}
+
+test("Collection: the objects of deleted files go once no backup can refer to them", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/small", 100);
+  await far.put("far/large", 2 * partBytes);
+  await far.untilUploaded();
+  const note = { type: "note-backup", remoteId: far.id } as const;
+  await far.replication.propose({ ...note, begin: { id: "old", at: 0 } });
+  await far.remove("far/small");
+  await far.remove("far/large");
+  await far.replication.propose({ ...note, begin: { id: "new", at: 0 } });
+  await far.pass(20_000);
+  assert.equal(far.dataKeys().length, 2);
+  await far.replication.propose({ ...note, expire: ["old"] });
+  await far.cluster.until(() => far.totals().objects === 0, "the objects are forgotten");
+  assert.deepEqual(far.dataKeys(), []);
+});
+
+test("Collection: scheduled backups rotate in an idle cluster until a dead object can go", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  await far.service.remotes.set("offsite", { settings: { backupEveryMs: 5000, keepBackups: 2 } });
+  await far.cluster.until(() => far.record()?.backups[0]?.sizeBytes !== undefined, "a backup is made");
+  const first = far.record()?.backups[0]?.id;
+  await far.remove("far/file");
+  await far.cluster.until(() => far.dataKeys().length === 0, "the object is deleted");
+  assert.equal(far.store.objects.has(`backups/${first}`), false);
+});
+
+test("Collection: the next leader finishes a deletion that was interrupted", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  far.store.beforeCall = ({ method }) => {
+    if (method !== "delete") return;
+    far.store.beforeCall = undefined;
+    far.lead(1);
+  };
+  await far.remove("far/file");
+  await far.cluster.until(() => far.totals().objects === 0, "the object is forgotten");
+  assert.deepEqual([far.dataKeys(), far.count("delete")], [[], 2]);
+});
+
+test("Collection: objects and uploads without a row go, and other names stay", async (t) => {
+  const far = await startWithRemote(t, { remoteTuning: { listEveryMs: 1000 } });
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  const orphan = `data/${randomUUID()}`;
+  far.store.objects.set(orphan, bytes).set("data/notes.txt", bytes);
+  await far.store.beginUpload(`data/${randomUUID()}`, signal);
+  await far.cluster.until(() => !far.store.objects.has(orphan) && far.store.uploads.size === 0, "the orphans go");
+  assert.ok(far.store.objects.has("data/notes.txt"));
+  await far.assertOnRemote();
+});
+
+test("Collection: an object without a row stays while a newer backup or a missing object may explain it", async (t) => {
+  const far = await startWithRemote(t, { remoteTuning: { listEveryMs: 1000 } });
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  const [live = ""] = far.dataKeys();
+  const [orphan, backup] = [`data/${randomUUID()}`, `backups/${randomUUID()}`];
+  far.store.objects.set(orphan, bytes).set(backup, bytes);
+  await untilSwept(far);
+  far.store.objects.delete(live);
+  await untilSwept(far);
+  far.store.objects.delete(backup);
+  await untilSwept(far);
+  assert.ok(far.store.objects.has(orphan));
+  await far.remove("far/file");
+  await far.cluster.until(() => !far.store.objects.has(orphan), "the orphan goes");
+});
+
+test("Collection: a deposed leader keeps an object whose row it has not seen", async (t) => {
+  const far = await startWithRemote(t, { remoteTuning: { listEveryMs: 1000 } });
+  far.cluster.takeDown(0);
+  const objectId = randomUUID() as ObjectId;
+  await far.cluster
+    .node(1)
+    .replication.propose({ type: "begin-object", remoteId: far.id, objectId, keyNumber: 1, at: 0 });
+  far.store.objects.set(`data/${objectId}`, bytes);
+  await untilSwept(far);
+  assert.deepEqual(far.dataKeys(), [`data/${objectId}`]);
+});
+
+test("Collection: nothing is written or deleted on a remote that another cluster owns, even by a drain", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  const theirs = new MemoryRemote();
+  const other = await InProcessCluster.start({ nodes: 1, remoteStore: () => theirs }, t);
+  await other.node(0).service.remotes.add(offsite);
+  far.store.objects.set("owner", theirs.objects.get("owner") ?? assert.fail());
+  const before = new Map(far.store.objects);
+  far.store.calls.length = 0;
+  await far.remove("far/file");
+  await far.cluster.until(() => far.store.calls.length >= 3, "the owner is checked again");
+  await far.put("far/next", 100);
+  await far.pass(10_000);
+  await far.remove("far/next");
+  await far.service.remotes.remove("offsite");
+  await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
+  assert.deepEqual(far.store.objects, before);
+  await far.assertReadable();
+});
+
+test("Repack: the survivors of mostly dead packs move into one, under the newest key", async (t) => {
+  const far = await startWithRemote(t);
+  for (const pack of ["a", "b"]) {
+    for (const number of [0, 1, 2]) await far.put(`far/${pack}${number}`, 1000);
+    await far.untilUploaded();
+  }
+  await far.cluster.setReplicas("far/a0", 1);
+  await far.cluster.untilReplicated("far/a0", 0);
+  await far.service.remotes.set("offsite", { rotateKey: true });
+  far.lead(undefined);
+  for (const name of ["a1", "a2", "b1", "b2"]) await far.remove(`far/${name}`);
+  far.lead(1);
+  await far.cluster.until(() => far.totals().objects === 1, "the sparse packs are gone");
+  assert.deepEqual([far.totals().objectBytes, far.dataKeys().length], [2 * 1016, 1]);
+  await far.assertOnRemote();
+  await far.assertReadable();
+});
+
+test("Repack: a survivor that is damaged is uploaded again from a node", async (t) => {
+  const far = await startWithRemote(t);
+  for (const number of [0, 1, 2]) await far.put(`far/${number}`, 1000);
+  await far.untilUploaded();
+  for (const key of far.dataKeys()) far.store.objects.get(key)?.fill(0);
+  for (const number of [1, 2]) await far.remove(`far/${number}`);
+  await far.cluster.until(() => far.totals().objectBytes === 1016, "the sparse pack is gone");
+  await far.assertOnRemote();
+});

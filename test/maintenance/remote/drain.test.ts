@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { waitForAbort } from "../../../node/base/flow/abort.ts";
+import { readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
+import { offsite, partBytes, type RemoteCluster, startWithRemote } from "./support/remote-cluster.ts";
+
+/** Does the work of the leader's rule scan, which an in-process cluster does not run. */
+async function followRules({ cluster, replication }: RemoteCluster, ...names: string[]): Promise<void> {
+  const records = await Promise.all(names.map((name) => cluster.record(0, name)));
+  await replication.propose({ type: "assign-remote", blobIds: records.map(({ blob }) => blob.blobId) });
+}
+
+test("Drain: cold files return to the nodes, and the remote is left empty, also across a leader change", async (t) => {
+  const far = await startWithRemote(t, { settings: { backupEveryMs: 60_000 } });
+  await far.put("far/small", 100);
+  await far.put("far/cold", 3 * partBytes);
+  await far.untilUploaded();
+  await far.cluster.setReplicas("far/cold", 1);
+  await far.cluster.untilReplicated("far/cold", 0);
+  await far.cluster.until(() => far.record()?.backups[0]?.sizeBytes !== undefined, "a backup is made");
+  far.store.beforeCall = ({ method, key }) => {
+    if (method !== "delete" || !key.startsWith("data/")) return;
+    far.store.beforeCall = undefined;
+    far.lead(1);
+  };
+  await far.service.remotes.remove("offsite");
+  await followRules(far, "far/small", "far/cold");
+  await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
+  assert.deepEqual([...far.store.objects.keys()], []);
+  await far.cluster.untilReplicated("far/small", 2);
+  await far.assertReadable();
+});
+
+test("Drain: an upload in flight is given up, and its parts are removed", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/large", 8 * partBytes);
+  const { promise: drained, resolve } = Promise.withResolvers<void>();
+  far.store.beforeCall = ({ method }, signal) =>
+    method === "putPart" ? Promise.race([drained, waitForAbort(signal)]) : undefined;
+  await far.cluster.until(() => far.count("putPart") === 4, "parts are in flight");
+  await far.service.remotes.remove("offsite");
+  await followRules(far, "far/large");
+  await far.pass(5000);
+  resolve();
+  await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
+  assert.deepEqual([far.store.objects.size, far.store.uploads.size], [0, 0]);
+});
+
+test("Drain: the remote's replica stays until a node has a copy that is really intact", async (t) => {
+  const far = await startWithRemote(t, { nodes: 1 });
+  const { blob } = await far.put("far/file", 100);
+  await far.untilUploaded();
+  await far.cluster.node(0).blobs.remove([blob.blobId]);
+  await far.service.remotes.remove("offsite");
+  await followRules(far, "far/file");
+  await far.cluster.until(() => far.record() === undefined, "the remote is forgotten");
+  await far.assertReadable();
+});
+
+test("Drain: after a cancellation the remote is used again", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  far.store.beforeCall = async ({ method, key }) => {
+    if (method !== "delete" || key !== "owner") return;
+    far.store.beforeCall = undefined;
+    await far.service.remotes.cancelRemoval("offsite");
+    await followRules(far, "far/file");
+  };
+  await far.service.remotes.remove("offsite");
+  await followRules(far, "far/file");
+  await far.cluster.until(() => far.totals().presentFiles === 1, "the file is uploaded again");
+  assert.ok(far.store.objects.has("owner"));
+  await far.assertOnRemote();
+});
+
+test("Release: a cold file moves to the remote that its rule names next", async (t) => {
+  const far = await startWithRemote(t);
+  await far.put("far/file", 100);
+  await far.untilUploaded();
+  await far.cluster.setReplicas("far/file", 1);
+  await far.cluster.untilReplicated("far/file", 0);
+  const { record } = await far.service.remotes.add({
+    ...offsite,
+    name: "other",
+    bucket: "other",
+    settings: { backupEveryMs: 0 },
+  });
+  await far.service.rules.set(far.cluster.grant, "far/", { remote: record.id });
+  far.lead(0);
+  await followRules(far, "far/file");
+  await far.cluster.until(() => readRemoteTotals(far.replication.catalog, record.id).onlyFiles === 1, "it has moved");
+  await far.cluster.until(() => far.dataKeys().length === 0, "the first remote is empty");
+  await far.assertReadable();
+});
