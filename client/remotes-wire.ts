@@ -13,6 +13,17 @@ const address = z
   .max(600)
   .meta({ description: "`URL/BUCKET[/PREFIX]`", example: "https://s3.example.com/offsite/deposito" });
 const region = z.string().regex(/^[\w-]{1,64}$/, "must be a region such as eu-central-1");
+const addressing = z.enum(["path", "virtual-host"]).meta({
+  description:
+    "Whether requests name the bucket in the path or in the host name. Default: the host name only for Amazon",
+});
+const connection = z.object({
+  region,
+  addressing,
+  caCertificate: z.string().max(32_768).meta({
+    description: "The PEM certificates to verify an HTTPS store with. An empty string means the system's authorities",
+  }),
+});
 const credentials = z
   .strictObject({
     accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,256}$/, "must be printable ASCII without spaces, commas or slashes"),
@@ -34,7 +45,7 @@ const settings = z.object({
 
 /** The body of `POST /v1/cluster/remotes`. */
 export const addRemoteRequest = z
-  .strictObject({ name, address, region: region.optional(), credentials, ...settings.partial().shape })
+  .strictObject({ name, address, ...connection.partial().shape, credentials, ...settings.partial().shape })
   .meta({ id: "AddRemoteRequest" });
 export type AddRemoteRequest = z.infer<typeof addRemoteRequest>;
 
@@ -42,7 +53,7 @@ export type AddRemoteRequest = z.infer<typeof addRemoteRequest>;
 export const remoteEdit = z
   .strictObject({
     address: address.optional().meta({ description: "Where the remote's existing objects are reached from now on" }),
-    region: region.optional(),
+    ...connection.partial().shape,
     credentials: credentials.optional(),
     rotateKey: onlyTrue
       .optional()
@@ -60,6 +71,8 @@ export const remoteEntry = z
     name,
     address,
     region: z.string(),
+    addressing: addressing.optional(),
+    hasCaCertificate: z.boolean(),
     state: z.enum(["active", "draining", "lost"]).meta({ description: "`lost`: given up, and about to be forgotten" }),
     keyCheck: z.string().meta({ description: "A fingerprint of the recovery key" }),
     ...settings.shape,

@@ -1,18 +1,22 @@
 /** `deposito remote add|ls|set|verify|backup|remove`: lets an operator manage the S3 buckets that hold encrypted replicas. */
 
-import { type Command, InvalidArgumentError } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
-import { DepositoProblem, type RemoteEdit, type RemoteJson } from "../../../client/index.ts";
+import { isFailing, remoteStateText } from "../../../client/display/remote-status.ts";
+import { DepositoProblem, type RemoteEdit, type RemoteJson, type RemoteStatusJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { ageText, sizeText, timeText } from "../../output/format.ts";
+import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
 interface SettingOptions extends CommonOptions {
   readonly region?: string;
+  readonly addressing?: RemoteEdit["addressing"];
+  readonly storeCa?: string;
   readonly scrubRequests?: number;
   readonly scrubBytes?: number;
   /** In seconds. */
@@ -29,6 +33,8 @@ interface SetOptions extends SettingOptions {
 
 const settingRules = {
   "--region": "always",
+  "--addressing": "always",
+  "--store-ca": "always",
   "--limit-rate": "always",
   "--scrub-requests": "always",
   "--scrub-bytes": "always",
@@ -100,6 +106,13 @@ export function addRemote(program: Command): void {
 function withSettings(command: Command, defaultRegion: string): Command {
   return command
     .option("--region <name>", `the store's region${defaultRegion}`)
+    .addOption(
+      new Option("--addressing <style>", "whether requests name the bucket in the path or in the host name").choices([
+        "path",
+        "virtual-host",
+      ]),
+    )
+    .option("--store-ca <file>", "the CA certificate to verify the store with; system means the system's authorities")
     .option("--limit-rate <size>", "each node's bytes per second, such as 10MiB; 0 means no limit", parseByteSize)
     .option("--scrub-requests <count>", "the requests that the scrub may send in a day", integerParser(0))
     .option("--scrub-bytes <size>", "the bytes that the scrub may read in a day, such as 1GiB", parseByteSize)
@@ -121,9 +134,11 @@ function checkAddress(text: string): string {
   return text;
 }
 
-function settingsOf(options: SettingOptions): RemoteEdit {
+function settingsOf({ output }: Session, options: SettingOptions): RemoteEdit {
   return {
     region: options.region,
+    addressing: options.addressing,
+    caCertificate: options.storeCa === "system" ? "" : loadCaCertificates(options.storeCa, {}, output.texts),
     maxBytesPerSecond: options.limitRate,
     scrubRequestsPerDay: options.scrubRequests,
     scrubBytesPerDay: options.scrubBytes,
@@ -136,7 +151,7 @@ async function addOne(session: Session, name: string, address: string, options: 
   const { output, signal } = session;
   const { remotes: texts } = output.texts;
   const request = {
-    ...settingsOf(options),
+    ...settingsOf(session, options),
     name,
     address: checkAddress(address),
     region: options.region ?? readRegion(process.env),
@@ -151,7 +166,7 @@ async function addOne(session: Session, name: string, address: string, options: 
 async function change(session: Session, name: string, options: SetOptions): Promise<void> {
   const { remotes: texts } = session.output.texts;
   const edit: RemoteEdit = {
-    ...settingsOf(options),
+    ...settingsOf(session, options),
     address: options.address === undefined ? undefined : checkAddress(options.address),
     credentials: options.credentials && readRemoteCredentials(process.env),
     rotateKey: options.rotateKey,
@@ -173,7 +188,8 @@ async function list(session: Session): Promise<void> {
   let count: number;
   try {
     const remotes = await session.operator().remotes.list({ signal });
-    await print(session, remotes);
+    const showsTable = !output.isJson && remotes.length > 0;
+    await print(session, remotes, showsTable ? (await session.operator().cluster({ signal })).remotes : []);
     count = remotes.length;
   } catch (error) {
     if (!(error instanceof DepositoProblem && error.slug === "forbidden")) throw error;
@@ -184,13 +200,24 @@ async function list(session: Session): Promise<void> {
   if (count === 0) output.note(output.texts.remotes.none);
 }
 
-async function print({ output }: Session, remotes: readonly RemoteJson[]): Promise<void> {
+async function print(
+  session: Session,
+  remotes: readonly RemoteJson[],
+  statuses: readonly RemoteStatusJson[] = [],
+): Promise<void> {
+  const { output } = session;
   if (output.isJson) for (const remote of remotes) output.result(remote, "");
   if (output.isJson || remotes.length === 0) return;
   const { remotes: texts, locale } = output.texts;
+  const stateOf = ({ name, state }: RemoteJson) => {
+    const status = statuses.find((each) => each.name === name);
+    return status !== undefined && isFailing(status)
+      ? remoteStateText(status, output.texts.remoteStatus)
+      : texts.states[state];
+  };
   const rows = remotes.map((remote) => [
     remote.name,
-    texts.states[remote.state],
+    stateOf(remote),
     remote.address,
     remote.stored.files,
     sizeText(remote.stored.bytes, locale),

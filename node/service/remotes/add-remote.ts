@@ -13,8 +13,8 @@ import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
-import { changeOnce } from "./operator-request.ts";
-import { inStep, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
+import { changeOnce, requireUnchanged } from "./operator-request.ts";
+import { inStep, refuseEnclosingRemote, requireEmpty, tryStore, withDeadline } from "./try-store.ts";
 import type { NewRemote, RemoteOperations, RemotePlace } from "./types.ts";
 
 const defaultSettings: RemoteSettings = {
@@ -33,18 +33,22 @@ export async function addRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["add"]> {
   const { replication, remotes, random, logger } = options;
-  const { name, url, bucket, prefix, region = "us-east-1" } = request;
-  await changeOnce(replication, context, ["add-remote", request], async () => {
-    const address = { url, bucket, prefix, region };
+  const { name, url, bucket, prefix, region = "us-east-1", addressing, caCertificate } = request;
+  const earlier = await changeOnce(replication, context, ["add-remote", request], async () => {
+    const address = { url, bucket, prefix, region, addressing, caCertificate: caCertificate || undefined };
     requireFreeName(options, name);
     refuseOverlap(options, address);
-    await tryStore(options, { address, credentials }, requireEmpty);
+    await tryStore(options, { address, credentials }, async (store, signal) => {
+      await requireEmpty(store, signal);
+      await refuseEnclosingRemote(options, { address, credentials }, signal);
+    });
     const [secrets, keys] = [await remotes.secrets(), newKeyring(random)];
     const sealed = { sealedCredentials: secrets.sealCredentials(credentials), sealedKeys: secrets.sealKeys(keys) };
     const settings = { ...defaultSettings, ...request.settings };
     return { type: "add-remote", remote: { name, ...address, ...sealed, keyCheck: keyCheckOf(keys), settings } };
   });
   const record = findRemote(replication.catalog, name);
+  requireUnchanged(record, earlier);
   const remote = await inStep("open the remote", () => remotes.open(record));
   try {
     await inStep("claim the prefix", () => withDeadline(options, (signal) => remote.requireOwner(signal)));

@@ -3,15 +3,17 @@
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
+import { noPreviousOwner } from "../../maintenance/remote-backup/take-over.ts";
 import { type Keyring, keyCheckOf, rotateKeyring } from "../../remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../remote/format/recovery-key.ts";
 import { type Owner, readOwner } from "../../remote/owner.ts";
 import type { RemoteStore } from "../../remote/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import type { MembershipContext } from "../request/propose-once.ts";
+import { type MembershipContext, proposeOnce } from "../request/propose-once.ts";
 import { refuseOverlap } from "./add-remote.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
-import { changeOnce } from "./operator-request.ts";
+import { changeOnce, requireUnchanged } from "./operator-request.ts";
 import { inStep, tryStore, withDeadline } from "./try-store.ts";
 import type { RemoteChange, RemoteOperations } from "./types.ts";
 
@@ -24,21 +26,24 @@ export async function changeRemote(
   context: MembershipContext,
 ): ReturnType<RemoteOperations["set"]> {
   const { replication, remotes, logger } = options;
-  const { address, region, credentials, rotateKey, takeOver, settings } = change;
+  const { settings, ...others } = change;
+  const { credentials, rotateKey, takeOver } = others;
   const fingerprint = ["set-remote", name, { ...change, credentials: credentials !== undefined }];
-  await changeOnce(replication, context, fingerprint, async () => {
+  const earlier = await changeOnce(replication, context, fingerprint, async () => {
     const before = findRemote(replication.catalog, name);
-    const needsTrial = (address ?? region ?? credentials ?? rotateKey ?? takeOver) !== undefined;
+    const needsTrial = Object.values(others).some((value) => value !== undefined);
     const tried = needsTrial ? await tryChange(options, before, change) : {};
     return { type: "set-remote", remoteId: before.id, settings, ...tried };
   });
   const record = findRemote(replication.catalog, name);
   const summary = summaryOf(replication.catalog, record);
   if (!rotateKey && !takeOver) return summary;
+  if (rotateKey) requireUnchanged(record, earlier);
   const remote = await inStep("open the remote", () => remotes.open(record));
-  const claim = inStep("write the remote's owner", () =>
-    withDeadline(options, (signal) => remote.requireOwner(signal)),
-  );
+  const claim = inStep("write the remote's owner", async () => {
+    await withDeadline(options, (signal) => remote.requireOwner(signal));
+    if (takeOver) await endTakeOver(options, record);
+  });
   if (!rotateKey) return await claim.then(() => summary);
   // The new key is committed, so the operator must get it whatever the store does.
   const error = await claim.catch(asExpectedError);
@@ -46,28 +51,42 @@ export async function changeRemote(
   return { ...summary, rotation: { recoveryKey: formatRecoveryKey(remote.keys), ...(error && { needsOldKey: true }) } };
 }
 
+/** Two clusters that may each replace the other would take the remote in turns, and delete each other's objects. */
+async function endTakeOver({ replication }: ServiceOptions, { id: remoteId }: RemoteRecord): Promise<void> {
+  await proposeOnce(replication, { type: "set-remote", remoteId, takeOverFrom: noPreviousOwner }, {}, "operator");
+}
+
 /** Returns the command's fields, which apply only to the record as it was tried. */
 async function tryChange(options: ServiceOptions, before: RemoteRecord, change: RemoteChange): Promise<Fields> {
-  const { remotes, random } = options;
-  const { address, region = before.region, rotateKey, takeOver } = change;
+  const { replication, remotes, random } = options;
+  const { address, region = before.region, addressing = before.addressing, rotateKey, takeOver } = change;
   const secrets = await remotes.secrets();
   const { keys, credentials } = await inStep("open the remote", async () => ({
     keys: secrets.openKeys(before.sealedKeys),
     credentials: change.credentials ?? secrets.openCredentials(before.sealedCredentials),
   }));
   if (address !== undefined) refuseOverlap(options, address, before);
-  const trial = { address: { ...before, ...address, region }, credentials, mayBeFull: true };
+  const caCertificate = (change.caCertificate ?? before.caCertificate) || undefined;
+  const trial = { address: { ...before, ...address, region, addressing, caCertificate }, credentials, mayBeFull: true };
   const owner = await tryStore(options, trial, async (store, signal) => {
     const needsOwner = (address ?? takeOver ?? rotateKey) !== undefined;
     return needsOwner ? await inStep("read the remote's owner", () => findOwner(store, keys, signal)) : undefined;
   });
   if (address !== undefined && owner === undefined)
     throw new DepositoError("remote-unusable", "the remote's objects are not at this address: copy them there first");
+  const mayOwn = [undefined, before.takeOverFrom, readMeta(replication.catalog).clusterId].includes(owner?.clusterId);
+  if (rotateKey && !takeOver && !mayOwn)
+    throw new DepositoError(
+      "remote-unusable",
+      "another cluster owns the remote: rotate the key there, or take it over",
+    );
   const newKeys = rotateKey && rotateKeyring(keys, random);
   return {
     seen: before.changedBy,
     ...address,
     region,
+    addressing,
+    caCertificate: change.caCertificate,
     ...(change.credentials && { sealedCredentials: secrets.sealCredentials(credentials) }),
     ...(newKeys && { sealedKeys: secrets.sealKeys(newKeys), keyCheck: keyCheckOf(newKeys) }),
     ...(takeOver && owner && { takeOverFrom: owner.clusterId }),
@@ -76,7 +95,7 @@ async function tryChange(options: ServiceOptions, before: RemoteRecord, change: 
 
 /** `owner` is sealed under an older key until the last rotation has reached the remote. */
 async function findOwner(store: RemoteStore, keys: Keyring, signal: AbortSignal): Promise<Owner | undefined> {
-  for (const key of keys.slice(-2).reverse())
+  for (const key of keys.toReversed())
     try {
       return await readOwner(store, key, signal);
     } catch (error) {

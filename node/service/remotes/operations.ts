@@ -1,5 +1,6 @@
 /** Builds `Service.remotes`. The code that talks to a store is loaded on first use, because most clusters have none. */
 
+import { DepositoError } from "../../base/errors.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { ServiceOptions } from "../options.ts";
 import { findRemote, summaryOf } from "./find-remote.ts";
@@ -20,5 +21,24 @@ export function remoteOperations(options: ServiceOptions): RemoteOperations {
     remove: async (name, request = {}) => (await import("./remove-remote.ts")).removeRemote(options, name, request),
     cancelRemoval: async (name, context = {}) =>
       (await import("./remove-remote.ts")).cancelRemoval(options, name, context),
+    async verify(name, after, signal) {
+      await replication.barrier();
+      const remote = findRemote(replication.catalog, name);
+      const { verifyRemote } = await import("../../maintenance/remote/verify-remote.ts");
+      const { inStep } = await import("./try-store.ts");
+      return await inStep("verify", () => verifyRemote(options, remote, after, signal));
+    },
+    async backUp(name, signal) {
+      await replication.barrier();
+      const remote = findRemote(replication.catalog, name);
+      if (remote.state !== "active")
+        throw new DepositoError("precondition-failed", `${remote.name} is being removed: cancel the removal first`);
+      const { backUp } = await import("../../maintenance/remote-backup/back-up.ts");
+      const { inStep } = await import("./try-store.ts");
+      const { at, sizeBytes } = await inStep("back up", () =>
+        backUp({ sealedSecrets: undefined, ...options }, remote.id, signal),
+      );
+      return { name: remote.name, at, sizeBytes };
+    },
   };
 }

@@ -58,6 +58,8 @@ export async function tryStore<T>(
   trial: Trial,
   check: (store: RemoteStore, signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
+  if (trial.address.caCertificate !== undefined && !trial.address.url.startsWith("https:"))
+    throw new DepositoError("remote-unusable", "a CA certificate needs an https address: change one of them");
   const store = await inStep("connect", () => options.remotes.connect(trial.address, trial.credentials));
   try {
     return await withDeadline(options, async (signal) => {
@@ -128,8 +130,7 @@ async function refuseOwnBucket(
 /** Test objects that an earlier key could not delete do not count, nor does a folder's marker. */
 export async function requireEmpty(store: RemoteStore, signal: AbortSignal): Promise<void> {
   const refusal = await inStep("list the prefix", async () => {
-    if ((await store.list(ownerKey, undefined, signal)).objects[0]?.key === ownerKey)
-      return "another cluster or remote uses this prefix: choose another prefix";
+    if (await hasOwner(store, signal)) return "another cluster or remote uses this prefix: choose another prefix";
     for await (const objects of listObjects(store, "", signal, 10)) {
       const other = objects.find(({ key }) => key !== "" && !key.startsWith(probePrefix));
       if (other !== undefined)
@@ -138,4 +139,32 @@ export async function requireEmpty(store: RemoteStore, signal: AbortSignal): Pro
     return undefined;
   });
   if (refusal !== undefined) throw new DepositoError("remote-unusable", refusal);
+}
+
+/** Another cluster takes everything under its prefix for its own. A key that is limited to this prefix cannot tell. */
+export async function refuseEnclosingRemote(
+  options: Options,
+  { address, credentials }: Trial,
+  signal: AbortSignal,
+): Promise<void> {
+  const folders = address.prefix.split(/(?<=\/)/).filter((folder) => folder !== "");
+  for (const depth of folders.keys()) {
+    const prefix = folders.slice(0, depth).join("");
+    const store = await inStep("connect", () => options.remotes.connect({ ...address, prefix }, credentials));
+    try {
+      if (await inStep("list the enclosing prefixes", () => hasOwner(store, signal)))
+        throw new DepositoError(
+          "remote-unusable",
+          `another cluster or remote uses ${address.bucket}/${prefix}: choose a prefix outside it`,
+        );
+    } catch (error) {
+      if (!(error instanceof DepositoError && hasCode(error.cause, "remote-refused"))) throw error;
+    } finally {
+      await store.close();
+    }
+  }
+}
+
+async function hasOwner(store: RemoteStore, signal: AbortSignal): Promise<boolean> {
+  return (await store.list(ownerKey, undefined, signal)).objects[0]?.key === ownerKey;
 }

@@ -14,16 +14,20 @@ interface FilesAndBytes {
   readonly bytes: number;
 }
 
-export interface NewRemote extends RemotePlace {
-  readonly name: string;
+export interface ConnectionChange extends Pick<RemoteRecord, "addressing"> {
   readonly region?: string | undefined;
+  /** An empty string stands for the system's authorities. */
+  readonly caCertificate?: string | undefined;
+}
+
+export interface NewRemote extends RemotePlace, ConnectionChange {
+  readonly name: string;
   readonly credentials: RemoteCredentials;
   readonly settings?: SettingsChange;
 }
 
-export interface RemoteChange {
+export interface RemoteChange extends ConnectionChange {
   readonly address?: RemotePlace | undefined;
-  readonly region?: string | undefined;
   readonly credentials?: RemoteCredentials | undefined;
   readonly rotateKey?: true | undefined;
   readonly takeOver?: true | undefined;
@@ -87,4 +91,10 @@ export interface RemoteOperations {
   /** Starts to drain the remote, or gives it up. The leader does the rest. */
   remove(name: string, request?: RemovalRequest): Promise<Removal>;
   cancelRemoval(name: string, context?: MembershipContext): Promise<RemoteSummary>;
+  /** Checks the replicas after the cursor `after`, for a few seconds. */
+  verify(name: string, after: string | undefined, signal: AbortSignal): Promise<VerifiedPage>;
+  backUp(
+    name: string,
+    signal: AbortSignal,
+  ): Promise<{ readonly name: string; readonly at: number; readonly sizeBytes: number }>;
 }

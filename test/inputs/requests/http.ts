@@ -197,6 +197,8 @@ const versionPage = ({ version, fileName }: Account) => ({ after: optional(`${ve
 const remoteFields = {
   address: "nowhere",
   region: optional("us-east-1"),
+  addressing: optional("path"),
+  caCertificate: optional(""),
   credentials: { accessKeyId: "id", secretAccessKey: "secret" },
   maxBytesPerSecond: optional(1000),
   scrubRequestsPerDay: optional(10),
@@ -218,6 +220,8 @@ const remotes = [
   ),
   route("DELETE /v1/cluster/remotes/{remote}", remoteParams, noRemote),
   route("DELETE /v1/cluster/remotes/{remote}/drain", remoteParams, noRemote),
+  route("POST /v1/cluster/remotes/{remote}/verify", remoteParams, noRemote),
+  route("POST /v1/cluster/remotes/{remote}/backups", remoteParams, noRemote),
 ];
 
 const settings = [

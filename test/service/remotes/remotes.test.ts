@@ -2,8 +2,12 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import type { ClusterId } from "../../../node/base/ids.ts";
+import { systemRandom } from "../../../node/base/random-source.ts";
+import { readRemote } from "../../../node/catalog/remotes/read-remotes.ts";
 import { parseRecoveryKey } from "../../../node/remote/format/recovery-key.ts";
-import { readOwner } from "../../../node/remote/owner.ts";
+import { checkOwner, readOwner } from "../../../node/remote/owner.ts";
+import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { MemoryRemote, type RemoteCall } from "../../remote/support/memory-remote.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
@@ -148,4 +152,56 @@ test("Remotes: a rotation replaces the recovery key once, and returns it even if
   assert.deepEqual(retried, { recoveryKey: first.recoveryKey });
   assert.equal((await readOwner(store, parseRecoveryKey(first.recoveryKey), signal))?.keys.length, 2);
   await assert.rejects(readOwner(store, parseRecoveryKey(added.recoveryKey), signal), { code: "remote-foreign" });
+});
+
+test("Remotes: a repeated request never gets a recovery key that a later request made", async () => {
+  const { remotes } = await start();
+  const [adding, rotating] = [{ key: randomUUID() }, { key: randomUUID() }];
+  await remotes.add(offsite, adding);
+  await remotes.set("offsite", { rotateKey: true }, rotating);
+  await remotes.set("offsite", { rotateKey: true });
+  await assert.rejects(remotes.add(offsite, adding), { message: /has changed since/ });
+  await assert.rejects(remotes.set("offsite", { rotateKey: true }, rotating), { message: /has changed since/ });
+});
+
+test("Remotes: only the owner rotates the key, and a take-over happens once", async () => {
+  const { cluster, store, remotes } = await start();
+  const { record, recoveryKey } = await remotes.add(offsite);
+  const owner = async () => (await readOwner(store, parseRecoveryKey(recoveryKey), signal)) ?? assert.fail("no owner");
+  const own = await owner();
+  const other = { clusterId: randomUUID() as ClusterId, keys: own.keys, takeOverFrom: own.clusterId };
+  await checkOwner(store, other, systemRandom, signal);
+  await assert.rejects(remotes.set("offsite", { rotateKey: true }), { message: /another cluster owns/ });
+  await remotes.set("offsite", { takeOver: true });
+  assert.equal((await owner()).clusterId, own.clusterId);
+  await checkOwner(store, other, systemRandom, signal);
+  const { takeOverFrom } = readRemote(cluster.node(0).replication.catalog, record.id) ?? assert.fail("no remote");
+  await assert.rejects(checkOwner(store, { ...own, takeOverFrom }, systemRandom, signal), { code: "remote-foreign" });
+});
+
+test("Remotes: the addressing style and the CA certificate reach the store, and stay until they are changed", async () => {
+  const store = new MemoryRemote();
+  let latest: RemoteStoreSettings | undefined;
+  const remoteStore = (settings: RemoteStoreSettings) => {
+    latest = settings;
+    return store;
+  };
+  const { remotes } = await start({ remoteStore });
+  const connection = { addressing: "virtual-host", caCertificate: "a certificate" } as const;
+  await assert.rejects(remotes.add({ ...offsite, ...connection }), { message: /needs an https address/ });
+  await remotes.add({ ...offsite, ...connection, url: "https://store.test" });
+  assert.partialDeepStrictEqual((await remotes.set("offsite", { region: "eu-west-1" })).record, connection);
+  assert.partialDeepStrictEqual(latest, { ...connection, region: "eu-west-1" });
+  assert.equal((await remotes.set("offsite", { caCertificate: "" })).record.caCertificate, undefined);
+  assert.equal(latest?.caCertificate, undefined);
+});
+
+test("Remotes: a prefix inside another cluster's is refused, unless the key may not look there", async () => {
+  const [outer, inner] = [new MemoryRemote(), new MemoryRemote()];
+  outer.objects.set("owner", Buffer.from("another cluster"));
+  const { remotes } = await start({ remoteStore: ({ prefix }) => (prefix === "one/" ? outer : inner) });
+  const nested = { ...offsite, prefix: "one/data/more/" };
+  await assert.rejects(remotes.add(nested), { message: /uses bucket\/one\/: choose a prefix outside it/ });
+  refuse(outer, () => true);
+  assert.equal((await remotes.add(nested)).record.prefix, nested.prefix);
 });

@@ -61,6 +61,8 @@ export const operationNames: Readonly<Record<string, string>> = {
   "patch /v1/cluster/remotes/{remote}": "editRemote",
   "delete /v1/cluster/remotes/{remote}": "removeRemote",
   "delete /v1/cluster/remotes/{remote}/drain": "cancelRemoteRemoval",
+  "post /v1/cluster/remotes/{remote}/verify": "verifyRemote",
+  "post /v1/cluster/remotes/{remote}/backups": "backUpToRemote",
   "post /v1/cluster/leader": "moveLeadership",
   "post /v1/cluster/invitations": "createInvitation",
   "post /v1/cluster/level": "raiseLevel",

@@ -4,6 +4,7 @@ import type { Request } from "express";
 import type { FileMetadata } from "../../../catalog/model/file-metadata.ts";
 import { s3Tag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
+import type { RemoteName } from "../../../service/remotes/types.ts";
 
 /** Returns an object's S3 ETag without the surrounding quotes. */
 export function etagOf(record: Pick<FileRecord, "attributes" | "blob">): string {
@@ -12,13 +13,18 @@ export function etagOf(record: Pick<FileRecord, "attributes" | "blob">): string 
 
 /**
  * Returns the storage class that corresponds to an object's replica count. A default count is `STANDARD` even while there
- * are too few nodes for it, or a tool that copies the class would turn it into an explicit count.
+ * are too few nodes for it, or a tool that copies the class would turn it into an explicit count. An object that lies only
+ * on one of `remotes` has that remote's name, like the transition that put it there.
  */
 export function storageClassOf(
-  file: Pick<FileMetadata, "replicas"> & Pick<FileRecord, "cappedFrom">,
+  file: Pick<FileMetadata, "replicas"> & Pick<FileRecord, "cappedFrom" | "remote">,
   defaultReplicas: number,
+  remotes: readonly RemoteName[] = [],
 ): string {
   const { replicas = defaultReplicas } = file;
+  const remote = remotes.length > 0 && replicas === 1 ? file.remote : undefined;
+  const coldOn = remote?.state === "present" ? remotes.find(({ id }) => id === remote.id) : undefined;
+  if (coldOn !== undefined) return coldOn.name.toUpperCase();
   return replicas === defaultReplicas || file.cappedFrom === defaultReplicas ? "STANDARD" : `REPLICAS_${replicas}`;
 }
 

@@ -7,6 +7,7 @@ import { originalNameBytes } from "../../../catalog/model/names.ts";
 import { modifiedAtOf } from "../../../catalog/model/record-updates.ts";
 import { checksumAlgorithms, type FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
+import type { RemoteName } from "../../../service/remotes/types.ts";
 import { DocumentWriter, type Escaping } from "../../document-writer.ts";
 import { floorToSecondMs } from "../../headers/conditions.ts";
 import { listedMetadata } from "../minio-compat.ts";
@@ -25,6 +26,7 @@ interface ObjectFormat {
   readonly keyOffset: number;
   readonly escaping: Escaping;
   readonly defaultReplicas: number;
+  readonly remotes?: readonly RemoteName[];
 }
 export interface ObjectList extends ListEnvelope, ObjectFormat {
   readonly objects: readonly FileRecord[];
@@ -121,7 +123,7 @@ class ObjectWriter {
   }
 
   #classOf(file: ListedFile): Buffer {
-    const name = storageClassOf(file, this.#format.defaultReplicas);
+    const name = storageClassOf(file, this.#format.defaultReplicas, this.#format.remotes);
     let storageClass = this.#classes.get(name);
     if (storageClass === undefined) {
       storageClass = xml(`</Size><StorageClass>${name}</StorageClass>`);

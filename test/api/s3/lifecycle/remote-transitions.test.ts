@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ReplicaCount } from "../../../../node/base/ids.ts";
+import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { elements } from "../support/responses.ts";
 import { startS3Server } from "../support/start-server.ts";
 
@@ -71,4 +72,23 @@ test("S3: a transition to a remote that was given up shows as the count that it 
   await put(transition("", "OFFSITE"));
   await service.remotes.remove("offsite", { acceptLoss: true });
   assert.deepEqual(await classes(), ["REPLICAS_1"]);
+});
+
+test("S3: an object that lies only on a remote has its name as the class, which no upload can request", async () => {
+  const { cluster, s3 } = await startS3Server(2);
+  const placed = await PlacedFiles.addRemote(cluster);
+  const cold = await placed.depositCold(10);
+  await placed.deposit(2, 10);
+  for (const query of ["list-type=2", "versions"])
+    assert.deepEqual(elements((await s3.request("GET", `/photos?${query}`)).text, "StorageClass"), [
+      "VAULT",
+      "STANDARD",
+    ]);
+  assert.equal((await s3.request("HEAD", `/${cold.name}`)).headers["x-amz-storage-class"], "VAULT");
+  const attributes = await s3.request("GET", `/${cold.name}?attributes`, {
+    headers: { "x-amz-object-attributes": "StorageClass" },
+  });
+  assert.deepEqual(elements(attributes.text, "StorageClass"), ["VAULT"]);
+  const upload = await s3.request("PUT", "/photos/new", { body: "a", headers: { "x-amz-storage-class": "VAULT" } });
+  assert.match(upload.text, /InvalidStorageClass.*Only a lifecycle transition/);
 });

@@ -9,6 +9,7 @@ import { systemClock } from "../../../../node/base/clock.ts";
 import { silentLogger } from "../../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
+import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { nodeId } from "../../../support/in-process-cluster.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
@@ -110,4 +111,27 @@ test("remote: remove lists the rules that name it, can be cancelled, and can giv
   assert.equal((await remotes.cancelRemoval("offsite")).state, "active");
   assert.match((await operate("remove offsite --accept-data-loss")).stdout, /0 files had no other replica/);
   assert.deepEqual(await client.rules.list(), [{ folder: "photos/", remote: "none" }]);
+});
+
+test("remote: verify tells intact, damaged and unreadable apart by its exit code", async () => {
+  const { api, remotes, operate } = await start();
+  const placed = await PlacedFiles.addRemote(api.cluster);
+  const { objectId } = await placed.deposit(2, 100, 200);
+  assert.deepEqual(await remotes.verify("vault"), { files: 2, bytes: 300, damagedFiles: 0 });
+  api.cluster.remote.faults.set("down", 1);
+  const down = await operate("verify vault");
+  assert.deepEqual([down.code, /cannot verify: /.test(down.stderr)], [1, true]);
+  api.cluster.remote.faults.delete("down");
+  placed.flip(objectId, 0);
+  const damaged = await operate("verify vault");
+  assert.deepEqual([damaged.code, damaged.stdout], [7, "vault: checked 2 files, 300 B; 1 damaged\n"]);
+});
+
+test("remote: backup writes one at once, unless the remote is being removed", async () => {
+  const { api, remotes, operate } = await start();
+  await remotes.add({ name: "offsite", address, credentials });
+  assert.match((await operate("backup offsite")).stdout, /^offsite: backed up the metadata/);
+  assert.ok([...api.cluster.remote.objects.keys()].some((key) => key.startsWith("backups/")));
+  await remotes.remove("offsite");
+  assert.match((await operate("backup offsite")).stderr, /being removed/);
 });

@@ -1,5 +1,6 @@
 /** HTTP routes with which operators add, list, change, verify and remove remotes, and clients list their names. */
 
+import { X509Certificate } from "node:crypto";
 import { z } from "zod";
 import {
   formatRemoteAddress,
@@ -12,25 +13,30 @@ import {
   addRemoteRequest,
   type ChangedRemote,
   changedRemote,
+  type RemoteBackup,
   type RemoteEdit,
   type RemoteJson,
   type RemoteList,
   type RemoteNames,
   type RemoteRemoval,
+  remoteBackup,
   remoteEdit,
   remoteEntry,
   remoteList,
   remoteNames,
   remoteRemoval,
+  remoteVerificationPage,
+  type VerificationPage,
 } from "../../../../../client/remotes-wire.ts";
 import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
-import type { RemoteSummary, SettingsChange } from "../../../../service/remotes/types.ts";
+import type { ConnectionChange, RemoteSummary, SettingsChange } from "../../../../service/remotes/types.ts";
 import type { AuditChange } from "../../../../service/request/audit-changes.ts";
 import type { Exchange } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
 import { percentDecode } from "../../../request-target.ts";
-import { sendJson } from "../../../response.ts";
+import { jsonHeaders, sendJson } from "../../../response.ts";
+import { respondWithKeepAlive } from "../../../transfer/slow-response.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { jsonResponse } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
@@ -46,9 +52,14 @@ const removeQuery = z.strictObject({
     description: "If present, the remote is forgotten at once, and the files that only it holds are lost",
   }),
 });
+const verifyQuery = z.strictObject({
+  after: z.string().max(200).optional().meta({ description: "`next` of the previous response" }),
+});
+/** A failure keeps its status and detail for this long. Clients drop a connection after 30 idle seconds. */
+const maxSilenceMs = 20_000;
 
 export function remoteRoutes(options: ApiOptions): readonly Route[] {
-  return [...listRoutes(options), ...changeRoutes(options), ...removeRoutes(options)];
+  return [...listRoutes(options), ...changeRoutes(options), ...removeRoutes(options), ...transferRoutes(options)];
 }
 
 function listRoutes({ service }: ApiOptions): readonly Route[] {
@@ -100,10 +111,16 @@ function changeRoutes({ service, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange) {
         const body = await readJson(exchange, addRemoteRequest, config.limits);
-        const { name, region, credentials } = body;
+        const { name, credentials } = body;
         if (Object.hasOwn(config.s3?.storageClasses ?? {}, name.toUpperCase()))
           throw new DepositoError("name-taken", `${name} is a storage class in the configuration: choose another name`);
-        const request = { name, ...addressOf(body.address), region, credentials, settings: settingsOf(body) };
+        const request = {
+          name,
+          ...addressOf(body.address),
+          ...connectionOf(body),
+          credentials,
+          settings: settingsOf(body),
+        };
         const { recoveryKey, ...remote } = await service.remotes.add(request, membershipContextOf(exchange));
         audit(exchange, "add-remote", name);
         const json: AddedRemote = { ...remoteJson(remote), recoveryKey };
@@ -124,9 +141,9 @@ function changeRoutes({ service, config }: ApiOptions): readonly Route[] {
       },
       async handle(exchange) {
         const body = await readJson(exchange, remoteEdit, config.limits);
-        const { region, credentials, rotateKey, takeOver } = body;
+        const { credentials, rotateKey, takeOver } = body;
         const address = body.address === undefined ? undefined : addressOf(body.address);
-        const change = { address, region, credentials, rotateKey, takeOver, settings: settingsOf(body) };
+        const change = { address, ...connectionOf(body), credentials, rotateKey, takeOver, settings: settingsOf(body) };
         const remote = await service.remotes.set(nameOf(exchange), change, membershipContextOf(exchange));
         audit(exchange, rotateKey ? "rotate-remote-key" : "set-remote", remote.record.name);
         const json: ChangedRemote = { ...remoteJson(remote), ...remote.rotation };
@@ -179,6 +196,60 @@ function removeRoutes({ service }: ApiOptions): readonly Route[] {
   ];
 }
 
+function transferRoutes({ service }: ApiOptions): readonly Route[] {
+  return [
+    {
+      method: "post",
+      path: `${onePath}/verify`,
+      auth: "operator",
+      doc: {
+        summary: "Read and check some of a remote's replicas. Damaged ones are repaired. Repeat until `next` is null",
+        request: { params, query: verifyQuery },
+        responses: { 200: jsonResponse("What this request checked", remoteVerificationPage) },
+        problems: ["remote-unknown", "remote-unusable"],
+      },
+      async handle(exchange) {
+        const { after } = readQuery(exchange, verifyQuery);
+        await sendSlowly(exchange, async (signal): Promise<VerificationPage> => {
+          const page = await service.remotes.verify(nameOf(exchange), after, signal);
+          return { ...page, next: page.next ?? null };
+        });
+      },
+    },
+    {
+      method: "post",
+      path: `${onePath}/backups`,
+      auth: "operator",
+      doc: {
+        summary: "Write an encrypted backup of the metadata to a remote",
+        request: { params },
+        responses: { 200: jsonResponse("The backup was written and read back", remoteBackup) },
+        problems: ["remote-unknown", "remote-unusable", "precondition-failed", "node-busy"],
+      },
+      handle: (exchange) =>
+        sendSlowly(exchange, async (signal): Promise<RemoteBackup> => {
+          const { name, at, sizeBytes } = await service.remotes.backUp(nameOf(exchange), signal);
+          return { name, at: new Date(at).toISOString(), bytes: sizeBytes };
+        }),
+    },
+  ];
+}
+
+/** Responds with the result of `work`, which is aborted if the client disconnects. */
+function sendSlowly<T>(exchange: Exchange, work: (signal: AbortSignal) => Promise<T>): Promise<void> {
+  const { response, clock } = exchange;
+  const disconnected = new AbortController();
+  response.once("close", () => disconnected.abort(new DepositoError("upload-aborted", "the client disconnected")));
+  const startMs = clock.monotonicMs();
+  return respondWithKeepAlive(exchange, work(disconnected.signal), {
+    headers: jsonHeaders,
+    preamble: "",
+    serialize: (json) => JSON.stringify(json),
+    send: (json) => sendJson(exchange, 200, json),
+    mayStart: () => clock.monotonicMs() - startMs >= maxSilenceMs,
+  });
+}
+
 function audit({ response }: Exchange, change: AuditChange["change"], name: string): void {
   response.locals.audit?.onChange({ change, name }, true);
 }
@@ -193,6 +264,22 @@ function addressOf(text: string): RemoteAddress {
   return address;
 }
 
+function connectionOf({ region, addressing, caCertificate }: RemoteEdit): ConnectionChange {
+  return { region, addressing, caCertificate: caCertificate && certificatesOf(caCertificate) };
+}
+
+/** Keeps only the certificates, because a PEM file may hold a private key too. */
+function certificatesOf(pem: string): string {
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g);
+  const refusal = new DepositoError("invalid-body", "'caCertificate': must contain complete PEM certificates");
+  if (blocks === null) throw refusal;
+  try {
+    return blocks.map((block) => new X509Certificate(block).toString()).join("");
+  } catch {
+    throw refusal;
+  }
+}
+
 function settingsOf(body: RemoteEdit): SettingsChange {
   const { maxBytesPerSecond, scrubRequestsPerDay, scrubBytesPerDay, backupEverySeconds, keepBackups } = body;
   const backupEveryMs = backupEverySeconds && 1000 * backupEverySeconds;
@@ -201,13 +288,15 @@ function settingsOf(body: RemoteEdit): SettingsChange {
 }
 
 function remoteJson({ record, stored, pending }: RemoteSummary): RemoteJson {
-  const { name, region, state, keyCheck } = record;
+  const { name, region, addressing, state, keyCheck } = record;
   const { backupEveryMs, ...settings } = record.settings;
   const address = formatRemoteAddress(record);
   return {
     name,
     address,
     region,
+    addressing,
+    hasCaCertificate: record.caCertificate !== undefined,
     state,
     keyCheck,
     ...settings,

@@ -62,7 +62,7 @@ export async function getObjectAttributes(options: S3Options, exchange: S3Exchan
     ETag: etagOf(record),
     Checksum: checksum && checksumElements(checksum),
     ObjectParts: partSizes && describeParts(exchange, attributes, partSizes),
-    StorageClass: storageClassOf(record, options.defaultReplicas),
+    StorageClass: storageClassOf(record, options.defaultReplicas, record.remote && options.service.remotes.names()),
     ObjectSize: record.blob.sizeBytes,
   };
   sendXml(

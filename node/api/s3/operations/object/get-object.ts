@@ -100,7 +100,11 @@ function objectHeaders(
   record: FileRecord,
   checksum: Checksum | undefined,
 ): OutgoingHttpHeaders {
-  const storageClass = storageClassOf(record, options.defaultReplicas);
+  const storageClass = storageClassOf(
+    record,
+    options.defaultReplicas,
+    record.remote && options.service.remotes.names(),
+  );
   const wantsChecksum = String(request.headers["x-amz-checksum-mode"]).toUpperCase() === "ENABLED";
   const headers: OutgoingHttpHeaders = {
     ...fileHeadersOf(record),

@@ -116,7 +116,7 @@ function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListParams
 }
 
 function sendList(
-  { defaultReplicas }: S3Options,
+  { defaultReplicas, service }: S3Options,
   exchange: S3Exchange,
   page: ListPage,
   params: ListParams,
@@ -136,6 +136,7 @@ function sendList(
     keyOffset: Buffer.byteLength(prefixOf(bucket)),
     escaping,
     defaultReplicas,
+    remotes: service.remotes.names(),
   });
   sendXmlBytes(exchange, body);
 }

@@ -54,6 +54,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     keyOffset: Buffer.byteLength(bucketPrefix),
     escaping,
     defaultReplicas: options.defaultReplicas,
+    remotes: options.service.remotes.names(),
   });
   sendXmlBytes(exchange, body);
 }
