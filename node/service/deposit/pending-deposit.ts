@@ -21,7 +21,7 @@ import { defaultReplicaCount } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type ChosenNodes, chooseNodesFor, requireCandidates, requireReserve } from "../placement/choose-nodes.ts";
 import { precheckQuota } from "../placement/quota.ts";
-import { parseCount } from "../placement/replica-count.ts";
+import { parseFileCount } from "../placement/replica-count.ts";
 import type { DepositRequest } from "../request/file-requests.ts";
 import { isUnconditional, type ReadConsistency } from "../request/run-change.ts";
 import { tooLarge } from "./body-reader.ts";
@@ -59,7 +59,7 @@ export class PendingDeposit {
     this.#options = options;
     this.request = request;
     this.consistency = consistency;
-    this.count = parseCount(metadata.replicas, replication.members());
+    this.count = parseFileCount(metadata.replicas, replication, { clientId: grant.clientId, name });
     if (sizeBytes > limits.maxFileBytes) throw tooLarge(limits.maxFileBytes);
     const level = readLevel(replication.catalog);
     // The cluster's feature level does not support these attributes yet. The command would be refused, and an older
