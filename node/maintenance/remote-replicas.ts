@@ -45,7 +45,7 @@ export function isRemoteLoss(error: unknown): boolean {
 }
 
 /** Whether `readPackedReplicas` takes this replica. */
-export function isPacked({ sizeBytes }: BlobInfo): boolean {
+export function isPacked({ sizeBytes }: Pick<BlobInfo, "sizeBytes">): boolean {
   return sizeBytes <= maxPackedBytes;
 }
 

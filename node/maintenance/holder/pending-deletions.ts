@@ -12,6 +12,7 @@ import type { TaskRow } from "../../catalog/model/types.ts";
 import { readFileByBlob, readTask } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
+import { isPacked } from "../remote-replicas.ts";
 import { existsOnDisk } from "../replica-check.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 import type { ReplicaReporter } from "./replica-reporter.ts";
@@ -24,6 +25,8 @@ const maxWaiting = 65_536;
 const maxBatchSize = 256;
 /** A proof from a remote costs a request for each object, so a batch takes as much of one object as it can. */
 const maxRemoteBatchSize = 8192;
+/** A changed rule reaches the files of one object at different times. The first waits this long for the others. */
+const maxGatherMs = 30_000;
 const maxBatchBytes = 64 * 1024 * 1024;
 /** While clients are active, each batch is followed by a pause as long as the batch took, up to this limit. */
 const maxPauseMs = 500;
@@ -114,6 +117,7 @@ export class PendingDeletions {
 
   async #deleteDue(lane: Lane, signal: AbortSignal): Promise<number> {
     const { clients, clock } = this.#options;
+    if (isGathering(lane, clock.monotonicMs())) return pollIntervalMs;
     while (!signal.aborted) {
       const startedMs = clock.monotonicMs();
       const [first] = lane.values();
@@ -175,4 +179,11 @@ export class PendingDeletions {
     const { replication, self } = this.#options;
     return readTask(replication.catalog, self, blobId)?.state === "doomed";
   }
+}
+
+/** Whether the lane starts with replicas that share an object on a remote, and more of them are still arriving. */
+function isGathering(lane: Lane, nowMs: number): boolean {
+  const [first] = lane.values();
+  if (first?.objectId === undefined || !isPacked({ sizeBytes: first.bytesToProve })) return false;
+  return nowMs < first.dueMs + maxGatherMs && lane.values().some(({ dueMs }) => dueMs > nowMs);
 }

@@ -24,8 +24,12 @@ import {
 import { type PullRateLimiter, PullScheduler } from "./pull-scheduler.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
-/** Replicas of one object mostly go missing together, but their rows change one after another. */
-const gatherMs = 250;
+/**
+ * Replicas of one object mostly go missing together, but their rows change one after another. Pulls start when no row
+ * has changed for `quietMs`, or else after `maxGatherMs`.
+ */
+const quietMs = 1000;
+const maxGatherMs = 30_000;
 const maxWaitingObjects = 65_536;
 const idleConcurrency = 4;
 const maxBatchBytes = 4 * 1024 * 1024;
@@ -55,6 +59,7 @@ export class RemotePulls {
   /** Consecutive failed pulls of each object. */
   readonly #failures = new Map<ObjectId, number>();
   readonly #closing = new AbortController();
+  #lastAddedMs = 0;
   #cancelGather: (() => void) | undefined;
 
   constructor(options: MaintenanceOptions, dependencies: RemotePullDependencies) {
@@ -66,13 +71,11 @@ export class RemotePulls {
   add(file: FileRecord, lane: ReplicaLane): void {
     const replica = remoteBlobOf(file);
     if (replica === undefined || this.#closing.signal.aborted) return;
-    this.#gathered.set(replica.objectId, { remoteId: replica.remoteId, lane });
-    this.#cancelGather ??= this.#options.clock.after(gatherMs, () => {
-      this.#cancelGather = undefined;
-      for (const [objectId, { remoteId, lane }] of this.#gathered)
-        this.#queueOf(remoteId).add(objectId, { lane, copies: 1, bytes: 0 });
-      this.#gathered.clear();
-    });
+    const { remoteId, objectId } = replica;
+    if (!isPacked(replica)) return this.#enqueue(remoteId, objectId, lane);
+    this.#lastAddedMs = this.#options.clock.monotonicMs();
+    if (this.#gathered.size === 0) this.#gatherUntil(this.#lastAddedMs + maxGatherMs);
+    this.#gathered.set(objectId, { remoteId, lane });
   }
 
   /** Whether the blob is being pulled. If so, the reconciler is asked to look at it again afterwards. */
@@ -86,6 +89,19 @@ export class RemotePulls {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
     this.#cancelGather?.();
     await Promise.all([...this.#queues.values()].map((queue) => queue.close()));
+  }
+
+  #gatherUntil(deadlineMs: number): void {
+    const { clock } = this.#options;
+    this.#cancelGather = clock.after(quietMs, () => {
+      if (clock.monotonicMs() < Math.min(deadlineMs, this.#lastAddedMs + quietMs)) return this.#gatherUntil(deadlineMs);
+      for (const [objectId, { remoteId, lane }] of this.#gathered) this.#enqueue(remoteId, objectId, lane);
+      this.#gathered.clear();
+    });
+  }
+
+  #enqueue(remoteId: RemoteId, objectId: ObjectId, lane: ReplicaLane): void {
+    this.#queueOf(remoteId).add(objectId, { lane, copies: 1, bytes: 0 });
   }
 
   #queueOf(remoteId: RemoteId): PullScheduler<ObjectId> {

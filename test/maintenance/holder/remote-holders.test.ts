@@ -41,6 +41,25 @@ test("Remote proofs: the copies of one object's files are deleted after one requ
   assert.equal(vault.readsOf(objectId), holders.size);
 });
 
+test("Remote holders: counts that change one after another still share their requests", async () => {
+  const { files, objectId } = await vault.deposit(2, ...Array.from({ length: 30 }, () => 100));
+  const present = files.map(() => "present");
+  await untilStates(files, present);
+  const records = await Promise.all(files.map(({ name }) => cluster.record(0, name)));
+  const changeSlowly = async (replicas: number, states: readonly string[]) => {
+    cluster.remote.calls.length = 0;
+    for (const { name } of files) {
+      await cluster.setReplicas(name, replicas);
+      cluster.clock.advance(300);
+    }
+    await untilStates(files, states);
+    return vault.readsOf(objectId);
+  };
+  const holderCount = new Set(records.map(({ holders }) => holders[0]?.node)).size;
+  assert.ok((await changeSlowly(1, [])) <= holderCount);
+  assert.ok((await changeSlowly(2, present)) < (2 * files.length) / 3);
+});
+
 test("Remote proofs: the remote is not asked while another node keeps a replica", async () => {
   const { files, objectId } = await vault.deposit(2, 1000);
   await untilStates(files, ["present"]);
