@@ -1,12 +1,15 @@
 /**
- * Verifies one file on demand: every holder that is up reads its whole replica and checks it. Damaged replicas are
- * reported and repaired, as after a scrub.
+ * Verifies one file on demand: every holder that is up reads its whole replica and checks it, and a replica on a remote
+ * is downloaded. Damaged replicas are reported and repaired, as after a scrub.
  */
 
-import { DepositoError } from "../../base/errors.ts";
-import type { NodeId } from "../../base/ids.ts";
+import { asExpectedError, DepositoError } from "../../base/errors.ts";
+import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { ObjectId, RemoteId, RemoteReplica } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import type { RemoteView } from "../../maintenance/health/remote-state.ts";
+import { checkRemoteReplicas, type RemoteReplicaOptions, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
 import type { ServiceOptions } from "../options.ts";
 import { fileNotFound } from "../request/read-record.ts";
@@ -14,10 +17,16 @@ import type { VerifiedFile } from "../types.ts";
 import { currentNodes, healthViewOf } from "./file-health.ts";
 import type { FileHealth } from "./types.ts";
 
-type VerifyOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "peers" | "clock" | "logger">;
+type VerifyOptions = RemoteReplicaOptions & Pick<ServiceOptions, "self" | "gossip" | "peers" | "clients">;
+
+interface Findings extends Pick<VerifiedFile, "health"> {
+  readonly damagedOn: readonly NodeId[];
+  /** The remote's object in which the replica was not intact. */
+  readonly damagedIn: ObjectId | undefined;
+}
 
 /**
- * Returns the file's health after verification. A node that does not respond counts as unreachable.
+ * Returns the file's health after verification. A holder that does not respond counts as unreachable.
  * @throws {DepositoError} `file-not-found` if the file was removed in the meantime; the signal's reason
  */
 export async function verify(
@@ -28,18 +37,20 @@ export async function verify(
 ): Promise<VerifiedFile> {
   const { catalog } = options.replication;
   for (let record = requested; ; ) {
-    const { health: holderHealth, damagedOn } = await readReplicas(options, localReplicas, record, signal);
+    const { health: holderHealth, damagedOn, damagedIn } = await readReplicas(options, localReplicas, record, signal);
     const health =
       holderHealth.state === "lost"
         ? await probeOtherNodes(options, localReplicas, record, holderHealth, signal)
         : holderHealth;
-    if (damagedOn.length === 0) return { record, health };
+    if (damagedOn.length === 0 && damagedIn === undefined) return { record, health };
     // A missing replica is not damage if the file was replaced or the replica was moved in the meantime.
     await options.replication.barrier();
     const current = readFile(catalog, record.clientId, record.name);
     if (current === undefined) throw fileNotFound();
     const isHolder = (node: NodeId) => current.holders.some((holder) => holder.node === node);
-    if (current.blob.blobId === record.blob.blobId && damagedOn.every(isHolder)) return { record, health };
+    const isInPlace =
+      damagedOn.every(isHolder) && (damagedIn === undefined || damagedIn === remoteBlobOf(current)?.objectId);
+    if (current.blob.blobId === record.blob.blobId && isInPlace) return { record, health };
     record = current;
   }
 }
@@ -49,7 +60,7 @@ async function readReplicas(
   localReplicas: Pick<ReplicaMaintenance, "prove">,
   record: FileRecord,
   signal: AbortSignal,
-): Promise<Pick<VerifiedFile, "health"> & { readonly damagedOn: readonly NodeId[] }> {
+): Promise<Findings> {
   const { clock } = options;
   const startedAt = clock.wallMs();
   const nodes = currentNodes(options);
@@ -66,11 +77,52 @@ async function readReplicas(
     if (isIntact === null) silent.add(node);
     return holder;
   };
-  const holders = await Promise.all(record.holders.map(check));
+  const [holders, isIntact] = await Promise.all([
+    Promise.all(record.holders.map(check)),
+    isIntactOnRemote(options, record, signal),
+  ]);
+  const remote = typeof isIntact === "boolean" ? checkedReplica(record.remote, isIntact) : record.remote;
+  // This request is more recent than the leader's last one, from which the remote's condition is otherwise known.
+  const remoteOf = (id: RemoteId): RemoteView | undefined => {
+    const view = nodes.remoteOf(id);
+    if (view === undefined || isIntact === undefined) return view;
+    return { ...view, condition: isIntact === null ? "unreachable" : view.condition === "full" ? "full" : "up" };
+  };
   const isSilent = (node: NodeId) => silent.has(node) || nodes.isSilent(node);
-  const { placement, ...health } = healthViewOf({ ...nodes, isSilent }).of({ ...record, holders });
+  const { placement, ...health } = healthViewOf({ ...nodes, isSilent, remoteOf }).of({ ...record, holders, remote });
   const verified = placement.map((each) => (each.state === "present" ? { ...each, verifiedAt: startedAt } : each));
-  return { health: { ...health, placement: verified }, damagedOn };
+  const damagedIn = isIntact === false ? remoteBlobOf(record)?.objectId : undefined;
+  return { health: { ...health, placement: verified }, damagedOn, damagedIn };
+}
+
+function checkedReplica(replica: RemoteReplica | undefined, isIntact: boolean): RemoteReplica | undefined {
+  if (replica?.location === undefined) return replica;
+  const { id, location } = replica;
+  return isIntact ? { id, state: "present", location } : { id, state: "missing", damaged: true, location };
+}
+
+/**
+ * Like `isIntactOn`, for the file's remote; undefined if no remote has its bytes.
+ * @throws the signal's reason
+ */
+async function isIntactOnRemote(
+  options: VerifyOptions,
+  record: FileRecord,
+  signal: AbortSignal,
+): Promise<boolean | null | undefined> {
+  const replica = remoteBlobOf(record);
+  if (replica === undefined) return undefined;
+  const check = async function* (): AsyncGenerator<BlobId> {
+    yield* await checkRemoteReplicas(options, [replica], signal);
+  };
+  try {
+    const intact = options.clients.remoteReads.read(replica.remoteId, record.clientId, check(), signal);
+    return (await Array.fromAsync(intact)).length > 0;
+  } catch (error) {
+    signal.throwIfAborted();
+    options.logger.debug({ blob: replica.blobId, err: asExpectedError(error) }, "could not verify a remote's replica");
+    return null;
+  }
 }
 
 /**

@@ -74,6 +74,23 @@ export class PlacedFiles {
     return placed;
   }
 
+  /** Deposits these texts with one replica, and leaves them only on the remote. */
+  async depositColdTexts(texts: Readonly<Record<string, string>>): Promise<void> {
+    for (const [name, text] of Object.entries(texts)) {
+      await this.#cluster.deposit(0, name, Buffer.from(text), { replicas: 1 });
+      await this.makeCold(name);
+    }
+  }
+
+  /** Moves a file with one replica to an object of its own. */
+  async makeCold(name: string): Promise<ObjectId> {
+    const file = { name, bytes: await this.#cluster.retrieve(0, name), record: await this.#cluster.record(0, name) };
+    const objectId = await this.pack([file]);
+    await this.deleteFromNodes([file]);
+    assert.deepEqual((await this.#cluster.record(0, name)).holders, []);
+    return objectId;
+  }
+
   async deleteFromNodes(files: readonly PlacedFile[]): Promise<void> {
     for (const { holder } of this.#cluster.nodes) await holder.discard(files.map(({ record }) => record.blob.blobId));
   }
