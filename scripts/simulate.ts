@@ -25,6 +25,7 @@ const usage = `npm run simulate [-- [--seeds N] [--from S] [--minutes M] [--jobs
   --mutant M    only the mutants whose name contains M
   --without F   omits the fault F, as suggested by shrinking a failed seed; can be repeated
   --copies      corrupts replicas and fails disks, if an intact replica remains; --no-copies: never (default: 2 in 5 seeds)
+  --remotes     keeps replicas on faulty remotes too; --no-remotes: never (default: 1 in 4 seeds)
   --duration T  injects faults for T virtual milliseconds (default: chosen by the seed)
 `;
 
@@ -41,6 +42,7 @@ const { values } = readOptions(usage, {
     without: { type: "string", multiple: true, default: [] },
     duration: { type: "string" },
     copies: { type: "boolean" },
+    remotes: { type: "boolean" },
     mutants: { type: "boolean", default: false },
     mutant: { type: "string" },
   },
@@ -60,6 +62,7 @@ const overrides: PlanOverrides = {
   durationMs: number("duration"),
   without: values.without,
   hurtsCopies: values.copies,
+  remotes: values.remotes,
 };
 
 const unknownFault = values.without.find((name) => !omittableNames.includes(name));

@@ -16,11 +16,13 @@ export interface Finding {
 }
 
 /** The shell command that reproduces the seed's run. */
-export function replayCommand(seed: number, { nodes, durationMs, without = [], hurtsCopies }: PlanOverrides): string {
+export function replayCommand(seed: number, overrides: PlanOverrides): string {
+  const { nodes, durationMs, without = [], hurtsCopies, remotes } = overrides;
   const flags = [
     nodes === undefined ? "" : ` --nodes ${nodes}`,
     durationMs === undefined ? "" : ` --duration ${durationMs}`,
     hurtsCopies === undefined ? "" : hurtsCopies ? " --copies" : " --no-copies",
+    remotes === undefined ? "" : remotes ? " --remotes" : " --no-remotes",
     ...without.map((name) => ` --without "${name}"`),
   ];
   return `npm run simulate -- --seed ${seed}${flags.join("")}`;

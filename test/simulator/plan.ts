@@ -2,9 +2,11 @@
 
 import type { GcSettings, RaftSettings } from "../../node/base/settings.ts";
 import { defaultTuning, type ReplicationTuning } from "../../node/consensus/options.ts";
+import type { RemoteTuning } from "../../node/maintenance/remote/tuning.ts";
 import type { SegmentTuning } from "../../node/storage/blobs/segments/segment-tuning.ts";
-import { type FaultName, faultNames } from "./faults/fault-names.ts";
+import { type FaultName, faultNames, remoteFaultNames } from "./faults/fault-names.ts";
 import type { NetworkProfile } from "./network/links.ts";
+import { drawRemoteTuning } from "./remote/draw-tuning.ts";
 import { SeededRandom } from "./runtime/seeded-random.ts";
 
 /** Each seed enables only some of the faults, because all of them at once would mask the effects of a few. */
@@ -40,7 +42,7 @@ export interface Plan {
    * Whether any copy of any file may be damaged, provided an intact one remains. Files may then have a single replica.
    */
   readonly hurtsCopies: boolean;
-  /** Whether the cluster is finally restored from a backup taken during the run. */
+  /** Whether the cluster is finally restored from a backup taken during the run, on a remote if it has one. */
   readonly restores: boolean;
   /**
    * The fraction of the duration after which nodes are upgraded from an older release; undefined if there is no
@@ -62,6 +64,9 @@ export interface Plan {
   readonly gcSettings: GcSettings;
   readonly scrubIntervalHours: number;
   readonly blobCacheBytes: number;
+  /** The number of buckets that an operator adds as remotes. */
+  readonly remotes: number;
+  readonly remoteTuning: RemoteTuning;
 }
 
 export interface PlanOverrides {
@@ -85,6 +90,8 @@ export interface PlanOverrides {
   readonly restores?: boolean | undefined;
   /** The optional clients. By default, each runs in one in four seeds. */
   readonly others?: readonly OptionalClientName[] | undefined;
+  /** Whether the cluster has remotes. By default, one in four seeds does. */
+  readonly remotes?: boolean | undefined;
   /** Enables this fault in every seed whose plan allows it. */
   readonly fault?: FaultName | undefined;
 }
@@ -135,7 +142,8 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     (random.happens(0.35) || needsRoles) && overrides.restores !== true && overrides.upgradesFrom === undefined;
   const changesRoles = changesMembers && (needsRoles || new SeededRandom(seed, "automatic roles").happens(0.5));
   const hurtsCopies = overrides.hurtsCopies ?? seed % 5 > 2;
-  const faults = faultNames.filter((name) => {
+  const nodeFaults = faultNames.filter((name) => {
+    if (remoteFaultNames.some((each) => each === name)) return false;
     const isDrawn = faultDraws.happens(share) || name === overrides.fault;
     if (copyDamagingFaults.has(name)) return hurtsCopies;
     if (name === "change a node") return changesRoles;
@@ -145,6 +153,9 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     const mayBeLost = hurtsCopies ? name === "empty a data directory" : true;
     return isDrawn && !(dataLossFaults.has(name) && (changesMembers || !mayBeLost));
   });
+  const losesDisks = !hurtsCopies && nodeFaults.some((name) => dataLossFaults.has(name));
+  const { remotes, remoteFaults } = drawRemotes(seed, overrides, { hurtsCopies, losesDisks });
+  const faults = [...nodeFaults, ...remoteFaults];
   const sometimes = (probability: number) => (random.happens(0.3) ? probability * random.next() : 0);
   const without = new Set(overrides.without);
   const count = overrides.nodes ?? nodes;
@@ -220,10 +231,31 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     upgradesAfter,
     upgradesFrom,
     others: optionalClientNames.filter((name) => !without.has(name) && isEnabled(name)),
-    minReplicas: !hurtsCopies && faults.some((name) => dataLossFaults.has(name)) ? 2 * Math.floor((count - 1) / 2) : 1,
+    minReplicas: losesDisks ? 2 * Math.floor((count - 1) / 2) : 1,
     thinkMs: random.pick([40, 200, 600]),
     gcSettings: { collectEveryMs: random.pick([200, 1000, 4000]) },
     scrubIntervalHours: random.pick([0.001, 0.01, 1]),
     blobCacheBytes: random.pick([0, 0, 4096]),
+    remotes,
+    remoteTuning: drawRemoteTuning(seed),
   };
+}
+
+function drawRemotes(
+  seed: number,
+  overrides: PlanOverrides,
+  { hurtsCopies, losesDisks }: { readonly hurtsCopies: boolean; readonly losesDisks: boolean },
+): { readonly remotes: number; readonly remoteFaults: readonly FaultName[] } {
+  const random = new SeededRandom(seed, "remotes");
+  const isDrawn = random.happens(0.25);
+  if (!(overrides.remotes ?? isDrawn)) return { remotes: 0, remoteFaults: [] };
+  const share = random.pick([0.3, 0.6, 0.9]);
+  const remoteFaults = remoteFaultNames.filter((name) => {
+    const isEnabled = random.happens(share) || name === overrides.fault;
+    // The counts of such a run survive the loss of its disks, but not that of an object as well.
+    if (name === "damage an object") return isEnabled && !losesDisks;
+    if (name === "rotate a remote's key") return isEnabled && overrides.restores !== true;
+    return name === "rot a copy beside a remote" ? hurtsCopies : isEnabled;
+  });
+  return { remotes: random.pick([1, 1, 2]), remoteFaults };
 }

@@ -10,6 +10,8 @@ export interface Regression {
   readonly nodes?: number;
   readonly durationMs?: number;
   readonly hurtsCopies?: boolean;
+  /** Defaults to false. */
+  readonly remotes?: boolean;
   /** Defaults to none. */
   readonly others?: readonly OptionalClientName[];
 }

@@ -34,8 +34,8 @@ test("Simulator: seeds with random durations replay identically", async () => {
   }
 });
 
-for (const { seed, why, nodes, durationMs, hurtsCopies, others = [] } of regressions)
+for (const { seed, why, nodes, durationMs, hurtsCopies, remotes = false, others = [] } of regressions)
   test(`Simulator: regression seed ${seed}: ${why}`, async () => {
-    const { violation } = await runSeed(seed, { nodes, durationMs, hurtsCopies, others });
+    const { violation } = await runSeed(seed, { nodes, durationMs, hurtsCopies, remotes, others });
     assert.equal(violation, undefined);
   });

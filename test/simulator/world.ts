@@ -14,6 +14,9 @@ import { DamagedNodes } from "./faults/damaged-nodes.ts";
 import type { SimulatedHosts } from "./network/hosts.ts";
 import { Links } from "./network/links.ts";
 import type { Plan } from "./plan.ts";
+import "./remote/load-modules.ts";
+import { SimulatedBucket } from "./remote/simulated-bucket.ts";
+import { connectToBucket } from "./remote/simulated-store.ts";
 import { SeededRandom } from "./runtime/seeded-random.ts";
 import { SimulatedNode } from "./runtime/simulated-node.ts";
 import { Timeline } from "./runtime/timeline.ts";
@@ -25,6 +28,7 @@ const stepsPerTick = 4096;
 /** More steps than any run needs. A run that reaches this limit is in an endless loop. */
 const maxSteps = 3_000_000;
 
+export const clusterSecret = "the secret of a simulated cluster";
 /** The low-water mark of each disk. */
 export const minFreeBytes = 1 << 16;
 
@@ -34,6 +38,7 @@ export class World {
   readonly trace: Trace;
   readonly coverage = new Coverage();
   readonly hosts: SimulatedHosts;
+  readonly buckets: readonly SimulatedBucket[];
   checks: Checks;
   /** Every current or previous member. */
   readonly nodes: SimulatedNode[];
@@ -61,7 +66,9 @@ export class World {
     this.plan = plan;
     this.trace = new Trace(() => this.timeline.nowMs, options.keepsTrace);
     const random = new SeededRandom(plan.seed, "network");
+    this.buckets = Array.from({ length: plan.remotes }, (_, at) => new SimulatedBucket(plan.seed, `r${at + 1}`));
     this.checks = new Checks(this);
+    this.checks.remotes.privacy.add("the cluster's secret", Buffer.from(clusterSecret));
     this.hosts = {
       timeline: this.timeline,
       links: new Links(this.timeline, random, plan.network),
@@ -72,6 +79,12 @@ export class World {
       trace: this.trace,
       ports: new Map(),
       apis: new Map(),
+      connectToBucket: (name, process) => {
+        const bucket = this.buckets.find((each) => each.name === name);
+        if (bucket === undefined) throw new RangeError(`no bucket ${name}`);
+        const { timeline, trace } = this;
+        return connectToBucket(bucket, process, { timeline, trace, observer: () => this.checks.bucketObserver });
+      },
       onSent: (from, to, frame) => {
         this.checks.onSent(from, to, frame);
         if (frame.type === "raft" && frame.message.type === "timeout-now") this.onLeadershipTransfer(from);
@@ -108,6 +121,7 @@ export class World {
     this.mayLoseFiles = true;
     this.checks = new Checks(this);
     this.checks.replicas.adopt(files);
+    this.checks.remotes.adopt(files);
   }
 
   /** Makes the node a target of faults and clients. */
@@ -191,7 +205,7 @@ function configOf(plan: Plan, ids: readonly NodeId[]): Config {
   const isStorage = (index: number) => index >= plan.nodes - plan.storageNodes && index < plan.nodes;
   return {
     cluster: "simulated",
-    secret: "the secret of a simulated cluster",
+    secret: clusterSecret,
     adminToken: "the token of a simulated operator",
     peerEncryption: "auto",
     registration: "open",

@@ -11,10 +11,12 @@ import type { PeerFrame } from "../../../node/peers/types.ts";
 import type { ConsensusCore, Input } from "../../../node/raft/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { Plan } from "../plan.ts";
+import type { BucketObserver, SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { ConsensusChecks } from "./consensus.ts";
 import { type CopyHolder, type Destruction, LastCopyChecks } from "./last-copies.ts";
 import { PublicNameChecks } from "./public-names.ts";
 import { RaftCoverage } from "./raft-coverage.ts";
+import { RemoteChecks } from "./remotes.ts";
 import { ReplicaChecks } from "./replicas.ts";
 import { assertCheck, Violation } from "./violation.ts";
 
@@ -32,6 +34,8 @@ interface CheckedWorld {
   readonly plan: Plan;
   readonly coverage: Coverage;
   readonly nodes: readonly CheckedNode[];
+  readonly buckets: readonly SimulatedBucket[];
+  readonly mayLoseFiles: boolean;
   node(id: NodeId): CheckedNode;
   fail(violation: Violation): void;
 }
@@ -42,6 +46,12 @@ export class Checks {
   readonly consensus: ConsensusChecks;
   readonly replicas: ReplicaChecks;
   readonly copies: LastCopyChecks;
+  readonly remotes: RemoteChecks;
+  readonly bucketObserver: BucketObserver = {
+    onReceived: (key, bytes) => this.#guard(() => this.remotes.privacy.check(key, bytes)),
+    onRewritten: (key) => this.#world.fail(new Violation("RemoteObjectsStay", `${key} is written with other bytes`)),
+    beforeDelete: (bucket, key) => this.#guard(() => this.remotes.beforeDelete(bucket, key)),
+  };
   readonly publicNames = new PublicNameChecks();
   readonly #raftCoverage: RaftCoverage;
   /** The nodes that have joined the cluster with their current data directory. */
@@ -63,8 +73,15 @@ export class Checks {
     });
     this.copies = new LastCopyChecks(
       () => world.nodes,
-      (blobId) => this.replicas.fileOf(blobId),
+      (blobId) => this.replicas.fileOf(blobId) ?? this.remotes.fileOf(blobId),
+      (blobId) => this.remotes.hasIntactCopy(blobId),
     );
+    this.remotes = new RemoteChecks({
+      coverage: world.coverage,
+      buckets: world.buckets,
+      holdersOf: (blobId) => this.copies.holdersOf(blobId),
+      mayLoseFiles: () => world.mayLoseFiles,
+    });
   }
 
   /** The metadata of the node's catalog; undefined until the current process has opened it. */
@@ -97,8 +114,15 @@ export class Checks {
   }
 
   /** Called when a node reports a file as lost. */
-  onReportedLost(record: FileRecord, reporter: NodeId): void {
-    this.#guard(() => this.copies.onReportedLost(record, reporter));
+  onReportedLost(record: FileRecord, reporter: string): void {
+    // A node cannot tell a wrong response from a damaged object.
+    const isRemoteHonest = !this.#world.plan.faults.includes("return wrong objects");
+    this.#guard(() => {
+      this.copies.onReportedLost(record, reporter);
+      assertCheck("LostIsLost", !isRemoteHonest || !this.remotes.hasIntactCopy(record.blob.blobId), () => {
+        return `${reporter} reports ${record.name} as lost, but the remote has an intact copy`;
+      });
+    });
   }
 
   /** Forgets the votes, acknowledgements and replicas of a removed node's previous incarnation. */
@@ -138,6 +162,7 @@ export class Checks {
             return `${node} applies entries at level ${level}, which it does not support`;
           });
           this.replicas.onApplied(batch, this.consensus.committed, catalog);
+          this.remotes.onApplied(batch.applied, this.consensus.committed, catalog);
           this.publicNames.onApplied(node, catalog);
         }),
       installed: () => this.#world.coverage.count("snapshots installed"),

@@ -27,10 +27,16 @@ export interface Destruction {
 export class LastCopyChecks {
   readonly #nodes: () => readonly CopyHolder[];
   readonly #fileOf: (blobId: BlobId) => FileRecord | undefined;
+  readonly #isOnRemote: (blobId: BlobId) => boolean;
   /** When a disk was last lost with all its content. */
   #diskLostAt = Number.NEGATIVE_INFINITY;
 
-  constructor(nodes: () => readonly CopyHolder[], fileOf: (blobId: BlobId) => FileRecord | undefined) {
+  constructor(
+    nodes: () => readonly CopyHolder[],
+    fileOf: (blobId: BlobId) => FileRecord | undefined,
+    isOnRemote: (blobId: BlobId) => boolean,
+  ) {
+    this.#isOnRemote = isOnRemote;
     this.#nodes = nodes;
     this.#fileOf = fileOf;
   }
@@ -39,6 +45,11 @@ export class LastCopyChecks {
   holdersOf(blobId: BlobId): readonly NodeId[] {
     const holders = this.#nodes().filter((node) => !node.wasRemoved && node.hasIntactCopy(blobId));
     return holders.map(({ id }) => id);
+  }
+
+  /** Whether a node or a remote has an intact copy of the blob. */
+  exists(blobId: BlobId): boolean {
+    return this.#isOnRemote(blobId) || this.holdersOf(blobId).length > 0;
   }
 
   onDiskLost(nowMs: number): void {
@@ -51,14 +62,14 @@ export class LastCopyChecks {
    */
   onAcknowledged({ name, blob, holders }: FileRecord, calledAt: number): void {
     if (this.#fileOf(blob.blobId) === undefined) return;
-    assertCheck("LastCopy", this.#diskLostAt >= calledAt || this.holdersOf(blob.blobId).length > 0, () => {
+    assertCheck("LastCopy", this.#diskLostAt >= calledAt || this.exists(blob.blobId), () => {
       const named = holders.map(({ node, state }) => `${node} ${state}`).join(", ");
       return `a deposit of ${name} is acknowledged, but no disk has blob ${blob.blobId}; its record lists ${named}`;
     });
   }
 
   /** A file reported as lost must have no intact copy, because its client stops waiting and may give up the name. */
-  onReportedLost({ name, blob }: FileRecord, reporter: NodeId): void {
+  onReportedLost({ name, blob }: FileRecord, reporter: string): void {
     const holders = this.#fileOf(blob.blobId) === undefined ? [] : this.holdersOf(blob.blobId);
     assertCheck("LostIsLost", holders.length === 0, () => {
       return `${reporter} reports ${name} as lost, but an intact copy of blob ${blob.blobId} is on ${holders.join(", ")}`;
@@ -71,14 +82,10 @@ export class LastCopyChecks {
       if (record === undefined) continue;
       const local = this.#nodes().find(({ id }) => id === node);
       if (local?.hasIntactCopy(blobId) !== true || (file !== undefined && local.hasIntactCopy(blobId, file))) continue;
-      assertCheck(
-        "LastCopy",
-        this.holdersOf(blobId).some((id) => id !== node),
-        () => {
-          const holders = record.holders.map((holder) => `${holder.node} ${holder.state}`).join(", ");
-          return `${node} destroys the last intact copy of ${record.name}, blob ${blobId}, by ${cause}; its record lists ${holders || "no node"}`;
-        },
-      );
+      assertCheck("LastCopy", this.#isOnRemote(blobId) || this.holdersOf(blobId).some((id) => id !== node), () => {
+        const holders = record.holders.map((holder) => `${holder.node} ${holder.state}`).join(", ");
+        return `${node} destroys the last intact copy of ${record.name}, blob ${blobId}, by ${cause}; its record lists ${holders || "no node"}`;
+      });
     }
   }
 }

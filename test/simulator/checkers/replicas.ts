@@ -209,7 +209,10 @@ export class ReplicaChecks {
         () => `${current.name} has fields that level ${level} lacks`,
       );
       const currentPresent = presentCount(current);
-      const wanted = Math.min(present, maxReplicas, current.replicas, minCounts.get(current.name) ?? current.replicas);
+      // A remote replica that has a location may have been present at some point of this batch.
+      const onRemote = [record, current].some(({ remote }) => remote?.location !== undefined) ? 1 : 0;
+      const count = Math.min(current.replicas, minCounts.get(current.name) ?? current.replicas);
+      const wanted = Math.min(present, maxReplicas, count - onRemote);
       const keeps = currentPresent >= wanted || lost.has(blobId);
       assertCheck(
         "AddBeforeDrop",

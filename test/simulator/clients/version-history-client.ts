@@ -14,6 +14,7 @@ import { restartExitedNodes, settleTimeoutMs, waitUntil } from "../scenarios/wai
 import type { World } from "../world.ts";
 import { assertContentKept } from "./assert-content-kept.ts";
 import { bytesOf } from "./call-node.ts";
+import { runRemoteRule } from "./remote-operator.ts";
 import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
 
 const name = parseFileName("history/a");
@@ -41,6 +42,7 @@ export class VersionHistoryClient {
     this.#client = await SimulatedClient.register(this.#world, random, isDone);
     // The cluster refuses rules until every node has been upgraded.
     while (!isDone() && !(await this.#setRetention(longRetentionMs))) await timeline.sleep(pollIntervalMs);
+    const rule = this.#client && runRemoteRule(this.#world, this.#client, isDone);
     for (let sent = 0; !isDone(); sent++) {
       await timeline.sleep(random.between(50, 400));
       const roll = random.next();
@@ -49,6 +51,7 @@ export class VersionHistoryClient {
       else await this.#revert();
     }
     coverage.count("versions kept", this.#contents.size);
+    await rule;
   }
 
   /** Call this after the faults have healed. */

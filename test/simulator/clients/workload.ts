@@ -22,10 +22,12 @@ import { bytesOf, type CallResult, type Credentials, callNode, isRefusedUntilUpg
 import { runMultipartClient } from "./multipart-client.ts";
 import { ObjectLockClient } from "./object-lock-client.ts";
 import { PublishingClients } from "./publishing-clients.ts";
+import { runRemoteOperator, runRemoteRule } from "./remote-operator.ts";
 import { runRenameClient } from "./rename-client.ts";
 import { uploadInParts } from "./resumable-upload-client.ts";
 import { S3VersioningClient } from "./s3-versioning-client.ts";
-import { noPreconditions } from "./simulated-client.ts";
+import { noPreconditions, SimulatedClient } from "./simulated-client.ts";
+import { TieringClient } from "./tiering-client.ts";
 import { VersionHistoryClient } from "./version-history-client.ts";
 
 type Observation =
@@ -61,6 +63,8 @@ export class Workload {
   readonly publishingClients: PublishingClients | undefined;
   readonly objectLockClient: ObjectLockClient | undefined;
   readonly s3VersioningClient: S3VersioningClient | undefined;
+  /** Set if the run has remotes. */
+  readonly tieringClient: TieringClient | undefined;
   readonly #world: World;
   readonly #credentials: Credentials;
   readonly #names: string[];
@@ -83,6 +87,7 @@ export class Workload {
     this.publishingClients = others.includes("publishers") ? new PublishingClients(world) : undefined;
     this.objectLockClient = others.includes("archivist") ? new ObjectLockClient(world) : undefined;
     this.s3VersioningClient = others.includes("versioner") ? new S3VersioningClient(world) : undefined;
+    this.tieringClient = world.plan.remotes > 0 ? new TieringClient(world) : undefined;
     this.#names = Array.from({ length: world.plan.names }, (_, at) => `f${at + 1}`);
     // The older release does not support this name, so it is refused until every node has been upgraded.
     if (world.plan.upgradesAfter !== undefined) this.#names.push("folder/");
@@ -125,8 +130,14 @@ export class Workload {
       this.publishingClients,
       this.objectLockClient,
       this.s3VersioningClient,
+      this.tieringClient,
     ])
       if (other !== undefined) tasks.push(other.run(() => this.#isDone));
+    if (plan.remotes > 0) {
+      const owner = new SimulatedClient(this.#world, new SeededRandom(plan.seed, "rule"), this.#credentials);
+      tasks.push(runRemoteOperator(this.#world, () => this.#isDone));
+      tasks.push(runRemoteRule(this.#world, owner, () => this.#isDone));
+    }
     await Promise.all([...clients, ...tasks, makeNodeLag(this.#world)]);
   }
 

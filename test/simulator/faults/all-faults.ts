@@ -43,6 +43,21 @@ import {
   pauseOne,
   stopGracefully,
 } from "./processes.ts";
+import {
+  backUpToRemote,
+  damageNewObjects,
+  damageObject,
+  delayRequests,
+  drainRemote,
+  failRemote,
+  fillRemote,
+  loseResponses,
+  returnWrongObjects,
+  rotateRemoteKey,
+  rotCopyBesideRemote,
+  slowRemote,
+  verifyRemote,
+} from "./remotes.ts";
 import { strandLeader } from "./strand-leader.ts";
 
 export const faultsByName: Readonly<Record<FaultName, Fault>> = {
@@ -88,4 +103,17 @@ export const faultsByName: Readonly<Record<FaultName, Fault>> = {
   "take a folder away": unmountFolder,
   "set a clock": setClock,
   "kill a machine": killMachine,
+  "fail a remote": failRemote,
+  "slow remote": slowRemote,
+  "fill a remote": fillRemote,
+  "lose responses of a remote": loseResponses,
+  "delay requests to a remote": delayRequests,
+  "return wrong objects": returnWrongObjects,
+  "damage new objects": damageNewObjects,
+  "damage an object": damageObject,
+  "rot a copy beside a remote": rotCopyBesideRemote,
+  "drain a remote": drainRemote,
+  "verify a remote": verifyRemote,
+  "back up to a remote": backUpToRemote,
+  "rotate a remote's key": rotateRemoteKey,
 };

@@ -34,7 +34,11 @@ export function rotCopyOf(world: World, file: FileRecord, random: SeededRandom):
  * Whether no node is about to delete its copy. Such a node already has proof of another intact copy, which must stay
  * valid.
  */
-function hasNoPendingDeletion(world: World, { blob, holders }: FileRecord, holderIds: readonly NodeId[]): boolean {
+export function hasNoPendingDeletion(
+  world: World,
+  { blob, holders }: FileRecord,
+  holderIds: readonly NodeId[],
+): boolean {
   return holderIds.every((id) => {
     if (!holders.some(({ node, state }) => node === id && state === "present")) return false;
     const replication: Partial<Pick<Replication, "catalog" | "raft">> =

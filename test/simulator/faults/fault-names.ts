@@ -1,5 +1,22 @@
 /** The names of all faults. */
 
+/** Only runs with a remote have these. */
+export const remoteFaultNames = [
+  "fail a remote",
+  "slow remote",
+  "fill a remote",
+  "lose responses of a remote",
+  "delay requests to a remote",
+  "return wrong objects",
+  "damage new objects",
+  "damage an object",
+  "rot a copy beside a remote",
+  "drain a remote",
+  "verify a remote",
+  "back up to a remote",
+  "rotate a remote's key",
+] as const;
+
 /** In the order in which they are drawn. Append new names, so that existing seeds keep their faults. */
 export const faultNames = [
   "kill one node",
@@ -44,5 +61,6 @@ export const faultNames = [
   "set a clock",
   "kill a machine",
   "change a node",
+  ...remoteFaultNames,
 ] as const;
 export type FaultName = (typeof faultNames)[number];

@@ -26,6 +26,7 @@ for (let seed = 1; seed <= Number(maxSeeds) && found === undefined; seed += 1) {
     upgrades,
     upgradesFrom,
     restores,
+    remotes: mutant.remotes ?? false,
     fault,
     durationMs,
   });

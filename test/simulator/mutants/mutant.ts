@@ -30,6 +30,8 @@ export interface Mutant {
   readonly others?: readonly OptionalClientName[];
   /** The bug needs a restore from a backup. */
   readonly restores?: boolean;
+  /** The bug needs a remote. Defaults to false. */
+  readonly remotes?: boolean;
   /** The bug needs this fault, which few seeds draw. */
   readonly fault?: FaultName;
   readonly edits: readonly Edit[];

@@ -7,6 +7,7 @@ import { journalMutants } from "./journal.ts";
 import { linkedBlobMutants } from "./linked-blobs.ts";
 import { lostCopyMutants } from "./lost-copies.ts";
 import type { Mutant } from "./mutant.ts";
+import { remoteMutants } from "./remotes.ts";
 import { roleMutants } from "./roles.ts";
 import { storedModelMutants } from "./stored-model.ts";
 
@@ -30,6 +31,7 @@ export const mutants: readonly Mutant[] = [
   ...journalMutants,
   ...linkedBlobMutants,
   ...roleMutants,
+  ...remoteMutants,
   {
     name: "an entry of an older term is committed by counting replicas (figure 8)",
     foundBy: ["CommitOwnTerm", ...lostCommitChecks],

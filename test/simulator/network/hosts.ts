@@ -6,6 +6,7 @@ import type { PeerPortOptions } from "../../../node/peers/peer-port.ts";
 import type { PeerConnection } from "../../../node/peers/transport/connection.ts";
 import type { PeerAuthenticator } from "../../../node/peers/transport/peer-authenticator.ts";
 import type { PeerFrame } from "../../../node/peers/types.ts";
+import type { RemoteStore } from "../../../node/remote/types.ts";
 import type { Coverage } from "../coverage.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { SimulatedProcess } from "../runtime/simulated-process.ts";
@@ -41,6 +42,7 @@ export interface SimulatedHosts {
   readonly trace: Trace;
   readonly ports: Map<NodeId, PeerPort>;
   readonly apis: Map<NodeId, ApiListener>;
+  readonly connectToBucket: (name: string, process: SimulatedProcess) => RemoteStore;
   /** Called when a frame leaves its node. From then on, the vote or acknowledgement in it is binding. */
   readonly onSent: (from: NodeId, to: NodeId, frame: PeerFrame) => void;
   /** Called for an error that production would log as a bug. */

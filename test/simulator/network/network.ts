@@ -42,7 +42,7 @@ export function createNetwork(hosts: SimulatedHosts, process: SimulatedProcess):
     },
     // Simulated clients call the service directly.
     openS3Api: async () => async () => undefined,
-    remoteStore: () => Promise.reject(new Error("the simulation has no remote")),
+    remoteStore: async ({ bucket }) => hosts.connectToBucket(bucket, process),
     peerClient: (options) => new SimulatedPeerClient(hosts, process, options),
     peerStreams: (options) => new SimulatedStreams(hosts, process, options),
   };

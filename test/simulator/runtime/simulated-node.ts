@@ -182,6 +182,7 @@ export class SimulatedNode {
           // As in real clusters, the buffer is small compared with a catalog that outgrows its disk.
           storage: { installWriteBufferBytes: 2 << 10 },
           gcSettings: plan.gcSettings,
+          remoteTuning: plan.remoteTuning,
           blobCacheBytes: plan.blobCacheBytes,
           segments: () => plan.segments,
           observer: checks.observerFor(this.id),

@@ -6,7 +6,9 @@ import type { Trace } from "./trace.ts";
 const levels = ["trace", "debug", "info", "warn", "error", "fatal"] as const;
 
 export function createTraceLogger(trace: Trace, node: string): Logger {
-  const logger: Record<string, unknown> = {};
+  const logger: Record<string, unknown> = {
+    child: (bindings: object) => createTraceLogger(trace, `${node} ${Object.values(bindings).join(" ")}`),
+  };
   for (const level of levels) logger[level] = trace.isRecording ? logMethod(trace, node, level) : () => undefined;
   return { ...silentLogger, ...logger } as unknown as Logger;
 }

@@ -1,7 +1,7 @@
 /** Takes a backup during a run, and restores a new cluster from it. */
 
-import { backupId } from "../../../node/backup/format.ts";
-import { readBackup } from "../../../node/backup/read.ts";
+import { type BackupHeader, backupId } from "../../../node/backup/format.ts";
+import { type BackupRow, readBackup } from "../../../node/backup/read.ts";
 import { newIncarnation } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { readMeta } from "../../../node/catalog/apply/apply.ts";
@@ -43,18 +43,30 @@ export async function takeBackup(world: World, isDone: () => boolean): Promise<B
  * disks. Returns the files in the backup.
  */
 export async function restoreCluster(world: World, backup: Backup): Promise<readonly FileRecord[]> {
-  const random = new SeededRandom(world.plan.seed, "restore");
-  const randomSource = toRandomSource(random);
-  const files: FileRecord[] = [];
-  const header = await readBackup(streamChunks(backup), async (rows) => {
-    for (const row of rows) if (isFileKey(row.key)) files.push(fileOfRow(row));
-  });
+  await stopCluster(world);
+  return await restoreFrom(world, { read: (onRows) => readBackup(streamChunks(backup), onRows) });
+}
+
+/** Kills all nodes, and lets their messages in flight drain. */
+export async function stopCluster(world: World): Promise<void> {
   for (const node of world.nodes) {
     node.isKeptDown = true;
     node.crash("kill");
   }
-  // Let the previous cluster's in-flight messages drain.
   await world.timeline.sleep(quietMs);
+}
+
+/** Starts the stopped nodes as a new cluster with the rows that `read` passes on. Returns the files among them. */
+export async function restoreFrom(
+  world: World,
+  { read }: { readonly read: (onRows: (rows: readonly BackupRow[]) => Promise<void>) => Promise<BackupHeader> },
+): Promise<readonly FileRecord[]> {
+  const random = new SeededRandom(world.plan.seed, "restore");
+  const randomSource = toRandomSource(random);
+  const files: FileRecord[] = [];
+  const header = await read(async (rows) => {
+    for (const row of rows) if (isFileKey(row.key)) files.push(fileOfRow(row));
+  });
   world.trace.record("restore");
   for (const { id, disk } of world.nodes) {
     await restoreDirectory({
@@ -66,7 +78,7 @@ export async function restoreCluster(world: World, backup: Backup): Promise<read
       incarnation: newIncarnation(randomSource),
       restored: backupId(header),
       replace: true,
-      fill: async (write) => void (await readBackup(streamChunks(backup), (rows) => write(rows))),
+      fill: async (write) => void (await read((rows) => write(rows))),
     });
     disk.crash("kill");
   }

@@ -23,7 +23,7 @@ class OlderCopyCluster {
 
   constructor(tuning: Partial<ReplicationTuning> = {}) {
     const network = ["frame loss", "frame duplication", "frame reordering", "call breaks"];
-    const plan = drawPlan(1, { nodes: 3, without: [...faultNames, ...network] });
+    const plan = drawPlan(1, { nodes: 3, remotes: false, without: [...faultNames, ...network] });
     this.world = new World({ ...plan, tuning: { ...plan.tuning, ...tuning } }, { keepsTrace: true });
     const sent = this.world.checks.onSent.bind(this.world.checks);
     this.world.checks.onSent = (from, to, frame) => {

@@ -25,6 +25,8 @@ import { type Backup, restoreCluster, takeBackup } from "./backup-restore.ts";
 import { depositOverRot, lowerCountAfterRot } from "./bit-rot.ts";
 import { maxAppliedIndex, mayOutgrowCatalog, outgrowCatalog } from "./outgrown-catalog.ts";
 import { outgrowDisk } from "./outgrown-disk.ts";
+import { restoreFromRemote, verifyRestoredFromRemote } from "./remote-restore.ts";
+import { awaitRemoteReplicas, verifyRemotes } from "./remotes.ts";
 import { moveReplicas } from "./replica-moves.ts";
 import { isUpgraded, upgradeNodes } from "./rolling-upgrade.ts";
 import { verifyUnreadableSegments } from "./unreadable-segments.ts";
@@ -49,9 +51,10 @@ export async function runScenario(world: World): Promise<void> {
   const working = workload.run();
   const deadlineMs = world.timeline.nowMs + world.plan.durationMs;
   const isDone = () => world.timeline.nowMs >= deadlineMs;
-  const backup = world.plan.restores
-    ? world.timeline.sleep(random.between(0.2, 0.7) * world.plan.durationMs).then(() => backUpAndMove(world, isDone))
-    : undefined;
+  const backup =
+    world.plan.restores && world.plan.remotes === 0
+      ? world.timeline.sleep(random.between(0.2, 0.7) * world.plan.durationMs).then(() => backUpAndMove(world, isDone))
+      : undefined;
   await Promise.all([injectFaultsUntil(world, deadlineMs), upgradeNodes(world)]);
   workload.end();
   await working;
@@ -62,7 +65,19 @@ export async function runScenario(world: World): Promise<void> {
     const workloadFiles = files.filter(({ clientId }) => clientId === credentials.clientId);
     return verifyRestoredCluster(world, workload, workloadFiles);
   }
+  if (world.plan.restores && (await restoreFromRemote(world))) {
+    workload.verify();
+    healNetwork(world);
+    await verifyRestoredFromRemote(world, workload.tieringClient);
+    const files = world.checks.replicas.files().filter(({ clientId }) => clientId === credentials.clientId);
+    return verifyRestoredCluster(world, workload, files);
+  }
   await healAndVerify(world, workload);
+}
+
+function healNetwork(world: World): void {
+  world.hosts.links.healAll();
+  world.hosts.profile = { ...world.plan.network, ...noRandomFaults };
 }
 
 /** Takes a backup, then moves replicas so that the backup's placement is stale. */
@@ -75,8 +90,7 @@ async function backUpAndMove(world: World, isDone: () => boolean): Promise<Backu
 /** A restored cluster must find every file in the backup whose content is on any disk. */
 async function verifyRestoredCluster(world: World, workload: Workload, files: readonly FileRecord[]): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "restored");
-  world.hosts.links.healAll();
-  world.hosts.profile = { ...world.plan.network, ...noRandomFaults };
+  healNetwork(world);
   const ids = world.nodes.map(({ id }) => id);
   const state = () => ids.map((id) => `${id}: ${describeNode(world, id)}`).join("; ");
   await world.timeline.sleep(random.between(1000, 20_000));
@@ -108,12 +122,12 @@ async function register(world: World, random: SeededRandom): Promise<Credentials
  * working API on every node.
  */
 async function healAndVerify(world: World, workload: Workload): Promise<void> {
-  world.hosts.links.healAll();
-  world.hosts.profile = { ...world.plan.network, ...noRandomFaults };
+  healNetwork(world);
   for (const node of world.nodes) {
     node.process?.resume();
     node.start();
   }
+  for (const bucket of world.buckets) bucket.heal();
   world.trace.record("quiet");
   // A partition may have silently broken the connection to every holder, and a node detects these one at a time.
   world.clientTimeoutMs = 60_000;
@@ -138,6 +152,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
     () => members.map((id) => `${id}: ${describeNode(world, id)}`).join("; "),
   );
   await verifyChosenVoters(world, members);
+  if (world.plan.remotes > 0) await awaitRemoteReplicas(world);
   await waitUntil(
     world,
     "every file has its wanted replicas",
@@ -151,6 +166,7 @@ async function healAndVerify(world: World, workload: Workload): Promise<void> {
   await workload.objectLockClient?.verify();
   await workload.s3VersioningClient?.verify(members[0]);
   await verifyRepairAfterNodeLoss(world, members, workload);
+  if (workload.tieringClient !== undefined) await verifyRemotes(world, members, workload.tieringClient);
   for (const id of members) {
     const value = `fresh-${id}`;
     await performUntilDone(world, workload, { id, name: `fresh-${id}`, operation: { type: "deposit", value } });
@@ -270,7 +286,7 @@ async function performUntilDone(
       .files()
       .find((record) => record.name === name && record.clientId === workload.clientId);
     const holders = file === undefined ? undefined : checks.copies.holdersOf(file.blob.blobId);
-    if (operation.type === "retrieve" && holders?.length === 0) {
+    if (operation.type === "retrieve" && file !== undefined && !checks.copies.exists(file.blob.blobId)) {
       assertCheck(
         "NothingLost",
         world.mayLoseFiles,

@@ -6,7 +6,7 @@ import { World } from "../world.ts";
 
 test("Stopping: a node whose disk hangs exits before its service manager would kill it", async () => {
   const without = [...faultNames, "frame loss", "frame duplication", "frame reordering", "call breaks"];
-  const world = new World(drawPlan(1, { nodes: 3, without }), { keepsTrace: true });
+  const world = new World(drawPlan(1, { nodes: 3, remotes: false, without }), { keepsTrace: true });
   const [node] = world.nodes;
   assert.ok(node);
   const scenario = async () => {

@@ -38,7 +38,8 @@ export async function hasWantedReplicas(
   const isExpectedGone = (node: NodeId) => node === gone || world.node(node).isLost;
   if (members.some(({ id }) => isPlaceable(id) === isExpectedGone(id))) return false;
   const hasLostNode = world.nodes.some(({ isLost }) => isLost);
-  return files.every(({ record: { name, blob, holders, replicas }, healthState }) => {
+  return files.every(({ record: { name, blob, holders, replicas: count, remote }, healthState }) => {
+    const replicas = remote?.state === "present" ? count - 1 : count;
     const present = holders.filter(({ node, state }) => state === "present" && isPlaceable(node));
     assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= replicas, () => {
       return `${coordinator} reports ${name} as safe, with ${present.length} of ${replicas} replicas on available nodes`;
@@ -49,8 +50,9 @@ export async function hasWantedReplicas(
     assertCheck("SafeIsSafe", healthState !== "safe" || machines >= wantedMachines, () => {
       return `${coordinator} reports ${name} as safe, with replicas on ${machines} of ${wantedMachines} machines`;
     });
+    if (replicas === 0) return holders.length === 0;
     // Only a node that is gone held the file, so it returns with that node.
-    if (present.length === 0)
+    if (present.length === 0 && !world.checks.remotes.hasIntactCopy(blob.blobId))
       return holders.some(({ node, state }) => state === "present" && isExpectedGone(node)) || hasLostNode;
     if (present.length < replicas) return present.length === placement.length;
     const targets = placementMembers(members).filter(hasSpaceFor(blob.sizeBytes));

@@ -1,0 +1,199 @@
+/** Checks the remote replicas that the catalog lists, and each deletion on a remote, against what the buckets hold. */
+
+import type { BlobId, NodeId } from "../../../node/base/ids.ts";
+import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
+import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
+import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
+import { readRemotes, remoteByRule } from "../../../node/catalog/remotes/read-remotes.ts";
+import { readFileByBlob, readMembers } from "../../../node/catalog/tables/read-rows.ts";
+import type { Entry } from "../../../node/raft/types.ts";
+import { sealedSize } from "../../../node/remote/format/sealed-blob.ts";
+import { backupsPrefix, dataKey } from "../../../node/remote/layout.ts";
+import type { ByteSpan } from "../../../node/remote/types.ts";
+import type { Coverage } from "../coverage.ts";
+import type { SimulatedBucket } from "../remote/simulated-bucket.ts";
+import { RemotePrivacy } from "./remote-privacy.ts";
+import { assertCheck, Violation } from "./violation.ts";
+
+/** The sealed bytes of one blob in a bucket. */
+export interface RemoteCopy extends ByteSpan {
+  readonly bucket: SimulatedBucket;
+  readonly key: string;
+}
+
+interface Surroundings {
+  readonly coverage: Coverage;
+  readonly buckets: readonly SimulatedBucket[];
+  /** The nodes that have an intact copy. */
+  holdersOf(blobId: BlobId): readonly NodeId[];
+  /** Whether a disk may have been lost after it gave its proof. */
+  mayLoseFiles(): boolean;
+}
+
+/** Follows files by their blobs, so that it covers moved files and noncurrent versions. */
+export class RemoteChecks {
+  readonly privacy = new RemotePrivacy();
+  /** The remotes and members in the newest catalog. */
+  records: readonly RemoteRecord[] = [];
+  members: readonly MemberRecord[] = [];
+  readonly #world: Surroundings;
+  readonly #files = new Map<BlobId, { readonly record: FileRecord; readonly copy: RemoteCopy | undefined }>();
+  /** For each object, the first and the last log index at which a file was seen to refer to it. */
+  readonly #referenced = new Map<string, { readonly from: number; readonly to: number }>();
+  /** The files whose remote replica is not the one that their rules ask for. */
+  readonly #unsettled = new Set<BlobId>();
+  #adopted: readonly BlobId[] = [];
+  #checkedIndex = 0;
+  /** False while no catalog could be read. */
+  #isCurrent = true;
+
+  constructor(world: Surroundings) {
+    this.#world = world;
+  }
+
+  /** Sets the initial files of a restored cluster. Their objects may have been damaged since the backup. */
+  adopt(files: readonly FileRecord[]): void {
+    this.#adopted = files.map(({ blob }) => blob.blobId);
+  }
+
+  fileOf(blobId: BlobId): FileRecord | undefined {
+    return this.#isCurrent ? this.#files.get(blobId)?.record : undefined;
+  }
+
+  /** All files and versions in the newest catalog. */
+  files(): readonly FileRecord[] {
+    return this.#isCurrent ? [...this.#files.values()].map(({ record }) => record) : [];
+  }
+
+  /** The files that wait for an upload or a release, and whose bytes exist. */
+  unsettledFiles(): readonly FileRecord[] {
+    const exists = (blobId: BlobId) => this.hasIntactCopy(blobId) || this.#world.holdersOf(blobId).length > 0;
+    return this.files().filter(({ blob }) => this.#unsettled.has(blob.blobId) && exists(blob.blobId));
+  }
+
+  isAdded(name: string): boolean {
+    return this.records.some((record) => record.name === name);
+  }
+
+  /** The copy that the file's record points to, intact or not. */
+  copyOf(blobId: BlobId): RemoteCopy | undefined {
+    return this.#files.get(blobId)?.copy;
+  }
+
+  hasIntactCopy(blobId: BlobId): boolean {
+    return isIntact(this.copyOf(blobId));
+  }
+
+  /** The files whose records point into the object. */
+  filesIn(key: string): readonly FileRecord[] {
+    return this.files().filter(({ blob }) => this.copyOf(blob.blobId)?.key === key);
+  }
+
+  onApplied(index: number, committed: readonly (Entry | undefined)[], catalog: CatalogView | undefined): void {
+    if (index <= this.#checkedIndex || this.#world.buckets.length === 0) return;
+    this.#isCurrent = catalog !== undefined;
+    if (catalog === undefined) return;
+    this.records = readRemotes(catalog);
+    this.members = readMembers(catalog);
+    for (const bucket of this.#world.buckets)
+      bucket.wasDrained ||= this.records.some((record) => record.bucket === bucket.name && record.state !== "active");
+    this.#unsettled.clear();
+    for (const blobId of this.#adopted) {
+      const record = readFileByBlob(catalog, blobId);
+      if (record !== undefined) this.#files.set(blobId, { record, copy: this.#locate(record) });
+      // The log of a restored cluster starts at a much higher index.
+      this.#checkedIndex = index;
+    }
+    this.#adopted = [];
+    const blobIds = new Set(this.#files.keys());
+    for (const entry of committed.slice(this.#checkedIndex + 1, index + 1)) {
+      const command = entry?.kind === "command" ? decodeProposal(entry.data).command : undefined;
+      if (command?.type === "deposit" && command.blobId !== undefined) blobIds.add(command.blobId);
+    }
+    this.#checkedIndex = index;
+    for (const blobId of blobIds) {
+      const record = readFileByBlob(catalog, blobId);
+      if (record === undefined) this.#files.delete(blobId);
+      else this.#update(record, index);
+      if (record !== undefined && !followsRule(catalog, record)) this.#unsettled.add(blobId);
+    }
+  }
+
+  /** An object must stay while it has the last intact copy of a file, or a retained backup needs it. */
+  beforeDelete(bucket: SimulatedBucket, key: string): void {
+    if (!this.#isCurrent || !bucket.memory.objects.has(key)) return;
+    const [file] = this.filesIn(key);
+    if (file !== undefined) {
+      const { name, blob } = file;
+      const isLast = this.hasIntactCopy(blob.blobId) && this.#world.holdersOf(blob.blobId).length === 0;
+      throw new Violation(isLast ? "LastCopy" : "RemoteObjectsStay", `${key} is deleted, but ${name} points to it`);
+    }
+    const { from = 0, to = -1 } = this.#referenced.get(key) ?? {};
+    // The removal of a remote does not wait for the backups on other remotes.
+    for (const { name, backups } of this.records.filter(
+      (record) => record.bucket === bucket.name || !bucket.wasDrained,
+    ))
+      for (const { index } of backups)
+        assertCheck("BackupsComplete", index < from || index > to, () => {
+          return `${key} is deleted although the backup of index ${index} on ${name} needs it`;
+        });
+    const record = this.records.find((each) => each.bucket === bucket.name && each.state === "active");
+    const newest = record?.backups.findLast(({ sizeBytes }) => sizeBytes !== undefined);
+    assertCheck(
+      "BackupsComplete",
+      bucket.wasDrained || key !== `${backupsPrefix}${newest?.id}`,
+      () => `${key}, the newest backup, is deleted`,
+    );
+    if (to >= 0) this.#world.coverage.count("remote objects collected");
+  }
+
+  #update(record: FileRecord, index: number): void {
+    const { name, blob } = record;
+    const before = this.#files.get(blob.blobId);
+    const copy = this.#locate(record);
+    this.#files.set(blob.blobId, { record, copy });
+    if (before?.record.name !== name) this.privacy.addFile(record);
+    if (copy !== undefined)
+      this.#referenced.set(copy.key, { from: this.#referenced.get(copy.key)?.from ?? index, to: index });
+    if (before !== undefined) this.#count(before.record, record);
+    if (copy?.key === before?.copy?.key) return;
+    assertCheck("OnlyVerifiedObjects", copy === undefined || isIntact(copy), () => {
+      return `the record of ${name} points to ${copy?.key} at ${copy?.offset}, where blob ${blob.blobId} is not intact`;
+    });
+    if (copy !== undefined)
+      this.#world.coverage.count(before?.copy === undefined ? "remote replicas made" : "remote replicas rewritten");
+    // Once the record forgets a location, nothing keeps the object.
+    else if (isIntact(before?.copy) && !this.#world.mayLoseFiles())
+      assertCheck("LastCopy", this.#world.holdersOf(blob.blobId).length > 0, () => {
+        return `the record of ${name} gives up ${before?.copy?.key}, which has the last intact copy of ${blob.blobId}`;
+      });
+  }
+
+  #count(before: FileRecord, after: FileRecord): void {
+    const { coverage } = this.#world;
+    if (before.holders.length > 0 && after.holders.length === 0) coverage.count("files made cold");
+    if (before.holders.length === 0 && after.holders.length > 0) coverage.count("cold files brought back");
+    if (before.remote?.state === "present" && after.remote?.state === "missing") coverage.count("remote replicas lost");
+    if (before.remote?.state === "leaving" && after.remote === undefined) coverage.count("remote replicas released");
+  }
+
+  #locate({ remote, blob }: FileRecord): RemoteCopy | undefined {
+    const name = this.records.find(({ id }) => id === remote?.id)?.bucket;
+    const bucket = this.#world.buckets.find((each) => each.name === name);
+    if (remote?.location === undefined || bucket === undefined) return undefined;
+    const { objectId, offset } = remote.location;
+    return { bucket, key: dataKey(objectId), offset, length: sealedSize(blob.sizeBytes) };
+  }
+}
+
+function followsRule(catalog: CatalogView, file: FileRecord): boolean {
+  const wanted = remoteByRule(catalog, rulesOfVersion(catalog, file));
+  return file.remote === undefined
+    ? wanted === undefined
+    : file.remote.id === wanted && file.remote.state === "present";
+}
+
+function isIntact(copy: RemoteCopy | undefined): boolean {
+  return copy?.bucket.isIntact(copy.key, copy) === true;
+}

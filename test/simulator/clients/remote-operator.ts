@@ -1,0 +1,52 @@
+/** The operator who adds a remote for each bucket, and the rule by which other clients' files get a replica there. */
+
+import { SeededRandom } from "../runtime/seeded-random.ts";
+import type { World } from "../world.ts";
+import { type CallResult, callNode } from "./call-node.ts";
+import type { SimulatedClient } from "./simulated-client.ts";
+
+const pollIntervalMs = 300;
+export const remoteCredentials = { accessKeyId: "simulated", secretAccessKey: "the key of a simulated bucket" };
+
+/** Adds each bucket that is not a remote. The cluster refuses until every node has been upgraded. */
+export async function runRemoteOperator(world: World, isDone: () => boolean): Promise<void> {
+  const random = new SeededRandom(world.plan.seed, "remote operator");
+  for (; !isDone(); await world.timeline.sleep(pollIntervalMs))
+    for (const { name } of world.buckets)
+      if (!world.checks.remotes.records.some((record) => record.name === name)) await addRemote(world, name, random);
+}
+
+function addRemote(world: World, name: string, random: SeededRandom): Promise<CallResult<unknown>> {
+  const settings = {
+    backupEveryMs: random.pick([2000, 8000]),
+    keepBackups: random.pick([1, 2]),
+    // A day's budget is spread over the day.
+    scrubRequestsPerDay: random.pick([1000, 1e6]),
+    scrubBytesPerDay: 1e12,
+  };
+  const address = { url: "https://remote.example", bucket: name, prefix: "", region: "simulated" };
+  const request = { name, ...address, credentials: remoteCredentials, settings };
+  return callNode(world, random.pick(world.nodes).id, ({ remotes }) => remotes.add(request));
+}
+
+/** Sets the remote of a folder. `null` removes the rule. */
+export function setRemoteRule(
+  client: SimulatedClient,
+  folder: string,
+  remote: string | null,
+): Promise<CallResult<unknown>> {
+  return client.call((service, grant) =>
+    service.rules.set(grant, folder, { remote: remote === null ? null : service.remotes.resolve(remote) }),
+  );
+}
+
+/** Now and then points the rule for all of a client's files to one of the remotes. */
+export async function runRemoteRule(world: World, client: SimulatedClient, isDone: () => boolean): Promise<void> {
+  if (world.buckets.length === 0) return;
+  const random = new SeededRandom(world.plan.seed, `remote rule of ${client.credentials.clientId}`);
+  for (let dueMs = 0; !isDone(); await world.timeline.sleep(pollIntervalMs)) {
+    if (world.timeline.nowMs < dueMs) continue;
+    const { type } = await setRemoteRule(client, "", random.pick(world.buckets).name);
+    if (type === "done") dueMs = world.timeline.nowMs + random.between(3000, 20_000);
+  }
+}

@@ -1,0 +1,59 @@
+/** Planted bugs in the code that writes, reads and deletes replicas on a remote. */
+
+import type { Mutant } from "./mutant.ts";
+
+const remoteDefaults = { remotes: true, upgrades: false, restores: false, durationMs: 8000 } as const;
+
+export const remoteMutants: readonly Mutant[] = [
+  {
+    name: "remote: an object is finished without being read back",
+    ...remoteDefaults,
+    fault: "damage new objects",
+    foundBy: ["OnlyVerifiedObjects"],
+    edits: [
+      {
+        file: "maintenance/remote/write-pack.ts",
+        from: "await requireIntact(context, { objectId, keyNumber, entries, range: undefined });",
+        to: "",
+      },
+    ],
+  },
+  {
+    name: "remote: the last local copy is deleted without the remote's proof",
+    ...remoteDefaults,
+    fault: "damage an object",
+    foundBy: ["LastCopy"],
+    edits: [
+      {
+        file: "maintenance/holder/replica-proofs.ts",
+        from: "await this.#remoteProver.prove(replicas, this.#closing.signal);",
+        to: "replicas.map(({ blobId }) => blobId);",
+      },
+    ],
+  },
+  {
+    name: "remote: an object that a retained backup needs is deleted",
+    ...remoteDefaults,
+    foundBy: ["BackupsComplete"],
+    edits: [
+      {
+        file: "catalog/remotes/read-remotes.ts",
+        from: "backups.some(({ index }) => index < deadAtIndex)",
+        to: "backups.slice(-1).some(({ index }) => index < deadAtIndex)",
+      },
+    ],
+  },
+  {
+    name: "remote: a block that fails authentication is returned",
+    ...remoteDefaults,
+    fault: "return wrong objects",
+    foundBy: ["Oracle", "OnlyVerifiedObjects"],
+    edits: [{ file: "remote/format/blocks.ts", from: "decipher.final();", to: "" }],
+  },
+  {
+    name: "remote: an object is named after a blob",
+    ...remoteDefaults,
+    foundBy: ["RemoteLearnsNothing"],
+    edits: [{ file: "maintenance/remote/write-pack.ts", from: "context.newObjectId();", to: "items[0].blobId;" }],
+  },
+];

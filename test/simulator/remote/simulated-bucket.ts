@@ -1,0 +1,115 @@
+/** The bucket behind a simulated remote: its objects, the faults in force, and what the nodes meant to store. */
+
+import { dataPrefix, ownerKey } from "../../../node/remote/layout.ts";
+import type { ByteSpan } from "../../../node/remote/types.ts";
+import { MemoryRemote } from "../../remote/support/memory-remote.ts";
+import { SeededRandom } from "../runtime/seeded-random.ts";
+
+/** Small, so that files of a few blocks are sent in parts. */
+export const minPartBytes = 1 << 16;
+
+/** Ways in which a stored object goes bad for good. A bucket that is rolled back lacks its newer objects. */
+export const damages = ["flipped", "truncated", "swapped", "rolled back"] as const;
+export type Damage = (typeof damages)[number];
+
+/** Sees everything that reaches a bucket. */
+export interface BucketObserver {
+  onReceived(key: string, bytes: Uint8Array): void;
+  /** An object of blobs was written again with other bytes. */
+  onRewritten(key: string): void;
+  beforeDelete(bucket: SimulatedBucket, key: string): void;
+}
+
+export class SimulatedBucket {
+  readonly name: string;
+  readonly random: SeededRandom;
+  /** The objects, and the faults that strike single requests. */
+  readonly memory: MemoryRemote;
+  /** The typical time that a request or a response travels. Infinite while the remote hangs. */
+  delayMs: number;
+  /** The share of requests that arrive long after their sender has given up. */
+  lateShare = 0;
+  /** The share of new objects that are damaged as they are stored. */
+  damageShare = 0;
+  /** Its removal has begun at some time. From then on, backups on other remotes may lack its objects. */
+  wasDrained = false;
+  readonly #damaged = new Set<string>();
+  readonly #usualDelayMs: number;
+  /** Each object of blobs as it was sent. */
+  readonly #sent = new Map<string, Buffer>();
+
+  constructor(seed: number, name: string) {
+    const random = new SeededRandom(seed, `bucket ${name}`);
+    this.name = name;
+    this.random = random;
+    this.memory = new MemoryRemote({ random: () => random.next(), minPartBytes, pageSize: random.pick([3, 1000]) });
+    this.#usualDelayMs = random.pick([1, 5, 40]);
+    this.delayMs = this.#usualDelayMs;
+  }
+
+  /** Ends all faults. Damaged objects stay damaged. */
+  heal(): void {
+    this.memory.faults.clear();
+    this.restoreSpeed();
+    this.lateShare = 0;
+    this.damageShare = 0;
+  }
+
+  restoreSpeed(): void {
+    this.delayMs = this.#usualDelayMs;
+  }
+
+  /** Whether these bytes of the object are stored as they were sent. `stored` stands in for the object's content. */
+  isIntact(key: string, { offset, length }: ByteSpan, stored = this.memory.objects.get(key)): boolean {
+    const sent = this.#sent.get(key)?.subarray(offset, offset + length);
+    return sent?.length === length && stored?.subarray(offset, offset + length).equals(sent) === true;
+  }
+
+  /** Runs a request that may create the object `key`, even if it fails. */
+  async write<Result>(key: string, observer: BucketObserver, request: () => Promise<Result>): Promise<Result> {
+    const before = this.memory.objects.get(key);
+    try {
+      return await request();
+    } finally {
+      const after = this.memory.objects.get(key);
+      if (after !== undefined && after !== before) this.#onStored(key, after, observer);
+    }
+  }
+
+  /** The content that the object would have after the damage. */
+  damaged(key: string, damage: Damage): Buffer {
+    const bytes = Buffer.from(this.memory.objects.get(key) ?? []);
+    const at = this.random.int(bytes.length);
+    switch (damage) {
+      case "flipped":
+        return bytes.fill((bytes[at] ?? 0) ^ (1 << this.random.int(8)), at, Math.min(at + 1, bytes.length));
+      case "truncated":
+        return bytes.subarray(0, at);
+      case "swapped":
+        return this.random.pick([...this.memory.objects.values()]);
+      case "rolled back":
+        return Buffer.alloc(0);
+    }
+  }
+
+  /** Replaces an object's content behind the cluster's back. An object without bytes is gone. */
+  tamper(key: string, bytes: Buffer): void {
+    this.#damaged.add(key);
+    if (bytes.length === 0) this.memory.objects.delete(key);
+    else this.memory.objects.set(key, bytes);
+  }
+
+  wasDamaged(key: string): boolean {
+    return this.#damaged.has(key);
+  }
+
+  #onStored(key: string, bytes: Buffer, observer: BucketObserver): void {
+    const earlier = this.#sent.get(key);
+    if (key === ownerKey) return;
+    if (key.startsWith(dataPrefix) && earlier?.equals(bytes) === false) observer.onRewritten(key);
+    this.#sent.set(key, bytes);
+    // A repeated request may arrive after the object was verified, and then hold the last good copy.
+    if (earlier === undefined && this.random.happens(this.damageShare))
+      this.tamper(key, this.damaged(key, this.random.pick(damages)));
+  }
+}

@@ -1,0 +1,72 @@
+/** Erases every disk, and restores the cluster from a remote alone. */
+
+import { nodeReplicaCount } from "../../../node/catalog/placement/remote-replica.ts";
+import { planRestore } from "../../../node/maintenance/remote-backup/plan-restore.ts";
+import { newestKey } from "../../../node/remote/format/keyring.ts";
+import { RemoteSecrets, remoteSecretsPurpose } from "../../../node/remote/secrets.ts";
+import { deriveKeysQuickly } from "../../remote/support/test-remotes.ts";
+import { assertCheck } from "../checkers/violation.ts";
+import { remoteCredentials } from "../clients/remote-operator.ts";
+import type { TieringClient } from "../clients/tiering-client.ts";
+import { maxLateMs } from "../remote/simulated-store.ts";
+import { SeededRandom, toRandomSource } from "../runtime/seeded-random.ts";
+import { clusterSecret, type World } from "../world.ts";
+import { restoreFrom, stopCluster } from "./backup-restore.ts";
+import { readTieredFiles } from "./remotes.ts";
+import { settleTimeoutMs, waitUntil } from "./wait-until.ts";
+
+/** Returns false, and leaves the cluster alone, if no remote has a finished backup under its newest key. */
+export async function restoreFromRemote(world: World): Promise<boolean> {
+  const { timeline, plan } = world;
+  const random = new SeededRandom(plan.seed, "restore from a remote");
+  const record = world.checks.remotes.records.find(
+    ({ state, backups }) => state === "active" && backups.some(({ sizeBytes }) => sizeBytes !== undefined),
+  );
+  const bucket = world.buckets.find(({ name }) => name === record?.bucket);
+  // Which key opens the remote after a rotation depends on the requests that are still under way.
+  if (record === undefined || bucket === undefined || plan.faults.includes("rotate a remote's key")) return false;
+  await stopCluster(world);
+  await timeline.sleep(maxLateMs);
+  for (const each of world.buckets) each.heal();
+  const sealingKeys = await deriveKeysQuickly({ secret: clusterSecret }, remoteSecretsPurpose);
+  const keys = new RemoteSecrets(sealingKeys, toRandomSource(random)).openKeys(record.sealedKeys);
+  const { url, prefix, region } = record;
+  const source = await planRestore({
+    store: bucket.memory,
+    address: { url, bucket: bucket.name, prefix, region },
+    credentials: remoteCredentials,
+    recoveryKey: newestKey(keys),
+    sealingKeys: { clients: [], remotes: sealingKeys },
+    backupId: undefined,
+    ownership: "take",
+    nowMs: 0,
+    onDamaged: () => undefined,
+    signal: new AbortController().signal,
+  });
+  for (const node of world.nodes) node.replaceDisk();
+  await restoreFrom(world, source);
+  return true;
+}
+
+/** Whatever the backup lists on a remote must be there unless a fault damaged it, must be readable, and must return to the nodes. */
+export async function verifyRestoredFromRemote(world: World, tiering: TieringClient | undefined): Promise<void> {
+  const { remotes, copies } = world.checks;
+  await waitUntil(world, "the restored cluster applies entries", settleTimeoutMs, () => remotes.records.length > 0);
+  for (const { name, blob } of remotes.files()) {
+    const copy = remotes.copyOf(blob.blobId);
+    const isExcused = copy === undefined || copy.bucket.wasDamaged(copy.key) || copy.bucket.wasDrained;
+    assertCheck("BackupsComplete", isExcused || remotes.hasIntactCopy(blob.blobId), () => {
+      return `the restored record of ${name} points to ${copy?.key}, which is gone`;
+    });
+  }
+  const random = new SeededRandom(world.plan.seed, "restored from a remote");
+  if (tiering !== undefined) await readTieredFiles(world, tiering, () => random.pick(world.nodes).id);
+  const waiting = () =>
+    remotes.files().filter((file) => {
+      const { blobId } = file.blob;
+      return remotes.hasIntactCopy(blobId) && nodeReplicaCount(file) > 0 && copies.holdersOf(blobId).length === 0;
+    });
+  const state = () => JSON.stringify(waiting().map(({ name, remote, holders }) => [name, remote, holders]));
+  await waitUntil(world, "the nodes are refilled", settleTimeoutMs, () => waiting().length === 0, state);
+  world.coverage.count("clusters restored from a remote");
+}
