@@ -10,12 +10,19 @@ import type { ClientTraffic } from "../client-traffic.ts";
 
 const busyMiBPerSecond = 32;
 /** Reading a blob and deriving its key cost about as much as encrypting this many bytes. */
-export const blobOverheadBytes = 32 << 10;
+export const blobOverheadBytes = 128 << 10;
+/**
+ * The work between two pauses. Reads from a cache never yield to the event loop by themselves, and a pause for each
+ * small blob would starve the transfer on a busy one.
+ */
+const burstBytes = 1 << 20;
 
 export class ClientPacer {
   readonly #clock: Clock;
   readonly #clients: Pick<ClientTraffic, "isIdle">;
   readonly #throttle: ByteThrottle;
+  #unpacedBytes = 0;
+  #pause: Promise<void> | undefined;
 
   constructor(clock: Clock, clients: Pick<ClientTraffic, "isIdle">) {
     this.#clock = clock;
@@ -25,10 +32,18 @@ export class ClientPacer {
 
   /** Call after processing `bytes`. Resolves when the next bytes may follow. @throws the signal's reason */
   async pace(bytes: number, signal: AbortSignal): Promise<void> {
-    if (!this.#clients.isIdle) {
-      this.#throttle.charge(bytes);
-      await sleep(this.#clock, this.#throttle.debtMs, signal);
-    }
+    this.#unpacedBytes += bytes;
+    if (this.#unpacedBytes >= burstBytes) this.#pause ??= this.#wait(signal).finally(() => (this.#pause = undefined));
+    // All transfers share the pause, or each would add a burst of its own to a client's wait.
+    if (this.#pause !== undefined) await this.#pause;
     signal.throwIfAborted();
+  }
+
+  #wait(signal: AbortSignal): Promise<void> {
+    const bytes = this.#unpacedBytes;
+    this.#unpacedBytes = 0;
+    if (this.#clients.isIdle) return new Promise((resolve) => this.#clock.defer(resolve));
+    this.#throttle.charge(bytes);
+    return sleep(this.#clock, this.#throttle.debtMs, signal);
   }
 }

@@ -70,8 +70,11 @@ export class ObjectCollector {
   #isDue(object: RemoteObject, diedBy: number): boolean {
     const context = this.#context;
     const { objectId, state, blobId, deadAtIndex } = object;
-    if (state === "uploading")
-      return !context.isWriting(objectId) && (blobId === undefined || !context.needsUpload(blobId));
+    if (state === "uploading") {
+      // The cluster that this one was restored from may have finished the object, and listed it in a newer backup.
+      const mayBeNeeded = context.record().backups.some(({ index, at }) => index === 0 && at >= object.createdAt);
+      return !mayBeNeeded && !context.isWriting(objectId) && (blobId === undefined || !context.needsUpload(blobId));
+    }
     const isDead = state === "stored" && deadAtIndex !== undefined && deadAtIndex <= diedBy;
     return isDead && !isNeededByBackup(context.options.replication.catalog, object);
   }

@@ -39,7 +39,7 @@ export const defaultRemoteTuning: RemoteTuning = {
   packQuietMs: 1000,
   packWaitMs: 20_000,
   packBytes: 16 << 20,
-  packBlobs: 1024,
+  packBlobs: 512,
   partBytes: 8 << 20,
   hugeBytes: 256 << 20,
   retryMs: 1000,

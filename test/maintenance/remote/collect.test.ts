@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
+import { logIndex } from "../../../node/base/ids.ts";
 import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
+import { encodeRemotes } from "../../../node/catalog/remotes/write-remotes.ts";
+import { isRemotesKey } from "../../../node/catalog/tables/remote-keys.ts";
 import { MemoryRemote } from "../../remote/support/memory-remote.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { offsite, partBytes, type RemoteCluster, signal, startWithRemote } from "./support/remote-cluster.ts";
@@ -85,6 +88,21 @@ test("Collection: an object without a row stays while a newer backup or a missin
   assert.ok(far.store.objects.has(orphan));
   await far.remove("far/file");
   await far.cluster.until(() => !far.store.objects.has(orphan), "the orphan goes");
+});
+
+test("Collection: an unfinished object stays while a backup newer than the catalog may list it", async (t) => {
+  const far = await startWithRemote(t);
+  const { catalog } = far.replication;
+  const objectId = randomUUID() as ObjectId;
+  const get = catalog.get.bind(catalog);
+  const backups = [{ id: "newer", index: logIndex(0), at: 20, sizeBytes: 1 }];
+  const restored = encodeRemotes([{ ...(far.record() ?? assert.fail()), backups }]);
+  const lookup = t.mock.method(catalog, "get", (key: Uint8Array) => (isRemotesKey(key) ? restored : get(key)));
+  await far.replication.propose({ type: "begin-object", remoteId: far.id, objectId, keyNumber: 1, at: 10 });
+  await far.pass(10_000);
+  assert.equal(far.totals().objects, 1);
+  lookup.mock.restore();
+  await far.cluster.until(() => far.totals().objects === 0, "the object is given up");
 });
 
 test("Collection: a deposed leader keeps an object whose row it has not seen", async (t) => {
