@@ -13,7 +13,7 @@ export class TransientFailure extends DepositoError {
 
 /** Errors to retry whatever their status: Amazon sends some with 400 or 409, and any of them inside a 200. */
 const transientCodes =
-  /^(InternalError|ServiceUnavailable|SlowDown|RequestTimeout|IncompleteBody|OperationAborted|ConditionalRequestConflict)$/;
+  /^(InternalError|ServiceUnavailable|SlowDown|Throttling|RequestTimeout|IncompleteBody|BadDigest|OperationAborted|ConditionalRequestConflict)$/;
 /** Amazon is never full, so each store has its own code. */
 const fullCodes = /Quota|StorageFull|Insufficient(Storage|Capacity)/;
 const meanings = new Map<string, ErrorCode>([

@@ -52,6 +52,7 @@ test("S3 client: each error has its meaning, and only transient ones are retried
     [500, "InternalError", "remote-unreachable", maxAttempts],
     [503, "SlowDown", "remote-unreachable", maxAttempts],
     [400, "RequestTimeout", "remote-unreachable", maxAttempts],
+    [400, "BadDigest", "remote-unreachable", maxAttempts],
     [409, "ConditionalRequestConflict", "remote-unreachable", maxAttempts],
     [429, "", "remote-unreachable", maxAttempts],
     [502, "", "remote-unreachable", maxAttempts],
