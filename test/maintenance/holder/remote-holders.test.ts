@@ -1,9 +1,10 @@
 /** Nodes delete their copies on a proof from a remote, and pull from it what no node has. */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { type PlacedFile, PlacedFiles } from "../../remote/support/placed-files.ts";
-import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
+import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 let cluster: InProcessCluster;
 let vault: PlacedFiles;
@@ -130,6 +131,21 @@ test("Remote pulls: a large replica that its only node lost is repaired from the
   await cluster.untilReplicated(name, 1);
   cluster.remote.faults.set("down", 1);
   assert.ok((await cluster.retrieve(1, name)).equals(bytes));
+});
+
+test("Remote pulls: a replica comes from the remote while the only node that has one is down", async () => {
+  const { name, bytes, files } = await vault.deposit(2, 1000);
+  await untilStates(files, ["present"]);
+  const down = cluster.ids.indexOf((await cluster.record(0, name)).holders[0]!.node);
+  const up = (down + 1) % cluster.nodes.length;
+  cluster.takeDown(down);
+  const request = { grant: cluster.grant, name: parseFileName(name), preconditions: noPreconditions };
+  await cluster.node(up).service.edit({ ...request, metadata: { replicas: 3 } });
+  const isRepaired = async () =>
+    (await cluster.record(up, name)).holders.some(({ node, state }) => state === "present" && !cluster.isDown(node));
+  await cluster.until(isRepaired, "another node has the file");
+  cluster.remote.faults.set("down", 1);
+  assert.deepEqual(await cluster.retrieve(up, name), bytes);
 });
 
 test("Remote pulls: damage is reported and never stored, and the pull succeeds once the remote recovers", async () => {
