@@ -21,6 +21,7 @@ import type { ReplicaReporter } from "./replica-reporter.ts";
 const readersGraceMs = 2000;
 /** Nobody waits for a deletion, and larger batches make the proofs cheaper. */
 const pollIntervalMs = 2000;
+const remoteRetryMs = 5000;
 const maxWaiting = 65_536;
 const maxBatchSize = 256;
 /** A proof from a remote costs a request for each object, so a batch takes as much of one object as it can. */
@@ -125,7 +126,10 @@ export class PendingDeletions {
       if (blobIds.length === 0) break;
       for (const blobId of blobIds) this.#deleting.add(blobId);
       try {
-        await this.#delete(blobIds, first?.objectId !== undefined);
+        const isProvedByRemote = first?.objectId !== undefined;
+        const droppedCount = await this.#delete(blobIds, isProvedByRemote);
+        // During a long outage of the remote, each poll would otherwise go through the whole lane in vain.
+        if (isProvedByRemote && droppedCount === 0) return remoteRetryMs;
       } finally {
         for (const blobId of blobIds) this.#deleting.delete(blobId);
         for (const blobId of blobIds) this.#dependencies.recheck(blobId);
@@ -151,7 +155,8 @@ export class PendingDeletions {
     return taken;
   }
 
-  async #delete(blobIds: readonly BlobId[], isProvedByRemote: boolean): Promise<void> {
+  /** Returns how many of the replicas are gone. */
+  async #delete(blobIds: readonly BlobId[], isProvedByRemote: boolean): Promise<number> {
     const { self, holder } = this.#options;
     const { reports, proofs } = this.#dependencies;
     // After a power cut the catalog may show stale rows until it has caught up, and some of these replicas may be
@@ -168,6 +173,7 @@ export class PendingDeletions {
     });
     const absent = await this.#absentAmong(blobIds.filter((blobId) => !deleted.has(blobId)));
     await Promise.all([...deleted, ...absent].map((blobId) => reports.add({ type: "dropped", blobId })));
+    return deleted.size + absent.length;
   }
 
   async #absentAmong(blobIds: readonly BlobId[]): Promise<readonly BlobId[]> {
