@@ -1,5 +1,11 @@
 /** The texts of `deposito remote`, and those of `deposito rule` about remotes, in both languages. */
 
+const counted = (count: number, one: string, many: string) => `${count} ${count === 1 ? one : many}`;
+const filesEn = (count: number) => counted(count, "file", "files");
+const filesPt = (count: number) => counted(count, "arquivo", "arquivos");
+const versionsEn = (count: number) => counted(count, "file or version", "files and versions");
+const versionsPt = (count: number) => counted(count, "arquivo ou versão", "arquivos e versões");
+
 export const englishRemotes = {
   notSet: (variable: string) => `${variable} is not set`,
   notSetHint: "set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to a key that may write, read, list and delete there",
@@ -21,29 +27,32 @@ export const englishRemotes = {
   nothingToChangeHint: "deposito remote set --help lists the settings",
   scrub: (requests: number, size: string) => `${requests} requests, ${size}`,
   backedUp: (name: string, time: string, size: string) => `${name}: backed up the metadata of ${time}, ${size}`,
-  checked: (files: number) => `${files} files checked`,
+  checked: (files: number) => `${filesEn(files)} checked`,
   verified: (name: string, files: number, size: string, damaged: number) =>
-    `${name}: checked ${files} files, ${size}; ${damaged} damaged`,
+    `${name}: checked ${filesEn(files)}, ${size}; ${damaged} damaged`,
   cancelled: (name: string) => `the removal of ${name} was cancelled`,
-  damaged: (name: string, files: number) => `${name}: ${files} files are damaged or missing there`,
+  damaged: (name: string, files: number) =>
+    `${name}: ${counted(files, "file is", "files are")} damaged or missing there`,
   damagedHint: "the cluster uploads them again from its nodes; deposito status --files lists those that it cannot",
   removed: (name: string) => `${name}  removed`,
   draining: (name: string, files: number, size: string) =>
-    `${name}  draining: ${files} files, ${size}, return to the nodes`,
-  wouldDrain: (files: number, size: string) => `${files} files, ${size}, would return to the nodes`,
+    `${name}  draining: moving ${filesEn(files)}, ${size}, to the nodes`,
+  wouldDrain: (files: number, size: string) => `${filesEn(files)}, ${size}, would return to the nodes`,
   kept: (name: string) => `${name}  active`,
   space: (needed: string, free: string) => `the nodes need up to ${needed} for them, and have ${free} free`,
   noSpace: "the nodes lack the space, so the drain cannot finish",
   noSpaceHint: "add a node or delete files; deposito remote remove --cancel stops the drain",
-  namedBy: (count: number) => `${count} folder rules name this remote:`,
-  lost: (files: number) => `${files} files had no other replica, and are lost`,
-  wouldLose: (files: number) => `${files} files have no other replica, and would be lost`,
+  namedBy: (count: number) => `${counted(count, "folder rule names", "folder rules name")} this remote:`,
+  keepOneReplica: (files: number) =>
+    `${counted(files, "file lies", "files lie")} only there; a count of 1 stays 1 until the folder's rule raises it`,
+  lost: (files: number) => `${filesEn(files)} had no other replica, and ${files === 1 ? "is" : "are"} lost`,
+  wouldLose: (files: number) => `${counted(files, "file has", "files have")} no other replica, and would be lost`,
   confirmLoss: "Give up the remote and these files?",
   column: "remote",
-  wouldUpload: (files: number, size: string) => `would copy ${files} files and versions, ${size}, to a remote`,
-  wouldReturn: (files: number, size: string) => `would take ${files} files and versions, ${size}, off a remote`,
+  wouldUpload: (files: number, size: string) => `would copy ${versionsEn(files)}, ${size}, to a remote`,
+  wouldReturn: (files: number, size: string) => `would take ${versionsEn(files)}, ${size}, off a remote`,
   wouldBeCold: (files: number, size: string) =>
-    `${files} files and versions, ${size}, would lie only on the remote: if it loses them, they are gone`,
+    `${versionsEn(files)}, ${size}, would lie only on the remote: if it loses them, they are gone`,
   coldRule: (name: string) => `With 1 replica, a file lies only on ${name}, and is unreadable while ${name} is down.`,
 };
 
@@ -80,27 +89,37 @@ export const portugueseRemotes: typeof englishRemotes = {
   nothingToChangeHint: "deposito remote set --help lista as configurações",
   scrub: (requests, size) => `${requests} requisições, ${size}`,
   backedUp: (name, time, size) => `${name}: backup dos metadados de ${time} gravado, ${size}`,
-  checked: (files) => `${files} arquivos verificados`,
-  verified: (name, files, size, damaged) => `${name}: ${files} arquivos verificados, ${size}; ${damaged} danificados`,
+  checked: (files) => counted(files, "arquivo verificado", "arquivos verificados"),
+  verified: (name, files, size, damaged) =>
+    `${name}: ${counted(files, "arquivo verificado", "arquivos verificados")}, ${size}; ${damaged} com dano`,
   cancelled: (name) => `a remoção de ${name} foi cancelada`,
-  damaged: (name, files) => `${name}: ${files} arquivos estão danificados ou ausentes lá`,
+  damaged: (name, files) =>
+    `${name}: ${counted(files, "arquivo está danificado ou ausente", "arquivos estão danificados ou ausentes")} lá`,
   damagedHint: "o cluster os envia de novo a partir dos nós; deposito status --files lista os que não puder enviar",
   removed: (name) => `${name}  removido`,
-  draining: (name, files, size) => `${name}  esvaziando: ${files} arquivos, ${size}, voltam para os nós`,
-  wouldDrain: (files, size) => `${files} arquivos, ${size}, voltariam para os nós`,
+  draining: (name, files, size) => `${name}  esvaziando: movendo ${filesPt(files)}, ${size}, para os nós`,
+  wouldDrain: (files, size) => `moveria ${filesPt(files)}, ${size}, para os nós`,
   kept: (name) => `${name}  ativo`,
   space: (needed, free) => `os nós precisam de até ${needed} para eles e têm ${free} livres`,
   noSpace: "falta espaço nos nós, então o esvaziamento não pode terminar",
   noSpaceHint: "adicione um nó ou apague arquivos; deposito remote remove --cancel interrompe o esvaziamento",
-  namedBy: (count) => `${count} regras de pastas indicam este remoto:`,
-  lost: (files) => `${files} arquivos não tinham outra réplica e foram perdidos`,
-  wouldLose: (files) => `${files} arquivos não têm outra réplica e seriam perdidos`,
+  namedBy: (count) => `${counted(count, "regra de pasta indica", "regras de pastas indicam")} este remoto:`,
+  keepOneReplica: (files) =>
+    `${counted(files, "arquivo está", "arquivos estão")} só lá; a contagem 1 continua 1 até que a regra da pasta a aumente`,
+  lost: (files) =>
+    counted(
+      files,
+      "arquivo não tinha outra réplica e foi perdido",
+      "arquivos não tinham outra réplica e foram perdidos",
+    ),
+  wouldLose: (files) =>
+    counted(files, "arquivo não tem outra réplica e seria perdido", "arquivos não têm outra réplica e seriam perdidos"),
   confirmLoss: "Abrir mão do remoto e destes arquivos?",
   column: "remoto",
-  wouldUpload: (files, size) => `copiaria ${files} arquivos e versões, ${size}, para um remoto`,
-  wouldReturn: (files, size) => `tiraria ${files} arquivos e versões, ${size}, de um remoto`,
+  wouldUpload: (files, size) => `copiaria ${versionsPt(files)}, ${size}, para um remoto`,
+  wouldReturn: (files, size) => `tiraria ${versionsPt(files)}, ${size}, de um remoto`,
   wouldBeCold: (files, size) =>
-    `${files} arquivos e versões, ${size}, ficariam só no remoto: se ele os perder, não há outra cópia`,
+    `deixaria ${versionsPt(files)}, ${size}, só no remoto: se ele perder os dados, não há outra cópia`,
   coldRule: (name) =>
     `Com 1 réplica, um arquivo fica só em ${name} e não pode ser lido enquanto ${name} estiver fora do ar.`,
 };

@@ -71,7 +71,8 @@ function describe({ output }: Session, removal: RemoteRemoval, { dryRun, acceptD
       ...ruleLines,
     ];
   const state = dryRun ? texts.wouldDrain(stored.files, size) : texts.draining(name, stored.files, size);
-  return [state, texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale)), ...ruleLines];
+  const space = texts.space(sizeText(removal.neededBytes, locale), sizeText(removal.freeBytes, locale));
+  return [state, space, ...(onlyThere.files > 0 ? [texts.keepOneReplica(onlyThere.files)] : []), ...ruleLines];
 }
 
 async function waitUntilRemoved(

@@ -233,8 +233,13 @@ async function verify(session: Session, name: string): Promise<void> {
   const { output, signal } = session;
   const { remotes: texts, locale } = output.texts;
   const { remotes } = session.operator();
+  const remote = (await remotes.list({ signal })).find((each) => each.name.toLowerCase() === name.toLowerCase());
   const transfer = (await output.openProgress(1, undefined)).start(name);
-  const onProgress = ({ files }: { readonly files: number }) => transfer.phase(texts.checked(files));
+  const onProgress = ({ files, bytes }: { readonly files: number; readonly bytes: number }) => {
+    transfer.update(bytes, Math.max(bytes, remote?.stored.bytes ?? 0));
+    transfer.phase(texts.checked(files));
+  };
+  onProgress({ files: 0, bytes: 0 });
   const result = await remotes.verify(name, { signal, onProgress });
   output.closeProgress();
   output.result(result, texts.verified(name, result.files, sizeText(result.bytes, locale), result.damagedFiles));

@@ -135,3 +135,10 @@ test("remote: backup writes one at once, unless the remote is being removed", as
   await remotes.remove("offsite");
   assert.match((await operate("backup offsite")).stderr, /being removed/);
 });
+
+test("remote: remove says which files lie only there, in a dry run too", async () => {
+  const { api, operate } = await start();
+  await (await PlacedFiles.addRemote(api.cluster)).depositCold(100);
+  assert.match((await operate("remove vault --dry-run")).stdout, /^1 file lies only there; a count of 1 stays/m);
+  assert.match((await operate("remove vault --dry-run --accept-data-loss")).stdout, /^1 file has no other replica/);
+});
