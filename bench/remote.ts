@@ -13,6 +13,7 @@ import { DepositoClient, OperatorClient } from "../client/index.ts";
 import { readOptions } from "../scripts/options.ts";
 import { metricValue } from "../test/support/metric-value.ts";
 import { bundled } from "../test/support/node-bundle.ts";
+import { locateReplicas } from "../test/support/replicas-on-disk.ts";
 import { run } from "./load/run.ts";
 import { makeSmallFiles } from "./small-files.ts";
 import { startNodes, systemOf } from "./systems/deposito.ts";
@@ -43,8 +44,8 @@ for (const program of ["minio", "rclone"])
   if (spawnSync(program, ["--version"]).error !== undefined) fail(`${program} is not on the path`);
 
 const remote = "offsite";
-/** The pause between steps, so that background work from one step does not count towards the next. */
-const pauseMs = 2000;
+/** A step starts after the nodes were nearly idle for this long, so that it does not pay for the previous one. */
+const quietMs = 3000;
 const waitLimitMs = 600_000;
 
 const workDir = mkdtempSync(join(tmpdir(), "deposito-remote-"));
@@ -98,6 +99,7 @@ async function measureSmallFiles(): Promise<void> {
     await deposito("put", "files");
     await untilUploaded(fileCount);
   });
+  await untilQuiet();
   const requests = (await countRequests()) - before;
   process.stdout.write(
     `${fileCount} small files were on the remote after ${took.seconds.toFixed(1)} s and ${requests} requests.\n\n`,
@@ -118,7 +120,11 @@ async function measureLargeFile(sizeMiB: number): Promise<void> {
     await untilUploaded(stored + 1);
   });
   await client.edit(`${folder}file`, { replicas: 1 });
-  await until("only the remote has the file", async () => (await client.stat(`${folder}file`)).placement.length === 1);
+  // A node reads the remote's replica before it deletes its own, which must not overlap with the measured download.
+  await until("only the remote has the file", async () => {
+    const replicas = await Promise.all(nodes.dataDirs.map((dataDir) => locateReplicas(dataDir)));
+    return replicas.flat().every(({ location }) => location.lengthBytes < 2 ** 20);
+  });
   const down = await measure(() => deposito("get", `${folder}file`, "--output", back));
   await execute("cmp", [file, back]);
   rmSync(back);
@@ -153,7 +159,7 @@ async function measureDeposits(): Promise<void> {
     for (let round = 0; round < roundCount; round++)
       for (const folder of round % 2 === 0 ? (["with", "without"] as const) : (["without", "with"] as const)) {
         await untilUploaded(0);
-        await delay(pauseMs);
+        await untilQuiet();
         const request = (number: number) => deposit(`${folder}/${clients}-${round}-${number}`, bytes);
         const stopMeasuring = measureUsage(processes.pids);
         const outcome = await run({ urls, clients, seconds, request });
@@ -168,7 +174,7 @@ async function measureDeposits(): Promise<void> {
 }
 
 async function measure(action: () => Promise<unknown>) {
-  await delay(pauseMs);
+  await untilQuiet();
   const [stopMeasuring, startMs] = [measureUsage(processes.pids), performance.now()];
   await action();
   return { seconds: (performance.now() - startMs) / 1000, ...stopMeasuring() };
@@ -184,6 +190,14 @@ function untilUploaded(minFiles: number): Promise<void> {
   return until("the remote has all files", async () => {
     const { stored, pending } = await remoteTotals();
     return stored.files >= minFiles && pending.files === 0;
+  });
+}
+
+function untilQuiet(): Promise<void> {
+  return until("the nodes are idle", async () => {
+    const stopMeasuring = measureUsage(processes.pids);
+    await delay(quietMs);
+    return stopMeasuring().cpuMs < 0.03 * quietMs * nodeCount;
   });
 }
 

@@ -22,6 +22,7 @@ export const threeReplicas: ClusterShape = { nodeCount: 3, replicas: 3, throughS
 export interface StartedNodes extends S3Access {
   readonly api: readonly string[];
   readonly adminToken: string;
+  readonly dataDirs: readonly string[];
 }
 
 /** Starts the nodes from the source in `checkout` with default settings, and registers a client. */
@@ -50,7 +51,15 @@ export async function startNodes(
   const api = urls("api");
   for (const url of api) await fetchWhenReady(`${url}/readyz`);
   const client = JSON.parse(await fetchWhenReady(`${api[0]}/v1/clients`, { method: "POST" })) as Record<string, string>;
-  return { api, adminToken, s3: urls("s3"), clientId: client["clientId"] ?? "", secret: client["secret"] ?? "" };
+  const dataDirs = nodes.map(({ dataDir }) => join(processes.folder, dataDir));
+  return {
+    api,
+    adminToken,
+    dataDirs,
+    s3: urls("s3"),
+    clientId: client["clientId"] ?? "",
+    secret: client["secret"] ?? "",
+  };
 }
 
 /** Starts `deposito server` as users do: from the built package, and with a root key of their choice. */
