@@ -12,7 +12,7 @@ import { systemClock } from "../../../node/base/clock.ts";
 import { defaultS3Tuning, S3Connection } from "../../../node/remote/s3/connection.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
-import { InProcessServer, rootVariables, until } from "../../cli/server/in-process-server.ts";
+import { InProcessServer, until } from "../../cli/server/in-process-server.ts";
 import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
 import { freePorts } from "../../support/free-ports.ts";
 
@@ -33,12 +33,6 @@ export function settingsFor(url: string): RemoteStoreSettings {
 /** The skip reason for a test that needs `program`; false if it is installed. */
 export function lacks(program: string): string | false {
   return spawnSync("sh", ["-c", `command -v ${program}`]).status === 0 ? false : `NOT RUN: ${program} is not installed`;
-}
-
-export async function startDepositoStore(t: TestContext): Promise<RemoteStoreSettings> {
-  const server = await InProcessServer.create(t);
-  await server.start(rootVariables({ id: credentials.accessKeyId, secret: credentials.secretAccessKey }));
-  return await withBucket(server.s3Url);
 }
 
 /** Runs the steps of `deposito lend`, and takes the address and the key from the line that it prints. */
