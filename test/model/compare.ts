@@ -4,17 +4,19 @@ import { createHash } from "node:crypto";
 import type { FileVersion, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import type { Model } from "./model.ts";
-import { bytesOf, idOf, iso, typeOf } from "./requests.ts";
+import { idOf, iso, typeOf } from "./requests.ts";
 import type { Response, Server } from "./server.ts";
 import {
   type Actor,
   type BucketName,
   buckets,
+  bytesOf,
   folders,
   type Name,
   names,
   type PublicFolder,
   publicNames,
+  remoteName,
   type Step,
 } from "./steps.ts";
 import { bucketOf, type Version } from "./store.ts";
@@ -96,7 +98,8 @@ export class Comparison {
         ),
       );
     for (const version of model.versions())
-      if (isDue(version.serial, version, model.hasPublicAcl(version))) await this.#version(version);
+      if (isDue(version.serial, version, model.hasPublicAcl(version), model.isCold(version)))
+        await this.#version(version);
     for (const bucket of buckets)
       if (isDue(bucket, settings[bucket], published[`${bucket}/`]) || named.includes(bucket))
         await this.#settings(bucket);
@@ -121,6 +124,24 @@ export class Comparison {
       "of the files",
       records.map(({ name, replicas }) => [name, replicas]),
       files.map(({ name, replicas }) => [name, replicas]),
+    );
+    // A locked file stays on a remote that it should leave if no node can take the replica.
+    const isDefined = ({ name, replicas }: { name: string; replicas: number }) =>
+      replicas <= this.#model.maxReplicas(name as Name);
+    assertSame(
+      "placement",
+      "name, replicas on nodes, on the remote",
+      records
+        .filter(isDefined)
+        .map(({ name, placement }) => [
+          name,
+          placement.filter(({ remote }) => remote !== true).length,
+          placement.filter(({ remote }) => remote === true).map(({ state }) => state),
+        ]),
+      files.filter(isDefined).map(({ name, replicas }) => {
+        const hasRemote = this.#model.hasRemote(name);
+        return [name, replicas - Number(hasRemote), hasRemote ? ["present"] : []];
+      }),
     );
   }
 
@@ -251,7 +272,8 @@ export class Comparison {
     assertSame("tags", path, hasTags ? text((await this.#s3(`${path}&tagging`)).text, "Value") : undefined, tag);
     if (isS3Only) return;
     assertSame("ETag is an MD5", path, !String(headers["etag"]).includes("-"), version.md5 === true);
-    assertSame("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", `REPLICAS_${version.replicas}`);
+    const storageClass = this.#model.isCold(version) ? remoteName.toUpperCase() : `REPLICAS_${version.replicas}`;
+    assertSame("storage class", path, headers["x-amz-storage-class"] ?? "REPLICAS_2", storageClass);
     assertSame(
       "ACL",
       path,
@@ -299,7 +321,7 @@ export class Comparison {
     const model = this.#model;
     const listed = (await this.#json<{ folders: Record<string, unknown>[] }>("rules")).folders;
     for (const folder of folders) {
-      const kinds = ["replicas", "later", "deleteAfterDays", "keepVersionsDays"] as const;
+      const kinds = ["replicas", "later", "deleteAfterDays", "keepVersionsDays", "remote"] as const;
       const rules = listed.find((each) => each["folder"] === folder);
       // A versioned bucket may show its default.
       const shown = kinds.map((kind) => (rules?.[kind] === 36_500 ? undefined : rules?.[kind]));

@@ -129,3 +129,17 @@ for (const [claim, steps] of Object.entries(faults))
     const failure = await run(startNodes, steps);
     assert.equal(failure && describe(failure), undefined);
   });
+
+test("Model: a deposit of the bytes that a cold S3 version has makes a new version", async () => {
+  const failure = await run(
+    () => startNodes({ hasRemote: true }),
+    [
+      { operation: "createBucket", bucket: "alpha", lock: true },
+      { operation: "rule", folder: "alpha/", rules: { remote: "far" } },
+      { operation: "s3Put", name: "alpha/a", size: 10, replicas: 1, hold: true, tag: "red", public: true },
+      { operation: "put", name: "alpha/a", size: 10, by: "adder" },
+      { operation: "put", name: "alpha/a", size: 10 },
+    ],
+  );
+  assert.equal(failure && describe(failure), undefined);
+});

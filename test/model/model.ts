@@ -63,6 +63,7 @@ export class Model extends Store {
     this.#outcome = "ok";
     try {
       this.#authorize(step, by);
+      refuseIf("replicas" in step && Number(step.replicas) > this.maxReplicas(step.name), "too many replicas");
       this.#change(step, by, response);
       if (by === "adder" && "name" in step) this.#refuseChange(before.entries);
       refuseIf(this.usedBytes(by !== "owner") > Math.max(usedBytes, this.state.quota), "quota");
@@ -199,8 +200,11 @@ export class Model extends Store {
           by,
         );
       case "copy": {
-        const { size, html, color, tag, md5, requestedReplicas } = this.#file(step.name);
-        return this.#deposit(step.to, { size, html, color, tag, requestedReplicas, ...(md5 && { md5 }) }, by);
+        const file = this.#file(step.name);
+        const { size, html, color, tag, md5 } = file;
+        const requestedReplicas = this.countOfCopy(file, step.to);
+        const content = { size, html, color, tag, requestedReplicas, ...(md5 && { md5 }) };
+        return this.#deposit(step.to, content, by, step.to === step.name);
       }
       case "move":
         return this.#move(this.#file(step.name), step.to);
@@ -209,7 +213,10 @@ export class Model extends Store {
       case "edit": {
         const file = this.#file(step.name);
         const html = step.html ?? file.html;
-        refuseIf(this.isLocked(file) && (html !== file.html || (step.replicas ?? 3) < file.replicas), "locked");
+        refuseIf(
+          this.isLocked(file) && (html !== file.html || (step.replicas ?? file.replicas) < file.replicas),
+          "locked",
+        );
         return this.#edit(file, { html, requestedReplicas: step.replicas });
       }
       case "restore":
@@ -302,13 +309,16 @@ export class Model extends Store {
    * A deposit via the HTTP API. Identical bytes edit the current version, unless that would change an S3 version or
    * weaken a locked one.
    */
-  #deposit(name: Name, content: Content, by: Actor): void {
+  #deposit(name: Name, content: Content, by: Actor, isOntoItself = false): void {
     const file = this.current(name);
     if (file?.size !== content.size) return void this.addVersion(name, content, by === "adder");
     const edited = { ...file, ...content, publicIn: undefined, retention: undefined, hold: undefined };
     const isWeaker = this.isLocked(file) && (content.requestedReplicas ?? file.replicas) < file.replicas;
     if (isWeaker || (!hasSameContent(edited, file) && this.#isS3Version(file)))
       return void this.addVersion(name, edited);
+    // A deposit does not rely on a remote, so it stores the bytes of a cold file again. An S3 version cannot change them.
+    if (this.isCold(file) && this.#isS3Version(file) && by !== "adder" && !isOntoItself)
+      return void this.addVersion(name, { ...file, ...content });
     this.#renew(file, content);
   }
 

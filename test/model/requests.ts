@@ -2,10 +2,9 @@
 import { createHash } from "node:crypto";
 import type { Model } from "./model.ts";
 import type { Request } from "./server.ts";
-import { type Name, publicNames, type Step } from "./steps.ts";
+import { bytesOf, type Name, publicNames, type Step } from "./steps.ts";
 import { dayMs, type Entry } from "./store.ts";
 
-export const bytesOf = (size: number): string => String(size / 10).repeat(size);
 export const typeOf = (html: boolean | undefined): string => (html === true ? "text/html" : "text/plain");
 export const iso = (ms: number): string => new Date(ms).toISOString();
 export const idOf = (entry: Entry | undefined): string => (entry?.s3 === "id" ? String(entry.id) : "null");

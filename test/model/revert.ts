@@ -82,7 +82,8 @@ function applyChanges(store: Store, changes: readonly Change[], isInside: (name:
     const isS3Version = source.s3 !== undefined && store.bucket(source.name).versioned === true;
     const isNeeded = source.endedAt === undefined && changes.every((change) => change.name !== source.name);
     const moves = isInside(source.name) && !isS3Version && !isNeeded;
-    const content = { ...source, publicIn, retention: undefined, hold: undefined };
+    const requestedReplicas = moves ? source.requestedReplicas : store.countOfCopy(source, name);
+    const content = { ...source, requestedReplicas, publicIn, retention: undefined, hold: undefined };
     return { name, content, pointer: moves ? store.moveOut(source) : undefined };
   });
   for (const { name, content, pointer } of planned) {

@@ -112,6 +112,8 @@ export interface Seeds extends RunOptions {
   readonly first: number;
   readonly last: number;
   readonly operations: readonly Operation[];
+  /** Whether the server has a remote that rules may name. */
+  readonly hasRemote?: boolean;
   /** Removes what the server does not support. */
   readonly adapt?: (steps: readonly Step[]) => readonly Step[];
 }
@@ -119,9 +121,9 @@ export interface Seeds extends RunOptions {
 /** Runs a sequence of 40 steps for each seed. @throws with the shrunk steps of the first one that fails */
 export async function runSeeds(
   start: () => Promise<Server>,
-  { first, last, operations, adapt, ...options }: Seeds,
+  { first, last, operations, hasRemote, adapt, ...options }: Seeds,
 ): Promise<void> {
-  const arbitrary = sequence(40, operations);
+  const arbitrary = sequence(40, operations, hasRemote);
   for (let seed = first; seed <= last; seed += 1) {
     const [steps = []] = fc.sample(arbitrary, { seed, numRuns: 1, unbiased: true });
     const failure = await run(start, adapt?.(steps) ?? steps, options);

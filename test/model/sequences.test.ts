@@ -41,3 +41,13 @@ test(`Model: a node agrees with the reference model on the sequences ${first} to
       `never refused as: ${reason}`,
     );
 });
+
+const lastWithRemote = process.env["DEPOSITO_MODEL_SEEDS"] === undefined ? examples(8, 40) : last;
+
+test(`Model: a node with a remote agrees with the model on the sequences ${first} to ${lastWithRemote}`, async () => {
+  const outcomes: Outcomes = new Map();
+  const seeds = { first, last: lastWithRemote, operations, hasRemote: true, outcomes, readAllEvery };
+  await runSeeds(() => startNodes({ hasRemote: true }), seeds);
+  if (lastWithRemote - first + 1 >= 40)
+    assert.ok([...outcomes.keys()].some((each) => each.endsWith("too many replicas")));
+});

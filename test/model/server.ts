@@ -14,6 +14,7 @@ import { systemRandom } from "../../node/base/random-source.ts";
 import { silentLogger as logger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { LifecycleScanner } from "../../node/maintenance/leader/lifecycle-scanner.ts";
+import { RemoteAssignment } from "../../node/maintenance/leader/remote-assignment.ts";
 import { VersionExpiry } from "../../node/maintenance/leader/version-expiry.ts";
 import { RequestLatencies } from "../../node/service/cluster/request-latencies.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
@@ -21,7 +22,8 @@ import { simulatedLocation } from "../storage/test-disks.ts";
 import { InProcessCluster } from "../support/in-process-cluster.ts";
 import { ManualClock } from "../support/manual-clock.ts";
 import { nodeStatus } from "../support/node-status.ts";
-import { type Actor, keyFolder } from "./steps.ts";
+import { addRemote } from "./remote.ts";
+import { type Actor, keyFolder, nodeCount } from "./steps.ts";
 
 export interface Request {
   readonly api: "s3" | "http";
@@ -96,15 +98,21 @@ export class Connection {
 const adminToken = "the token of an operator, for tests";
 
 /** Starts three nodes with one client and its restricted keys. The first node serves the HTTP API and S3. */
-export async function startNodes(): Promise<Server> {
+export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
   // Time jumps by days without firing timers, because some would fire millions of times.
   const startMs = Date.parse("2030-01-01T12:00:00Z");
   let wallMs = startMs;
   const clock: Clock = Object.assign(new ManualClock(), { wallMs: () => wallMs, monotonicMs: () => wallMs - startMs });
-  const options = { nodes: 3, clusterSecret: "the secret of the cluster", clock, newLocation: simulatedLocation };
+  const options = {
+    nodes: nodeCount,
+    clusterSecret: "the secret of the cluster",
+    clock,
+    newLocation: simulatedLocation,
+  };
   // `close` stops the nodes. A test hook would keep thousands of clusters in memory.
   const cluster = await InProcessCluster.start(options, { after: () => undefined } as unknown as TestContext);
   const { id: self, service, replication } = cluster.node(0);
+  const moveBytes = hasRemote ? await addRemote(cluster) : undefined;
   const unused = () => assert.fail("no step uses it");
   const shared = {
     self,
@@ -166,7 +174,11 @@ export async function startNodes(): Promise<Server> {
       // New scanners start without a pause. One pass may create work for the next.
       for (let applied = -1; applied !== replication.applied; ) {
         applied = replication.applied;
-        for (const scanner of [new LifecycleScanner(leader), new VersionExpiry(leader)]) while (await scanner.step());
+        for (const Job of [RemoteAssignment, LifecycleScanner, VersionExpiry]) {
+          const job = new Job(leader);
+          while (await job.step());
+        }
+        await moveBytes?.();
       }
     },
     async close() {

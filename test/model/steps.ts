@@ -11,6 +11,9 @@ export const publicNames = { "alpha/": "alpha", "alpha/d/": "gamma", "beta/": "b
 const patterns = ["*", "d/*", "*/b", "?", "?/*c*", "a"] as const;
 /** The folder in which the `folder` key may write. */
 export const keyFolder = "alpha/d/";
+export const nodeCount = 3;
+export const remoteName = "far";
+export const bytesOf = (size: number): string => String(size / 10).repeat(size);
 
 export type BucketName = (typeof buckets)[number];
 export type Name = (typeof names)[number];
@@ -29,6 +32,7 @@ export interface Rules {
   readonly later?: { readonly afterDays: number; readonly replicas: number } | null;
   readonly deleteAfterDays?: number | null;
   readonly keepVersionsDays?: number | null;
+  readonly remote?: typeof remoteName | "none" | null;
 }
 
 /** `version` counts back from the newest entry of the name, and wraps around. Without it, the current file is meant. */
@@ -96,25 +100,30 @@ const folder = one(...folders, "alpha/");
 const publicFolder = one("alpha/", "alpha/d/", "beta/");
 const version = one(0, 0, 1, 1, 2, 3);
 const target = { name, version: sometimes(2, version) };
-const replicas = one(1, 2, 3);
 const word = one("red", "blue");
 const periodFields = { mode: one("GOVERNANCE", "COMPLIANCE"), days: one(1, 3) };
 const period = fc.record(periodFields);
-const upload = { name, size: one(10, 20, 30, 40), html: flag(5), replicas: sometimes(5, replicas) };
 const back = one(0, 1, 1, 2, 2, 3, 4, 6, 9);
-const rules = fc.oneof(
+const ruleChoices = [
   { arbitrary: fc.record({ keepVersionsDays: one(null, 0, 1, 2, 30) }), weight: 3 },
   { arbitrary: fc.record({ replicas: one(null, 1, 3) }), weight: 2 },
   { arbitrary: fc.record({ later: one(null, { afterDays: 1, replicas: 1 }) }), weight: 1 },
   { arbitrary: fc.record({ deleteAfterDays: one(null, 0, 1, 2) }), weight: 1 },
-);
+];
+const remoteRuleChoices = [
+  { arbitrary: fc.record({ remote: one(null, remoteName, remoteName, "none") }), weight: 6 },
+  { arbitrary: fc.record({ remote: one(remoteName), later: one({ afterDays: 1, replicas: 1 }) }), weight: 2 },
+];
 
 /** Each sequence omits some topics, so that the steps of the remaining topics interact more often. */
 const topics = ["versions", "locks", "public", "history", "rules", "quota", "buckets"] as const;
 type Topic = (typeof topics)[number];
 type Kind = readonly [weight: number, topic: Topic | "files", fields: Record<string, fc.Arbitrary<unknown>>];
 
-function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
+function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operation, Kind> {
+  const replicas = hasRemote ? one(1, 1, 2, 3, nodeCount + 1) : one(1, 2, 3);
+  const upload = { name, size: one(10, 20, 30, 40), html: flag(5), replicas: sometimes(hasRemote ? 3 : 5, replicas) };
+  const rules = fc.oneof(...ruleChoices, ...(hasRemote ? remoteRuleChoices : []));
   const within = (topic: Topic, value: fc.Arbitrary<unknown>) => (has(topic) ? value : fc.constant(undefined));
   const s3Upload = {
     ...upload,
@@ -150,7 +159,7 @@ function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
     purgeFolder: [1, "buckets", { folder }],
     publish: [1, "public", { folder: publicFolder, list: flag(2) }],
     unpublish: [2, "public", { folder: publicFolder }],
-    rule: [4, "rules", { folder, rules }],
+    rule: [hasRemote ? 8 : 4, hasRemote ? "files" : "rules", { folder, rules }],
     quota: [2, "quota", { bytes: one(undefined, 50, 80, 120) }],
     wait: [3, "files", { hours: one(7, 25, 49) }],
   };
@@ -158,12 +167,16 @@ function kinds(has: (topic: Topic) => boolean): Record<Operation, Kind> {
 
 export const operations = Object.keys(kinds(() => true)) as readonly Operation[];
 
-/** Generates steps of the allowed operations. The first few create buckets and enable versioning. */
-export function sequence(length: number, allowed: readonly Operation[] = operations): fc.Arbitrary<readonly Step[]> {
+/** Generates steps of the allowed operations. The first few create buckets, enable versioning and name the remote. */
+export function sequence(
+  length: number,
+  allowed: readonly Operation[] = operations,
+  hasRemote = false,
+): fc.Arbitrary<readonly Step[]> {
   const by = sometimes(5, one("folder", "folder", "adder", "adder", "anonymous"));
   return fc.tuple(...topics.map(() => one(true, true, false))).chain((drawn) => {
     const has = (topic: Topic | "files") => topic === "files" || drawn[topics.indexOf(topic)] === true;
-    const choices = Object.entries(kinds(has))
+    const choices = Object.entries(kinds(has, hasRemote))
       .filter(([operation, [, topic]]) => has(topic) && allowed.includes(operation as Operation))
       .map(([operation, [weight, , fields]]) => ({
         arbitrary: fc.record({ operation: fc.constant(operation), ...fields, by }),
@@ -174,6 +187,7 @@ export function sequence(length: number, allowed: readonly Operation[] = operati
       { operation: one("createBucket"), bucket: one("alpha"), lock: has("locks") ? flag(2) : one(undefined) },
       { operation: one("createBucket"), bucket: one("beta"), lock: has("locks") ? flag(2) : one(undefined) },
       ...(has("versions") ? [{ operation: one("versioning"), bucket, status: one("Enabled") }] : []),
+      ...(hasRemote ? [{ operation: one("rule"), folder, rules: one({ remote: remoteName }) }] : []),
     ].map((fields) => fc.record<Record<string, unknown>>(fields));
     const rest = fc.array(fc.oneof(...choices), { minLength: length, maxLength: length });
     return fc.tuple(fc.tuple(...opening), rest).map((parts) => {

@@ -4,7 +4,18 @@
  */
 
 import type { Period, PublicFolder, Rules } from "./steps.ts";
-import { type Actor, type BucketName, type Folder, folders, keyFolder, type Mode, type Name, names } from "./steps.ts";
+import {
+  type Actor,
+  type BucketName,
+  type Folder,
+  folders,
+  keyFolder,
+  type Mode,
+  type Name,
+  names,
+  nodeCount,
+  remoteName,
+} from "./steps.ts";
 
 export const dayMs = 86_400_000;
 const defaultReplicas = 2;
@@ -155,6 +166,25 @@ export class Store {
   ): NonNullable<Rules[K]> | undefined {
     const values = among.filter((folder) => name.startsWith(folder)).map((folder) => this.state.rules[folder][kind]);
     return values.findLast((value) => value !== undefined && value !== null) ?? undefined;
+  }
+
+  hasRemote(name: Name): boolean {
+    return this.rule(name, "remote") === remoteName;
+  }
+
+  /** Whether only the remote has the version. */
+  isCold({ name, replicas }: Version): boolean {
+    return replicas === 1 && this.hasRemote(name);
+  }
+
+  /** The highest count that a request may give a file of this name. */
+  maxReplicas(name: Name): number {
+    return nodeCount + Number(this.hasRemote(name));
+  }
+
+  /** The count that a copy of the version requests: its own, as far as the new name allows it. */
+  countOfCopy({ requestedReplicas }: Version, to: Name): number | undefined {
+    return requestedReplicas && Math.min(requestedReplicas, this.maxReplicas(to));
   }
 
   /** How long a noncurrent entry is kept. Rules above a bucket do not apply to S3 versions. */

@@ -55,9 +55,17 @@ export interface RuleOperations {
   of(file: Pick<FileRecord, "clientId" | "name">): Rules;
   /** Returns the replica count that the file's rules set, capped at the number of nodes and remotes for it. */
   replicasOf(file: Pick<FileRecord, "clientId" | "name">): number | undefined;
+  /** Returns the highest count that a file of this name may be given, and how many of those replicas nodes can hold. */
+  maxReplicasOf(file: Pick<FileRecord, "clientId" | "name">): { readonly total: number; readonly onNodes: number };
 }
 
 export function ruleOperations(options: FolderOptions): RuleOperations {
+  const maxReplicasOf: RuleOperations["maxReplicasOf"] = (file) => {
+    const { catalog } = options.replication;
+    const members = options.replication.members();
+    const remote = remoteByRule(catalog, rulesOf(catalog, file));
+    return { total: maxReplicaCount(members, remote), onNodes: maxReplicaCount(members, undefined) };
+  };
   return {
     list: async (grant, bucket) =>
       bucket === undefined ? await allRules(options, grant) : bucketRules(options, grant, bucket),
@@ -71,11 +79,10 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
     replace: (grant, bucket, change, context = {}) => replaceRules(options, grant, bucket, change, context),
     of: (file) => rulesOf(options.replication.catalog, file),
     replicasOf(file) {
-      const { replication } = options;
-      const rules = rulesOf(replication.catalog, file);
-      const max = maxReplicaCount(replication.members(), remoteByRule(replication.catalog, rules));
-      return rules.replicas && Math.min(rules.replicas, max);
+      const { replicas } = rulesOf(options.replication.catalog, file);
+      return replicas && Math.min(replicas, maxReplicasOf(file).total);
     },
+    maxReplicasOf,
   };
 }
 

@@ -102,9 +102,12 @@ export async function writeUpload(uploads: ClientUploads, id: string, upload: Up
  * failed.
  */
 function replicasWhileUnfinished({ service, context }: ClientUploads, upload: Upload): Upload["replicas"] {
-  const replicas =
-    upload.replicas ?? service.rules.replicasOf({ clientId: context.grant.clientId, name: fileNameOf(upload) });
-  return replicas === 1 ? undefined : replicas;
+  const file = { clientId: context.grant.clientId, name: fileNameOf(upload) };
+  const replicas = upload.replicas ?? service.rules.replicasOf(file);
+  if (replicas === 1) return undefined;
+  // Parts never go to a remote, so they lack the replica that the object will have there.
+  const { total, onNodes } = service.rules.maxReplicasOf(file);
+  return replicas === total ? onNodes : replicas;
 }
 
 /** @throws {S3Error} `NoSuchUpload` */

@@ -101,12 +101,14 @@ async function copy(
       `fromIfMatch: the entity tag of ${from} is now ${fileTag(blob.sha256)}`,
     );
   const metadata = metadataFromJson(fields);
+  // The source's count may include a remote that the copy's folder does not have.
+  const { total } = service.rules.maxReplicasOf({ clientId: context.grant.clientId, name: context.name });
   return await service.deposit({
     ...context,
     ...copyDepositFields(response, source),
     metadata: {
       // If the source has a default replica count, the copy gets the default of its own folder.
-      replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : replicas),
+      replicas: metadata.replicas ?? (hasDefaultCount === true ? undefined : Math.min(replicas, total)),
       contentType: metadata.contentType ?? contentType,
       // The copy does not inherit the source's public ACL.
       attributes: {

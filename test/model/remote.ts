@@ -1,0 +1,74 @@
+/**
+ * Gives the cluster of a sequence a remote, and moves bytes to and from it on demand. The jobs that do so in a real node
+ * need timers, which never fire here.
+ */
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import type { ReplicaReport } from "../../node/catalog/commands/command-types.ts";
+import type { ObjectId, RemoteTask } from "../../node/catalog/model/remote-types.ts";
+import { remoteTaskOfRow } from "../../node/catalog/remotes/read-remotes.ts";
+import { taskRange } from "../../node/catalog/tables/keys.ts";
+import { taskOfRow } from "../../node/catalog/tables/read-rows.ts";
+import { remoteTaskRange } from "../../node/catalog/tables/remote-keys.ts";
+import { newestKey } from "../../node/remote/format/keyring.ts";
+import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
+import { sealBlob } from "../../node/remote/format/sealed-blob.ts";
+import { dataKey } from "../../node/remote/layout.ts";
+import { readOwner } from "../../node/remote/owner.ts";
+import { collect, type InProcessCluster, type InProcessNode } from "../support/in-process-cluster.ts";
+import { nextPosition } from "../support/report-positions.ts";
+import { bytesOf, remoteName } from "./steps.ts";
+
+/** Returns a function that carries out the tasks of the nodes and of the remote. */
+export async function addRemote(cluster: InProcessCluster): Promise<() => Promise<void>> {
+  const { service, replication } = cluster.node(0);
+  const { record, recoveryKey } = await service.remotes.add({
+    name: remoteName,
+    url: "http://store.test",
+    bucket: "bucket",
+    prefix: "",
+    credentials: { accessKeyId: "id", secretAccessKey: "secret" },
+  });
+  const owner = await readOwner(cluster.remote, parseRecoveryKey(recoveryKey), new AbortController().signal);
+  assert.ok(owner);
+  const { number: keyNumber, key } = newestKey(owner.keys);
+  const tasks = async (state: RemoteTask["state"]) =>
+    (await replication.catalog.range({ ...remoteTaskRange(record.id, state), limit: 1000 })).map(remoteTaskOfRow);
+  return async () => {
+    for (const node of cluster.nodes) await reconcile(node);
+    const blobIds = (await tasks("leaving")).map(({ blobId }) => blobId);
+    if (blobIds.length > 0) await replication.propose({ type: "release-remote", remoteId: record.id, blobIds, at: 0 });
+    for (const blob of await tasks("missing")) {
+      const object = { remoteId: record.id, objectId: randomUUID() as ObjectId, at: 0 };
+      const sealed = await collect(sealBlob(key, object.objectId, blob, [Buffer.from(bytesOf(blob.sizeBytes))]));
+      await replication.propose({ type: "begin-object", ...object, keyNumber });
+      cluster.remote.objects.set(dataKey(object.objectId), sealed);
+      const entries = [{ blobId: blob.blobId, offset: 0 }];
+      await replication.propose({ type: "finish-object", ...object, sizeBytes: sealed.length, entries });
+    }
+  };
+}
+
+/** Creates the node's missing replicas and deletes its surplus ones, so that a cold file is on no disk. */
+async function reconcile({ id: node, replication, holder }: InProcessNode): Promise<void> {
+  const rows = await replication.catalog.range({ ...taskRange(node, undefined), limit: 1000 });
+  const reports: ReplicaReport[] = [];
+  for (const { state, blob } of rows.map(taskOfRow)) {
+    const { blobId } = blob;
+    await holder.discard([blobId]);
+    if (state === "doomed") reports.push({ type: "dropped", blobId });
+    else {
+      const sink = await holder.openSink(blobId, blob.sizeBytes);
+      await sink.write([Buffer.from(bytesOf(blob.sizeBytes))]);
+      reports.push({ type: "made", blobId, staged: await sink.commit(blob) });
+    }
+  }
+  if (reports.length > 0)
+    await replication.propose({
+      type: "report-replicas",
+      node,
+      life: replication.epoch,
+      position: nextPosition(),
+      reports,
+    });
+}
