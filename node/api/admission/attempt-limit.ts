@@ -1,11 +1,13 @@
 /** Per-address rate limiting, used for registrations, failed authentications and anonymous reads. */
 
-import type { Socket } from "node:net";
+import { isIPv6, type Socket } from "node:net";
 import type { Request, Response } from "express";
-import { ipKeyGenerator, rateLimit } from "express-rate-limit";
+import type * as RateLimit from "express-rate-limit";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { lazyPackage } from "../../base/lazy-package.ts";
 
+const library = lazyPackage<typeof RateLimit>("express-rate-limit");
 const windowMs = 60_000;
 const maxExhausted = 10_000;
 
@@ -13,16 +15,21 @@ const maxExhausted = 10_000;
 export class AttemptLimit {
   readonly #clock: Clock;
   readonly #description: string;
-  readonly #middleware: ReturnType<typeof rateLimit>;
+  readonly #perMinute: number;
+  #middleware: RateLimit.RateLimitRequestHandler | undefined;
   /** Maps each address over the limit to the monotonic time when its block expires, which makes refusals cheap. */
   readonly #exhausted = new Map<string, number>();
 
   constructor(options: { readonly description: string; readonly perMinute: number; readonly clock: Clock }) {
     this.#clock = options.clock;
     this.#description = options.description;
-    this.#middleware = rateLimit({
+    this.#perMinute = options.perMinute;
+  }
+
+  #createMiddleware(): RateLimit.RateLimitRequestHandler {
+    return library().rateLimit({
       windowMs,
-      limit: options.perMinute,
+      limit: this.#perMinute,
       keyGenerator: clientAddressOf,
       standardHeaders: false,
       legacyHeaders: false,
@@ -46,6 +53,7 @@ export class AttemptLimit {
   async count(request: Request, response: Response): Promise<void> {
     this.#refuseExhausted(request, response);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
+    this.#middleware ??= this.#createMiddleware();
     // The middleware calls back only if the attempt is within the limit. Otherwise it runs `handler` and then resolves.
     const done: unknown = this.#middleware(request, response, (error?: unknown) =>
       error === undefined ? resolve() : reject(error),
@@ -69,7 +77,8 @@ export function clientAddressOf(request: Request): string {
   const forwardedFor = headers["x-forwarded-for"];
   const last = lastAddresses.get(socket);
   if (last !== undefined && last.forwardedFor === forwardedFor) return last.address;
-  const address = ipKeyGenerator(request.ip ?? "");
+  const ip = request.ip ?? "";
+  const address = isIPv6(ip) ? library().ipKeyGenerator(ip) : ip;
   lastAddresses.set(socket, { forwardedFor, address });
   return address;
 }

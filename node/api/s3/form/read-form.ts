@@ -2,8 +2,11 @@
 
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
-import { Busboy, type BusboyFileStream, type BusboyHeaders, type BusboyInstance } from "@fastify/busboy";
+import type { Busboy, BusboyFileStream, BusboyHeaders, BusboyInstance } from "@fastify/busboy";
+import { lazyPackage } from "../../../base/lazy-package.ts";
 import { S3Error } from "../errors.ts";
+
+const busboy = lazyPackage<{ Busboy: typeof Busboy }>("@fastify/busboy");
 
 /** A form parsed up to its file. Fields after the file are ignored. */
 export interface Form {
@@ -40,7 +43,7 @@ export function readForm(request: Pick<IncomingMessage, "headers">, bytes: Async
     let parser: BusboyInstance;
     try {
       const isPartAFile = (name: string | undefined) => name === "file";
-      parser = new Busboy({ headers: request.headers as BusboyHeaders, limits, isPartAFile });
+      parser = new (busboy().Busboy)({ headers: request.headers as BusboyHeaders, limits, isPartAFile });
     } catch (error) {
       return malformed(error);
     }

@@ -3,9 +3,12 @@
  * while parsing, and returns a typed object.
  */
 
-import { SaxesParser } from "saxes";
+import type { SaxesParser } from "saxes";
+import { lazyPackage } from "../../../base/lazy-package.ts";
 import { S3Error } from "../errors.ts";
 import type { DocumentShape, Parsed, Shape } from "./shape.ts";
+
+const saxes = lazyPackage<{ SaxesParser: typeof SaxesParser }>("saxes");
 
 /** Clients send two or three attributes: namespaces, and the type of a grantee. */
 const maxAttributes = 8;
@@ -41,7 +44,7 @@ export function xmlReader<S extends DocumentShape>(shape: S): XmlReader<Parsed<S
   const open: OpenElement[] = [];
   let result: unknown;
   let attributeCount = 0;
-  const parser = new SaxesParser();
+  const parser = new (saxes().SaxesParser)();
   parser.on("error", ({ message }) => refuse(message));
   parser.on("doctype", () => refuse("a DOCTYPE is not allowed"));
   parser.on("opentagstart", ({ name: qualified }) => {
