@@ -51,7 +51,11 @@ async function describe({ output }: Session, record: FileRecordJson): Promise<re
   const placement = record.placement.map(({ state, verifiedAt, ...holder }) => [
     holderText(holder, texts.remoteStatus),
     output.styled(state === "present" ? "green" : "yellow", replicaStates[state]),
-    verifiedAt !== undefined ? timeText(verifiedAt) : holder.remote === true ? "-" : texts.notVerifiedYet,
+    verifiedAt !== undefined
+      ? timeText(verifiedAt)
+      : holder.remote === true || state === "missing" || state === "damaged"
+        ? "-"
+        : texts.notVerifiedYet,
   ]);
   const table = await output.table([columns.node, columns.replica, columns.verified], placement);
   const description = record.description === undefined ? [] : [`  ${record.description}`];
