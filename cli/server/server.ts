@@ -9,6 +9,7 @@
  */
 
 import { releaseMemoryWhenIdle } from "../../node/process/release-memory.ts";
+import { loadUnoptimized } from "../../node/process/v8-flags.ts";
 import { runNodeProcess } from "../node/node-process.ts";
 import type { ServerFlags } from "./command.ts";
 import { inspectDirectory } from "./directory/inspect-directory.ts";
@@ -25,11 +26,9 @@ export async function server(operands: readonly string[], flags: ServerFlags): P
   if (directories.length > 1) return await (await import("./disks/supervisor.ts")).runDisks(settings, directories);
   const directory = directories[0] as string;
   // Loaded here, because the supervisor of several disks runs no node.
-  const [{ systemEnvironment }, { openServer }, { runServer }] = await Promise.all([
-    import("../../node/startup/environment.ts"),
-    import("./open-server.ts"),
-    import("./run-server.ts"),
-  ]);
+  const [{ systemEnvironment }, { openServer }, { runServer }] = await loadUnoptimized(() =>
+    Promise.all([import("../../node/startup/environment.ts"), import("./open-server.ts"), import("./run-server.ts")]),
+  );
   const logger = serverLogger(settings);
   await runNodeProcess(logger, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);

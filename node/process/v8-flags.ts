@@ -23,6 +23,23 @@ export function setV8Flags(): void {
 }
 
 /**
+ * Loads modules with V8's optimizing compilers held back. They would optimize only the module loader, and their own code
+ * and work areas would then stay in an idle server's memory. Functions that stay hot are optimized afterwards.
+ */
+export async function loadUnoptimized<Modules>(load: () => Promise<Modules>): Promise<Modules> {
+  setOptimizerFilter("~"); // matches no function
+  try {
+    return await load();
+  } finally {
+    setOptimizerFilter("*");
+  }
+}
+
+function setOptimizerFilter(filter: string): void {
+  for (const compiler of ["maglev", "turbo"]) setFlagsFromString(`--${compiler}-filter=${filter}`);
+}
+
+/**
  * Keeps one `process.nextTick` object alive. Otherwise a garbage collection drops the shape of these objects, V8 treats
  * later ones as a different type, and every tick of every stream then takes seven times as long.
  */
