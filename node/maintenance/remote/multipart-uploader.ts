@@ -60,14 +60,11 @@ export class MultipartUploader {
       if (resumed === undefined) await context.beginObject(row);
       const uploadId = resumed?.uploadId ?? (await remote.store.beginUpload(dataKey(objectId), context.signal));
       if (resumed?.uploadId === undefined) await context.beginObject({ ...row, uploadId });
-      const parts = await this.#sendParts(upload, uploadId, resumed?.uploadId !== undefined).catch(ignoreUnknownUpload);
-      const { store } = await context.openForWriting();
       try {
-        if (parts !== undefined)
-          await store.completeUpload(dataKey(objectId), uploadId, parts, context.signal).catch(ignoreUnknownUpload);
-        await this.#readBack(upload);
+        await this.#send(upload, uploadId, resumed?.uploadId !== undefined);
       } catch (error) {
-        if (hasCode(error, "remote-damaged")) await this.#abandon(objectId);
+        // The parts of a blob that does not fit would keep the remote full for smaller ones too.
+        if (hasCode(error, "remote-damaged") || hasCode(error, "remote-full")) await this.#abandon(objectId, uploadId);
         throw error;
       }
       await context.finishObject(objectId, sealedSize(blob.sizeBytes), [{ ...blob, offset: 0 }]);
@@ -87,6 +84,15 @@ export class MultipartUploader {
       this.#unfinished = undefined;
       throw error;
     }
+  }
+
+  async #send(upload: Upload, uploadId: string, isResumed: boolean): Promise<void> {
+    const context = this.#context;
+    const parts = await this.#sendParts(upload, uploadId, isResumed).catch(ignoreUnknownUpload);
+    const { store } = await context.openForWriting();
+    if (parts !== undefined)
+      await store.completeUpload(dataKey(upload.objectId), uploadId, parts, context.signal).catch(ignoreUnknownUpload);
+    await this.#readBack(upload);
   }
 
   /** Sends the parts that the remote does not have yet, and returns all. */
@@ -137,10 +143,12 @@ export class MultipartUploader {
     });
   }
 
-  /** Leaves the object to garbage collection, so that the next attempt starts a new one. */
-  async #abandon(objectId: ObjectId): Promise<void> {
+  /** Frees the parts and leaves the rest to garbage collection. The next attempt starts a new object. */
+  async #abandon(objectId: ObjectId, uploadId: string): Promise<void> {
+    const context = this.#context;
     this.#verified.delete(objectId);
-    await this.#context.retireObjects([objectId]);
+    await context.retireObjects([objectId]);
+    await (await context.openForDeleting()).store.abortUpload(dataKey(objectId), uploadId, context.signal);
   }
 }
 

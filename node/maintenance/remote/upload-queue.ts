@@ -22,6 +22,8 @@ export interface SizeClass {
 /** A pass that reads this many tasks is followed by one more poll interval, which keeps scans of a long backlog rare. */
 const tasksPerPoll = 2048;
 const maxPostponed = 65_536;
+/** A blob that has filled the remote waits this many times as long as its attempt took, which leaves room for others. */
+const fullBackoffFactor = 10;
 
 export class UploadQueue {
   readonly #context: RemoteContext;
@@ -40,10 +42,15 @@ export class UploadQueue {
     const batch = await this.#next();
     // A batch may have waited for a free loop.
     const blobs = batch.filter(({ blobId }) => this.#context.needsUpload(blobId));
+    const { clock } = this.#context;
+    const startedMs = clock.monotonicMs();
     let unreadable: readonly BlobId[] = [];
     try {
       if (blobs.length > 0) unreadable = await send(blobs);
     } catch (error) {
+      const attemptMs = clock.monotonicMs() - startedMs;
+      if (hasCode(error, "remote-full") && this.#sizeClass.maxBlobs === 1)
+        for (const { blobId } of blobs) this.#postpone(blobId, fullBackoffFactor * attemptMs);
       if (!hasCode(error, "blob-not-found")) throw error;
       unreadable = blobs.map(({ blobId }) => blobId);
     } finally {
@@ -108,12 +115,12 @@ export class UploadQueue {
     return !this.#inFlight.has(blobId) && untilMs <= this.#context.clock.monotonicMs();
   }
 
-  #postpone(blobId: BlobId): void {
+  #postpone(blobId: BlobId, minDelayMs = 0): void {
     const { clock, tuning, logger } = this.#context;
-    logger.debug({ blobId }, "no node can read a blob for the remote; retrying later");
+    logger.debug({ blobId }, "a blob cannot be uploaded at the moment; retrying later");
     const delayMs = Math.min(2 * (this.#postponed.get(blobId)?.delayMs ?? tuning.retryMs / 2), tuning.maxRetryMs);
     // Bound the map. Most entries probably belong to blobs that have been uploaded or deleted since.
     if (this.#postponed.size >= maxPostponed) this.#postponed.clear();
-    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + delayMs, delayMs });
+    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + Math.max(delayMs, minDelayMs), delayMs });
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
 import { waitForAbort } from "../../../node/base/flow/abort.ts";
 import { readRemoteTotals } from "../../../node/catalog/remotes/read-remotes.ts";
 import { offsite, partBytes, type RemoteCluster, startWithRemote } from "./support/remote-cluster.ts";
@@ -47,6 +48,23 @@ for (const fault of ["down", "full", "lost-response", "wrong", "old", "truncated
     await far.assertOnRemote();
     assert.equal(far.dataKeys().length, 2);
   });
+
+test("Upload: a file that exceeds the remote's quota leaves no parts, and smaller files pass it", async (t) => {
+  const far = await startWithRemote(t);
+  let maxParts = 6;
+  far.store.beforeCall = ({ method }) => {
+    const parts = [...far.store.uploads.values()].reduce((sum, upload) => sum + upload.parts.size, 0);
+    if (method.startsWith("put") && parts >= maxParts) throw new DepositoError("remote-full", "QuotaExceeded");
+  };
+  await far.put("far/huge", 12 * partBytes);
+  await far.cluster.until(() => far.count("putPart") > 6 && far.store.uploads.size === 0, "the parts are removed");
+  await far.put("far/small", 100);
+  await far.put("far/large", 2 * partBytes);
+  await far.cluster.until(() => far.totals().presentFiles === 2, "the smaller files are uploaded");
+  maxParts = 100;
+  await far.untilUploaded();
+  await far.assertOnRemote();
+});
 
 test("Upload: a remote that hangs holds up neither deposits nor another remote", async (t) => {
   const far = await startWithRemote(t);
