@@ -26,10 +26,12 @@ import { throttledScan } from "./throttled-scan.ts";
 
 /**
  * Replicas of one object mostly go missing together, but their rows change one after another. Pulls start when no row
- * has changed for `quietMs`, or else after `maxGatherMs`.
+ * has changed for `quietMs`, or else at a deadline. Each round may download whole objects, so only a repair has an
+ * early deadline.
  */
 const quietMs = 1000;
-const maxGatherMs = 30_000;
+const maxRepairGatherMs = 30_000;
+const maxGatherMs = 180_000;
 const maxWaitingObjects = 65_536;
 const idleConcurrency = 4;
 const maxBatchBytes = 4 * 1024 * 1024;
@@ -60,6 +62,7 @@ export class RemotePulls {
   readonly #failures = new Map<ObjectId, number>();
   readonly #closing = new AbortController();
   #lastAddedMs = 0;
+  #deadlineMs = 0;
   #cancelGather: (() => void) | undefined;
 
   constructor(options: MaintenanceOptions, dependencies: RemotePullDependencies) {
@@ -74,7 +77,9 @@ export class RemotePulls {
     const { remoteId, objectId } = replica;
     if (!isPacked(replica)) return this.#enqueue(remoteId, objectId, lane);
     this.#lastAddedMs = this.#options.clock.monotonicMs();
-    if (this.#gathered.size === 0) this.#gatherUntil(this.#lastAddedMs + maxGatherMs);
+    const deadlineMs = this.#lastAddedMs + (lane === "repair" ? maxRepairGatherMs : maxGatherMs);
+    this.#deadlineMs = this.#gathered.size === 0 ? deadlineMs : Math.min(this.#deadlineMs, deadlineMs);
+    if (this.#gathered.size === 0) this.#gather();
     this.#gathered.set(objectId, { remoteId, lane });
   }
 
@@ -91,10 +96,10 @@ export class RemotePulls {
     await Promise.all([...this.#queues.values()].map((queue) => queue.close()));
   }
 
-  #gatherUntil(deadlineMs: number): void {
+  #gather(): void {
     const { clock } = this.#options;
     this.#cancelGather = clock.after(quietMs, () => {
-      if (clock.monotonicMs() < Math.min(deadlineMs, this.#lastAddedMs + quietMs)) return this.#gatherUntil(deadlineMs);
+      if (clock.monotonicMs() < Math.min(this.#deadlineMs, this.#lastAddedMs + quietMs)) return this.#gather();
       for (const [objectId, { remoteId, lane }] of this.#gathered) this.#enqueue(remoteId, objectId, lane);
       this.#gathered.clear();
     });
