@@ -12,6 +12,7 @@ test("Simulator: 6 seeds pass all checks with distinct traces, and a replay is i
     stepsOf.set(traceHash, steps);
   }
   assert.equal(stepsOf.size, 6);
-  const { traceHash, steps } = await runSeed(3, { durationMs }, { keepsTrace: true });
+  // This seed has a remote.
+  const { traceHash, steps } = await runSeed(6, { durationMs }, { keepsTrace: true });
   assert.equal(stepsOf.get(traceHash), steps);
 });

@@ -2,7 +2,7 @@
 
 import type { Mutant } from "./mutant.ts";
 
-const remoteDefaults = { remotes: true, upgrades: false, restores: false, durationMs: 8000 } as const;
+const remoteDefaults = { remotes: true, upgrades: false, restores: false, durationMs: 4000 } as const;
 
 export const remoteMutants: readonly Mutant[] = [
   {
@@ -21,7 +21,6 @@ export const remoteMutants: readonly Mutant[] = [
   {
     name: "remote: the last local copy is deleted without the remote's proof",
     ...remoteDefaults,
-    fault: "damage an object",
     foundBy: ["LastCopy"],
     edits: [
       {

@@ -82,7 +82,7 @@ export class SimulatedBucket {
     const at = this.random.int(bytes.length);
     switch (damage) {
       case "flipped":
-        return bytes.fill((bytes[at] ?? 0) ^ (1 << this.random.int(8)), at, Math.min(at + 1, bytes.length));
+        return this.flipped(key, at);
       case "truncated":
         return bytes.subarray(0, at);
       case "swapped":
@@ -90,6 +90,13 @@ export class SimulatedBucket {
       case "rolled back":
         return Buffer.alloc(0);
     }
+  }
+
+  /** The object's content with one wrong bit in the byte at `offset`. */
+  flipped(key: string, offset: number): Buffer {
+    const bit = 1 << this.random.int(8);
+    const bytes = Buffer.from(this.memory.objects.get(key) ?? []);
+    return bytes.fill((bytes[offset] ?? 0) ^ bit, offset, Math.min(offset + 1, bytes.length));
   }
 
   /** Replaces an object's content behind the cluster's back. An object without bytes is gone. */

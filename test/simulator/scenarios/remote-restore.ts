@@ -12,7 +12,7 @@ import { maxLateMs } from "../remote/simulated-store.ts";
 import { SeededRandom, toRandomSource } from "../runtime/seeded-random.ts";
 import { clusterSecret, type World } from "../world.ts";
 import { restoreFrom, stopCluster } from "./backup-restore.ts";
-import { readTieredFiles } from "./remotes.ts";
+import { readTieredFiles, waitUntilNone } from "./remotes.ts";
 import { settleTimeoutMs, waitUntil } from "./wait-until.ts";
 
 /** Returns false, and leaves the cluster alone, if no remote has a finished backup under its newest key. */
@@ -66,7 +66,6 @@ export async function verifyRestoredFromRemote(world: World, tiering: TieringCli
       const { blobId } = file.blob;
       return remotes.hasIntactCopy(blobId) && nodeReplicaCount(file) > 0 && copies.holdersOf(blobId).length === 0;
     });
-  const state = () => JSON.stringify(waiting().map(({ name, remote, holders }) => [name, remote, holders]));
-  await waitUntil(world, "the nodes are refilled", settleTimeoutMs, () => waiting().length === 0, state);
+  await waitUntilNone(world, "the nodes are refilled", waiting);
   world.coverage.count("clusters restored from a remote");
 }

@@ -2,11 +2,12 @@
 
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { backupsPrefix, ownerKey } from "../../../node/remote/layout.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { callNode } from "../clients/call-node.ts";
 import { setRemoteRule } from "../clients/remote-operator.ts";
-import { SimulatedClient } from "../clients/simulated-client.ts";
+import { noPreconditions, SimulatedClient } from "../clients/simulated-client.ts";
 import type { TieringClient } from "../clients/tiering-client.ts";
 import type { SimulatedBucket } from "../remote/simulated-bucket.ts";
 import { remoteDeadlineMs } from "../remote/simulated-store.ts";
@@ -16,35 +17,57 @@ import { retryUntilDone, settleTimeoutMs, waitUntil } from "./wait-until.ts";
 
 /** A deposit takes less than this on the slowest link, and would take longer if it waited for a hung remote. */
 const depositWithinMs = remoteDeadlineMs / 3;
+const coldName = parseFileName("a-cold-file");
+const never = new AbortController().signal;
 
 /** Waits until every file has exactly the remote replica that its rules ask for. */
-export async function awaitRemoteReplicas(world: World): Promise<void> {
-  const unsettled = () => world.checks.remotes.unsettledFiles();
-  const state = () =>
-    JSON.stringify(unsettled().map(({ name, blob, remote, holders }) => [name, blob.blobId, remote, holders]));
-  await waitUntil(world, "every file has its remote replica", settleTimeoutMs, () => unsettled().length === 0, state);
+export function awaitRemoteReplicas(world: World): Promise<void> {
+  return waitUntilNone(world, "every file has its remote replica", () => world.checks.remotes.unsettledFiles());
+}
+
+/** Waits until `files` returns none, and otherwise says where their replicas are. */
+export function waitUntilNone(world: World, what: string, files: () => readonly FileRecord[]): Promise<void> {
+  return waitUntil(
+    world,
+    what,
+    settleTimeoutMs,
+    () => files().length === 0,
+    () => placementOf(files()),
+  );
+}
+
+function placementOf(files: readonly FileRecord[]): string {
+  return JSON.stringify(
+    files.map(({ name, blob, replicas, remote, holders }) => [name, blob.blobId, replicas, remote, holders]),
+  );
+}
+
+function activeBuckets({ buckets, checks }: World): readonly SimulatedBucket[] {
+  return buckets.filter(({ name }) =>
+    checks.remotes.records.some((each) => each.name === name && each.state === "active"),
+  );
 }
 
 /** Checks the remotes, and then removes them, which must bring every file back and leave their buckets empty. */
 export async function verifyRemotes(world: World, members: readonly NodeId[], tiering: TieringClient): Promise<void> {
   const random = new SeededRandom(world.plan.seed, "quiet remotes");
   const coordinator = () => random.pick(members);
+  await repairRemotes(world, coordinator);
   await awaitRemoteReplicas(world);
   await readTieredFiles(world, tiering, coordinator);
-  await depositBesideHungRemote(world, random, coordinator);
-  const buckets = () => world.buckets.filter(({ name }) => world.checks.remotes.isAdded(name));
-  const garbage = () => buckets().flatMap((bucket) => garbageIn(world, bucket));
-  await waitUntil(
-    world,
-    "no garbage on the remotes",
-    settleTimeoutMs,
-    () => garbage().length === 0,
-    () => garbage().join(),
-  );
+  const [bucket] = activeBuckets(world);
+  // Latent damage may end a node at any time, which delays a deposit too.
+  if (bucket !== undefined && !world.hasDamage) {
+    const client = await SimulatedClient.register(world, random, () => false);
+    assertCheck("Liveness", client !== undefined, () => "no client is registered");
+    await makeColdAfterDamage(world, client, bucket);
+    await depositBesideHungRemote(world, client, bucket);
+  }
+  await awaitNoGarbage(world, coordinator);
   // A node that is gone but still a member holds up the removal, and so does a file that was lost with its disks.
   if (world.nodes.some(({ isLost }) => isLost)) return;
   if (world.checks.remotes.files().some(({ blob }) => !world.checks.copies.exists(blob.blobId))) return;
-  for (const { name, memory } of buckets()) {
+  for (const { name, memory } of world.buckets.filter(({ name }) => world.checks.remotes.isAdded(name))) {
     // A request that is still under way may create an object afterwards, or the owner again.
     const keys = [...memory.objects.keys()].filter((key) => key !== ownerKey);
     const isRemoved = async () => {
@@ -52,8 +75,7 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
         await callNode(world, coordinator(), ({ remotes }) => remotes.remove(name));
       return !world.checks.remotes.isAdded(name);
     };
-    const state = () =>
-      JSON.stringify(world.checks.remotes.unsettledFiles().map((file) => [file.name, file.remote, file.holders]));
+    const state = () => placementOf(world.checks.remotes.unsettledFiles());
     await waitUntil(world, `the remote ${name} is removed`, settleTimeoutMs, isRemoved, state);
     const left = keys.filter((key) => memory.objects.has(key));
     assertCheck("Liveness", left.length === 0, () => `the removed remote ${name} still has ${left.join()}`);
@@ -76,26 +98,50 @@ export async function readTieredFiles(world: World, tiering: TieringClient, coor
   }
 }
 
-/** Neither new content nor the content that a cold file already has may wait for the remote. */
-async function depositBesideHungRemote(world: World, random: SeededRandom, coordinator: () => NodeId): Promise<void> {
-  const { timeline, checks } = world;
-  const remote = checks.remotes.records.find(({ state }) => state === "active");
-  const bucket = world.buckets.find(({ name }) => name === remote?.name);
-  // Latent damage may end a node at any time, which delays a deposit too.
-  if (bucket === undefined || world.hasDamage) return;
-  const client = await SimulatedClient.register(world, random, () => false);
-  if (client === undefined) return;
-  const name = parseFileName("beside-a-hung-remote");
-  const deposit = (text: string) =>
-    client.deposit({ name, bytes: Buffer.from(text), coordinator: coordinator(), metadata: { replicas: 1 } });
+/** After an operator has verified the remotes, each damaged replica must be uploaded again. */
+async function repairRemotes(world: World, coordinator: () => NodeId): Promise<void> {
+  const { remotes, copies } = world.checks;
+  for (const { name } of activeBuckets(world)) {
+    let after: string | undefined;
+    const verifyPage = () => callNode(world, coordinator(), (service) => service.remotes.verify(name, after, never));
+    do after = (await retryUntilDone(world, `the remote ${name} is verified`, verifyPage)).next;
+    while (after !== undefined);
+  }
+  const damaged = () =>
+    remotes.files().filter(({ blob: { blobId }, remote }) => {
+      return remote !== undefined && !remotes.hasIntactCopy(blobId) && copies.holdersOf(blobId).length > 0;
+    });
+  await waitUntilNone(world, "every remote replica is intact", damaged);
+}
+
+/** The last local copy must stay if the count is lowered right after the replica on the remote was damaged. */
+async function makeColdAfterDamage(world: World, client: SimulatedClient, bucket: SimulatedBucket): Promise<void> {
+  const { remotes } = world.checks;
   await retryUntilDone(world, "a rule names the remote", () => setRemoteRule(client, "", bucket.name));
-  await retryUntilDone(world, `${name} is deposited`, () => deposit("old"));
-  const isCold = () => checks.remotes.files().some((file) => file.name === name && file.holders.length === 0);
-  await waitUntil(world, `${name} is cold`, settleTimeoutMs, isCold);
+  const { record } = await retryUntilDone(world, `${coldName} is deposited`, () =>
+    client.deposit({ name: coldName, bytes: Buffer.from("old"), metadata: { replicas: 2 } }),
+  );
+  const { blobId } = record.blob;
+  await waitUntil(world, `${coldName} is on the remote`, settleTimeoutMs, () => remotes.hasIntactCopy(blobId));
+  const { key = "", offset = 0 } = remotes.copyOf(blobId) ?? {};
+  bucket.tamper(key, bucket.flipped(key, offset));
+  const change = { name: coldName, preconditions: noPreconditions, metadata: { replicas: 1 } };
+  await retryUntilDone(world, `the count of ${coldName} is lowered`, () =>
+    client.call((service, grant) => service.edit({ grant, ...change })),
+  );
+  const isCold = () => remotes.hasIntactCopy(blobId) && remotes.fileOf(blobId)?.holders.length === 0;
+  await waitUntil(world, `${coldName} is cold`, settleTimeoutMs, isCold);
+}
+
+/** Neither new content nor the content that the cold file already has may wait for the remote. */
+async function depositBesideHungRemote(world: World, client: SimulatedClient, bucket: SimulatedBucket): Promise<void> {
+  const { timeline } = world;
+  const deposit = (text: string) =>
+    client.deposit({ name: coldName, bytes: Buffer.from(text), metadata: { replicas: 1 } });
   bucket.delayMs = Number.POSITIVE_INFINITY;
   for (const text of ["old", "new"]) {
     const calledMs = timeline.nowMs;
-    await retryUntilDone(world, `${name} is deposited again`, () => deposit(text));
+    await retryUntilDone(world, `${coldName} is deposited again`, () => deposit(text));
     const tookMs = timeline.nowMs - calledMs;
     assertCheck("RemoteDelaysNothing", tookMs < depositWithinMs, () => `a deposit of ${text} bytes takes ${tookMs} ms`);
   }
@@ -103,11 +149,25 @@ async function depositBesideHungRemote(world: World, random: SeededRandom, coord
   world.coverage.count("deposits beside a hung remote");
 }
 
+async function awaitNoGarbage(world: World, coordinator: () => NodeId): Promise<void> {
+  const garbage = () => activeBuckets(world).flatMap((bucket) => garbageIn(world, bucket));
+  const isClean = async () => {
+    // Only the next backup deletes one that arrived after it had expired, and an idle cluster makes none.
+    for (const bucket of activeBuckets(world))
+      if (garbageIn(world, bucket).some((key) => key.startsWith(backupsPrefix)))
+        await callNode(world, coordinator(), ({ remotes }) => remotes.backUp(bucket.name, never));
+    return garbage().length === 0;
+  };
+  await waitUntil(world, "no garbage on the remotes", settleTimeoutMs, isClean, () => garbage().join());
+}
+
 /** The objects and unfinished uploads that neither a file nor a retained backup refers to. */
 function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[] {
   const { remotes } = world.checks;
   const backups = remotes.records.flatMap((record) => record.backups.map(({ id }) => backupsPrefix + id));
-  const isUsed = (key: string) => key === ownerKey || backups.includes(key) || remotes.filesIn(key).length > 0;
+  // A `remote add` that broke off may leave its test object of a few bytes.
+  const isUsed = (key: string) =>
+    key === ownerKey || key.startsWith("probe-") || backups.includes(key) || remotes.filesIn(key).length > 0;
   return [...memory.objects.keys(), ...[...memory.uploads.values()].map(({ key }) => key)].filter(
     (key) => !isUsed(key),
   );
