@@ -147,7 +147,7 @@ test("Cold files: a file that is moved out of the folder stays readable, and is 
 test("Cold files: a move in a versioned bucket copies the bytes, and the old version stays readable", async () => {
   const { requestOk, sendJson, textOf } = await openColdBucket({ isVersioned: true });
   for (const [name, text] of smallAndLarge) {
-    const id = (await requestOk("HEAD", `/${name}`)).headers["x-amz-version-id"];
+    const id = String((await requestOk("HEAD", `/${name}`)).headers["x-amz-version-id"]);
     assert.equal((await sendJson("PATCH", `/v1/records/${name}`, { name: `${name}.moved` })).status, 200);
     assert.equal(await textOf(`${name}.moved`), text);
     assert.equal((await requestOk("GET", `/${name}?versionId=${id}`)).text, text);
@@ -177,8 +177,8 @@ test("Cold files: a deposit may ask for a replica on every node and one on the r
 
 test("Cold files: an S3 version is read, restored by a copy, and current again without its delete marker", async () => {
   const { requestOk, textOf } = await openColdBucket({ isVersioned: true });
-  const id = (await requestOk("HEAD", "/photos/large")).headers["x-amz-version-id"];
-  const marker = (await requestOk("DELETE", "/photos/large")).headers["x-amz-version-id"];
+  const id = String((await requestOk("HEAD", "/photos/large")).headers["x-amz-version-id"]);
+  const marker = String((await requestOk("DELETE", "/photos/large")).headers["x-amz-version-id"]);
   assert.equal((await requestOk("GET", `/photos/large?versionId=${id}`)).text, large);
   await requestOk("DELETE", `/photos/large?versionId=${marker}`);
   assert.equal(await textOf("photos/large"), large);
@@ -191,7 +191,7 @@ test("Cold files: an S3 version is read, restored by a copy, and current again w
 test("Cold files: a lock is set and enforced while the remote is down", async () => {
   const { s3, requestOk, textOf, takeRemoteDown, bringRemoteUp } = await openColdBucket({ hasLocks: true });
   takeRemoteDown();
-  const id = (await requestOk("HEAD", "/photos/small")).headers["x-amz-version-id"];
+  const id = String((await requestOk("HEAD", "/photos/small")).headers["x-amz-version-id"]);
   await requestOk("PUT", "/photos/small?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
   assert.equal(codeOf(await s3.request("DELETE", `/photos/small?versionId=${id}`)), "AccessDenied");
   await requestOk("PUT", "/photos/small", { body: small });
