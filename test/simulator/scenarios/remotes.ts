@@ -3,7 +3,7 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
-import { backupsPrefix, ownerKey } from "../../../node/remote/layout.ts";
+import { backupsPrefix, dataPrefix } from "../../../node/remote/layout.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { callNode } from "../clients/call-node.ts";
 import { setRemoteRule } from "../clients/remote-operator.ts";
@@ -68,8 +68,8 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
   if (world.nodes.some(({ isLost }) => isLost)) return;
   if (world.checks.remotes.files().some(({ blob }) => !world.checks.copies.exists(blob.blobId))) return;
   for (const { name, memory } of world.buckets.filter(({ name }) => world.checks.remotes.isAdded(name))) {
-    // A request that is still under way may create an object afterwards, or the owner again.
-    const keys = [...memory.objects.keys()].filter((key) => key !== ownerKey);
+    // A request that is still under way may create another object afterwards.
+    const keys = [...memory.objects.keys()].filter(isCollectable);
     const isRemoved = async () => {
       if (world.checks.remotes.records.some((record) => record.name === name && record.state === "active"))
         await callNode(world, coordinator(), ({ remotes }) => remotes.remove(name));
@@ -165,10 +165,11 @@ async function awaitNoGarbage(world: World, coordinator: () => NodeId): Promise<
 function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[] {
   const { remotes } = world.checks;
   const backups = remotes.records.flatMap((record) => record.backups.map(({ id }) => backupsPrefix + id));
-  // A `remote add` that broke off may leave its test object of a few bytes.
-  const isUsed = (key: string) =>
-    key === ownerKey || key.startsWith("probe-") || backups.includes(key) || remotes.filesIn(key).length > 0;
-  return [...memory.objects.keys(), ...[...memory.uploads.values()].map(({ key }) => key)].filter(
-    (key) => !isUsed(key),
-  );
+  const keys = [...memory.objects.keys(), ...[...memory.uploads.values()].map(({ key }) => key)];
+  return keys.filter((key) => isCollectable(key) && !backups.includes(key) && remotes.filesIn(key).length === 0);
+}
+
+/** Leaves out the owner, and the test object of a few bytes that stays if `remote add` breaks off. */
+function isCollectable(key: string): boolean {
+  return key.startsWith(dataPrefix) || key.startsWith(backupsPrefix);
 }
