@@ -5,7 +5,7 @@ import { isStaying } from "../../../node/catalog/placement/members.ts";
 import type { Service } from "../../../node/service/service.ts";
 import type { RemoteFault } from "../../remote/support/memory-remote.ts";
 import { callNode } from "../clients/call-node.ts";
-import { damages } from "../remote/simulated-bucket.ts";
+import { damages, wrongResponses } from "../remote/simulated-bucket.ts";
 import type { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
 import { hasNoPendingDeletion } from "./copies.ts";
@@ -26,7 +26,7 @@ function requestFault(...kinds: readonly RemoteFault[]): Fault {
 export const failRemote = requestFault("down", "throttling", "refusing");
 export const fillRemote = requestFault("full");
 export const loseResponses = requestFault("lost-response");
-export const returnWrongObjects = requestFault("wrong", "old", "swapped", "truncated");
+export const returnWrongObjects = requestFault(...wrongResponses);
 
 export const slowRemote: Fault = {
   inject(world, random) {

@@ -45,7 +45,6 @@ export const remoteMutants: readonly Mutant[] = [
   {
     name: "remote: a block that fails authentication is returned",
     ...remoteDefaults,
-    fault: "return wrong objects",
     foundBy: ["Oracle", "OnlyVerifiedObjects"],
     edits: [{ file: "remote/format/blocks.ts", from: "decipher.final();", to: "" }],
   },

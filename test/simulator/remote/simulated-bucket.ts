@@ -12,6 +12,9 @@ export const minPartBytes = 1 << 16;
 export const damages = ["flipped", "truncated", "swapped", "rolled back"] as const;
 export type Damage = (typeof damages)[number];
 
+/** Ways in which a single read goes wrong, while the stored object stays intact. */
+export const wrongResponses = ["wrong", "old", "swapped", "truncated"] as const;
+
 /** Sees everything that reaches a bucket. */
 export interface BucketObserver {
   onReceived(key: string, bytes: Uint8Array): void;

@@ -9,7 +9,7 @@ import { callNode } from "../clients/call-node.ts";
 import { setRemoteRule } from "../clients/remote-operator.ts";
 import { noPreconditions, SimulatedClient } from "../clients/simulated-client.ts";
 import type { TieringClient } from "../clients/tiering-client.ts";
-import type { SimulatedBucket } from "../remote/simulated-bucket.ts";
+import { type SimulatedBucket, wrongResponses } from "../remote/simulated-bucket.ts";
 import { remoteDeadlineMs } from "../remote/simulated-store.ts";
 import { SeededRandom } from "../runtime/seeded-random.ts";
 import type { World } from "../world.ts";
@@ -61,6 +61,7 @@ export async function verifyRemotes(world: World, members: readonly NodeId[], ti
     const client = await SimulatedClient.register(world, random, () => false);
     assertCheck("Liveness", client !== undefined, () => "no client is registered");
     await makeColdAfterDamage(world, client, bucket);
+    await readFromLyingRemote(world, client, bucket);
     await depositBesideHungRemote(world, client, bucket);
   }
   await awaitNoGarbage(world, coordinator);
@@ -131,6 +132,24 @@ async function makeColdAfterDamage(world: World, client: SimulatedClient, bucket
   );
   const isCold = () => remotes.hasIntactCopy(blobId) && remotes.fileOf(blobId)?.holders.length === 0;
   await waitUntil(world, `${coldName} is cold`, settleTimeoutMs, isCold);
+}
+
+/** A read of the cold file yields no wrong byte while the remote returns wrong objects, and succeeds afterwards. */
+async function readFromLyingRemote(world: World, client: SimulatedClient, bucket: SimulatedBucket): Promise<void> {
+  const read = () =>
+    client.call(async (service, grant) => {
+      const { record, read } = await service.retrieve(grant, coldName);
+      const chunks = await Array.fromAsync(read({ start: 0, end: record.blob.sizeBytes }, never));
+      return Buffer.concat(chunks).toString();
+    });
+  const assertRight = (text: string) => assertCheck("Oracle", text === "old", () => `wrong bytes in ${coldName}`);
+  bucket.memory.faults.set(bucket.random.pick(wrongResponses), 1);
+  const response = await read();
+  bucket.heal();
+  if (response.type === "done") assertRight(response.value);
+  assertRight(await retryUntilDone(world, `${coldName} is read`, read));
+  world.coverage.count("cold files read");
+  await awaitRemoteReplicas(world);
 }
 
 /** Neither new content nor the content that the cold file already has may wait for the remote. */
