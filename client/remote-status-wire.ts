@@ -8,10 +8,11 @@ const bytes = count.meta({ description: "The size of those files. For a client, 
 
 export const remoteStatus = z.object({
   name: z.string(),
-  state: z.enum(["up", "unknown", "unreachable", "refused", "full"]).meta({
+  state: z.enum(["up", "unknown", "unreachable", "refused", "full", "foreign"]).meta({
     description:
       "The result of the leader's latest request. `unknown`: there is none yet; `unreachable`: down, too slow or throttling; " +
-      "`refused`: the key, the bucket or the owner is wrong; `full`: readable, but it takes no more objects",
+      "`refused`: the key or the bucket is wrong; `full`: readable, but it takes no more objects; " +
+      "`foreign`: readable, but another cluster owns it",
   }),
   draining: z.boolean().meta({ description: "Whether the remote is being emptied for its removal" }),
   files: count.meta({ description: "Files and noncurrent versions that have a replica there" }),

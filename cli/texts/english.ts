@@ -99,7 +99,7 @@ export const english = {
   whatIf: {
     noMajority: "the cluster would lose its quorum: no file could be deposited or retrieved until a voter returns",
     unreachable: (count: number) =>
-      `${count === 1 ? "1 file" : `${count} files`} would be unavailable, and lost if none of these nodes came back`,
+      `${count === 1 ? "1 file" : `${count} files`} would be unavailable, and lost if none of these came back`,
     atRisk: (count: number) => `${count === 1 ? "1 file" : `${count} files`} would have one replica left`,
     lost: (count: number) => `${count === 1 ? "1 file is" : `${count} files are`} already lost`,
     nothing: "every file would stay readable, and none would be at risk",
@@ -392,7 +392,7 @@ export const english = {
     "no-quorum":
       "retry shortly; if it persists, check that a majority of voters is up (deposito status with the admin token)",
     "file-lost": "upload the file again with deposito put; deposito stat shows its metadata",
-    "not-enough-nodes": "deposito status shows which nodes are down; start them, or deposit with fewer replicas",
+    "not-enough-nodes": "deposito status shows which nodes or remotes are down; a deposit may work with fewer replicas",
     "not-enough-space": "lower the replica count, remove files, or add a node",
     "internal-error": "this is a bug; search the node's log for the request id",
   } as Readonly<Record<string, string>>,

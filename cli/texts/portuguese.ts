@@ -98,7 +98,7 @@ export const portuguese: Texts = {
     noMajority:
       "o cluster perderia o quórum: nenhum arquivo poderia ser depositado ou recuperado até que um votante voltasse",
     unreachable: (count) =>
-      `${count === 1 ? "1 arquivo ficaria indisponível" : `${count} arquivos ficariam indisponíveis`}, com perda definitiva se nenhum destes nós voltasse`,
+      `${count === 1 ? "1 arquivo ficaria indisponível" : `${count} arquivos ficariam indisponíveis`}, com perda definitiva se nenhum destes voltasse`,
     atRisk: (count) => `${count === 1 ? "1 arquivo ficaria" : `${count} arquivos ficariam`} com apenas uma réplica`,
     lost: (count) => `${count === 1 ? "1 arquivo já está perdido" : `${count} arquivos já estão perdidos`}`,
     nothing: "todos os arquivos continuariam disponíveis, e nenhum ficaria em risco",
@@ -390,7 +390,8 @@ export const portuguese: Texts = {
     "no-quorum":
       "tente de novo em instantes; se persistir, verifique se a maioria dos votantes está ativa (deposito status com o token de administração)",
     "file-lost": "envie o arquivo novamente com deposito put; deposito stat mostra os metadados dele",
-    "not-enough-nodes": "deposito status mostra os nós parados; inicie-os ou deposite com menos réplicas",
+    "not-enough-nodes":
+      "deposito status mostra os nós e remotos parados; um depósito pode funcionar com menos réplicas",
     "not-enough-space": "reduza o número de réplicas, remova arquivos ou adicione um nó",
     "internal-error": "isto é um bug; procure o id da requisição no log do nó",
   },

@@ -250,7 +250,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: depot, remote: attic }
             exp_annotations:
-              summary: The remote attic is unreachable, refuses access or is full.
+              summary: The remote attic is unreachable, refuses access, is full or has another owner.
               description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
       - eval_time: 3h
         alertname: DepositoRemoteBacklog

@@ -89,11 +89,11 @@ groups:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           description: Replace the file with a renewed certificate; the node reloads it automatically.
       - alert: DepositoRemoteFailing
-        expr: max by (job, remote) (deposito_remote_state{state=~"unreachable|refused|full"}) > 0
+        expr: max by (job, remote) (deposito_remote_state{state=~"unreachable|refused|full|foreign"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "The remote {{ $labels.remote }} is unreachable, refuses access or is full."
+          summary: "The remote {{ $labels.remote }} is unreachable, refuses access, is full or has another owner."
           description: Run `deposito status` for its last error. Uploads to it wait, and files that are only there may be unreadable.
       - alert: DepositoRemoteBacklog
         expr: >

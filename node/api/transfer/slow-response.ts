@@ -5,7 +5,7 @@
 
 import type { OutgoingHttpHeaders } from "node:http";
 import { repeatEvery } from "../../base/clock.ts";
-import type { Exchange } from "../exchange.ts";
+import type { ApiResponse, Exchange } from "../exchange.ts";
 import { securityHeaders, startResponse } from "../response.ts";
 
 /** Some SDKs time out after three seconds without a byte, and proxies after a minute. */
@@ -34,6 +34,14 @@ export interface SlowResponseOptions<T> {
   readonly mayStart?: () => boolean;
 }
 
+const delayedResponses = new WeakSet<ApiResponse>();
+
+/** Keeps `respondWithKeepAlive` from starting the response until the returned function is called. */
+export function delayResponseStart(response: ApiResponse): () => void {
+  delayedResponses.add(response);
+  return () => void delayedResponses.delete(response);
+}
+
 /**
  * Responds with the result of `work`. After one second, the response starts with status 200 and whitespace. A failure
  * before that gets its own status. A later failure resets the connection: some clients would mistake an error document
@@ -59,6 +67,7 @@ export async function respondWithKeepAlive<T>(
   const stop = repeatEvery(clock, keepAliveIntervalMs, () => {
     if (response.destroyed || (hasLength && remainingBytes <= maxBytes) || mayStart?.() === false) return;
     if (!response.headersSent) {
+      if (delayedResponses.has(response)) return;
       // A buffering proxy would hold back the keep-alive bytes.
       const length = { ...(hasLength && { "Content-Length": declaredBytes }), "X-Accel-Buffering": "no" };
       startResponse(response, 200, { ...securityHeaders, ...headers, ...length });

@@ -24,7 +24,7 @@ import { intactLocation, nodeReplicaCount, remotePlaces } from "../../catalog/pl
 import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
 import { countMachines, machineLayoutOf } from "./machine-layout.ts";
-import type { RemoteView } from "./remote-state.ts";
+import { isReadOnly, type RemoteView } from "./remote-state.ts";
 
 /** The states that the API reports. Released programs know no others, so a colocated file is `short`. */
 export type FileState = "safe" | "short" | "at-risk" | "unreachable" | "lost";
@@ -147,7 +147,7 @@ export function remedyOf(file: FileReplicas, condition: FileCondition, nodes: Cl
 function remotePlace({ remote }: FileReplicas, nodes: ClusterView): Reachability {
   if (remote === undefined || remotePlaces({ remote }) === 0) return "gone";
   const view = nodes.remoteOf(remote.id);
-  return remote.state === "missing" && view?.condition === "full" ? "gone" : reachabilityOfRemote(view);
+  return remote.state === "missing" && isReadOnly(view?.condition) ? "gone" : reachabilityOfRemote(view);
 }
 
 /** What is needed for the file to reach its replica count on nodes that are eligible for placement. */

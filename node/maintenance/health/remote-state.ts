@@ -8,8 +8,13 @@ import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
 import type { RemoteReport } from "../../peers/streams/node-status.ts";
 
-/** `unknown`: there is no leader, or it has not called the remote yet. A `full` remote is still readable. */
-export type RemoteCondition = "up" | "unknown" | "unreachable" | "refused" | "full";
+/** `unknown`: there is no leader, or it has not called the remote yet. `foreign`: another cluster owns the remote. */
+export type RemoteCondition = "up" | "unknown" | "unreachable" | "refused" | "full" | "foreign";
+
+/** Whether the remote serves its replicas, but takes no more. */
+export function isReadOnly(condition: RemoteCondition | undefined): boolean {
+  return condition === "full" || condition === "foreign";
+}
 
 export interface RemoteView {
   readonly record: RemoteRecord;
@@ -38,5 +43,6 @@ function conditionOf(report: RemoteReport | undefined): RemoteCondition {
   const { failure } = report;
   if (failure === undefined) return "up";
   if (failure === "remote-full") return "full";
-  return failure === "remote-refused" || failure === "remote-foreign" ? "refused" : "unreachable";
+  if (failure === "remote-foreign") return "foreign";
+  return failure === "remote-refused" ? "refused" : "unreachable";
 }

@@ -8,7 +8,7 @@ import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { ObjectId, RemoteId, RemoteReplica } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
-import type { RemoteView } from "../../maintenance/health/remote-state.ts";
+import { isReadOnly, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import { checkRemoteReplicas, type RemoteReplicaOptions, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
 import type { ReplicaMaintenance } from "../../maintenance/replica-maintenance.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -86,7 +86,10 @@ async function readReplicas(
   const remoteOf = (id: RemoteId): RemoteView | undefined => {
     const view = nodes.remoteOf(id);
     if (view === undefined || isIntact === undefined) return view;
-    return { ...view, condition: isIntact === null ? "unreachable" : view.condition === "full" ? "full" : "up" };
+    return {
+      ...view,
+      condition: isIntact === null ? "unreachable" : isReadOnly(view.condition) ? view.condition : "up",
+    };
   };
   const isSilent = (node: NodeId) => silent.has(node) || nodes.isSilent(node);
   const { placement, ...health } = healthViewOf({ ...nodes, isSilent, remoteOf }).of({ ...record, holders, remote });

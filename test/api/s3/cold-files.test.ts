@@ -93,6 +93,41 @@ test("Cold files: while the remote is down, each request that needs the bytes ge
   await cluster.until(async () => (await cluster.blobCount()) === blobCount, "the failed copies leave nothing");
 });
 
+test("Cold files: a copy gets the 503 even if the remote takes longer to fail than a keep-alive takes to start", async () => {
+  const { cluster, s3, requestOk, sendJson, takeRemoteDown } = await openColdBucket();
+  const uploadId = uploadIdOf(await requestOk("POST", "/photos/joined?uploads"));
+  const part = `/photos/joined?partNumber=1&uploadId=${uploadId}`;
+  takeRemoteDown();
+  cluster.remote.beforeCall = ({ method }) => {
+    if (method === "get") cluster.clock.advance(1500);
+  };
+  for (const [name] of smallAndLarge) {
+    const headers = { "x-amz-copy-source": `/${name}` };
+    for (const { status, text } of [
+      await sendJson("POST", "/v1/copies/photos/copy", { from: name }),
+      await s3.request("PUT", "/photos/copy", { headers }),
+      await s3.request("PUT", part, { headers }),
+    ]) {
+      assert.equal(status, 503, text);
+      assert.match(text, /remote vault: down or too slow/);
+    }
+  }
+});
+
+test("Cold files: a slow copy sends keep-alive bytes once the remote has responded", async () => {
+  const { cluster, sendJson } = await openColdBucket();
+  const get = cluster.remote.get.bind(cluster.remote);
+  cluster.remote.get = async function* (...request) {
+    for await (const chunk of get(...request)) {
+      yield chunk;
+      cluster.clock.advance(1000);
+    }
+  };
+  const { status, text } = await sendJson("POST", "/v1/copies/elsewhere/large", { from: "photos/large" });
+  assert.equal(status, 200);
+  assert.match(text, /^ +\{/);
+});
+
 test("Cold files: a copy is stored on nodes, and does not depend on the remote", async () => {
   const { cluster, requestOk, sendJson, textOf, takeRemoteDown } = await openColdBucket();
   for (const [name] of smallAndLarge) {

@@ -158,6 +158,11 @@ const situations: readonly (readonly [string, Situation, string])[] = [
     { wanted: 2, holders: "n1", remote: "missing", condition: "full", members: 1 },
     "at-risk: add-node",
   ],
+  [
+    "a single node has a remote that another cluster owns",
+    { wanted: 2, holders: "n1", remote: "missing", condition: "foreign", members: 1 },
+    "at-risk: add-node",
+  ],
 ];
 
 for (const [what, situation, expected] of situations)

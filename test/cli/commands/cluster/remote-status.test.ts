@@ -90,6 +90,17 @@ test("Remote status: cold files and pending uploads are safe, and the remote cou
   assert.match(status.stdout, /losing the remote attic would lose 1 file[^]*\nattic +up +2 /i);
 });
 
+test("Remote status: a remote that another cluster owns, as in a rehearsal of a restore, is still readable", async () => {
+  const { operator, run, report, states, metrics } = await startWithRemote();
+
+  report("remote-foreign");
+
+  assert.deepEqual(await states(), ["cold safe present", "new safe missing", "warm safe present"]);
+  assert.equal((await operator.cluster()).files.unreadable, 0);
+  assert.match(await metrics(), /deposito_remote_state\{remote="attic",state="foreign"\} 1/);
+  assert.match((await run(["status"])).stdout, /\nattic +owned by another cluster +2 /);
+});
+
 test("Remote status: a remote that is down makes its files unsafe, and only operators learn its address", async () => {
   const { client, operator, run, report, states, metrics } = await startWithRemote();
 
