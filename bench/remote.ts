@@ -19,6 +19,7 @@ import { makeSmallFiles } from "./small-files.ts";
 import { startNodes, systemOf } from "./systems/deposito.ts";
 import { startMinioNodes } from "./systems/minio.ts";
 import { Processes } from "./systems/processes.ts";
+import type { S3Access } from "./systems/s3.ts";
 import { fetchWhenReady } from "./systems/system.ts";
 import { type Result, type Round, tableOf } from "./table.ts";
 import { measureUsage } from "./usage.ts";
@@ -68,11 +69,8 @@ const environment = {
   DEPOSITO_CLIENT_ID: nodes.clientId,
   DEPOSITO_CLIENT_SECRET: nodes.secret,
   AWS_CA_BUNDLE: "", // rclone cannot read one
-  RCLONE_CONFIG_STORE_TYPE: "s3",
-  RCLONE_CONFIG_STORE_PROVIDER: "Minio",
-  RCLONE_CONFIG_STORE_ENDPOINT: store.s3[0],
-  RCLONE_CONFIG_STORE_ACCESS_KEY_ID: store.clientId,
-  RCLONE_CONFIG_STORE_SECRET_ACCESS_KEY: store.secret,
+  ...rcloneSettings("STORE", store),
+  ...rcloneSettings("NODES", nodes),
 };
 const execute = (program: string, args: readonly string[]) =>
   promisify(execFile)(program, args, { env: environment, cwd: workDir, maxBuffer: 2 ** 28 });
@@ -125,19 +123,25 @@ async function measureLargeFile(sizeMiB: number): Promise<void> {
     const replicas = await Promise.all(nodes.dataDirs.map((dataDir) => locateReplicas(dataDir)));
     return replicas.flat().every(({ location }) => location.lengthBytes < 2 ** 20);
   });
-  const down = await measure(() => deposito("get", `${folder}file`, "--output", back));
-  await execute("cmp", [file, back]);
-  rmSync(back);
+  const download = async (action: () => Promise<unknown>) => {
+    const took = await measure(action);
+    await execute("cmp", [file, back]);
+    rmSync(back);
+    return took;
+  };
+  const get = await download(() => deposito("get", `${folder}file`, "--output", back));
+  const down = await download(() => rclone("copyto", `nodes:${folder}file`, back));
   const rcloneUp = await measure(() => rclone("copy", file, "store:bench/rclone"));
   const rcloneCheck = await measure(() => rclone("check", "--download", file, "store:bench/rclone"));
-  const rcloneDown = await measure(() => rclone("copyto", "store:bench/rclone/file", back));
+  const rcloneDown = await download(() => rclone("copyto", "store:bench/rclone/file", back));
   await rclone("delete", "store:bench/rclone");
-  for (const path of [file, back]) rmSync(path);
+  rmSync(file);
 
   for (const [title, ours, rcloneSeconds] of [
     ["to the remote", up, rcloneUp.seconds],
     ["to the remote, if rclone also reads back", up, rcloneUp.seconds + rcloneCheck.seconds],
-    ["from the remote", down, rcloneDown.seconds],
+    ["from the remote, with rclone through a node", down, rcloneDown.seconds],
+    ["from the remote, with `deposito get`, which also syncs the file", get, rcloneDown.seconds],
   ] as const)
     printRow([
       `${sizeMiB} MiB ${title}`,
@@ -214,6 +218,16 @@ async function countRequests(): Promise<number> {
   const pages = await Promise.all(nodes.api.map((url) => fetchWhenReady(`${url}/metrics`, { headers })));
   const series = `deposito_remote_requests_total{remote="${remote}"}`;
   return pages.reduce((total, page) => total + (metricValue(page, series) ?? 0), 0);
+}
+
+function rcloneSettings(name: string, { s3, clientId, secret }: S3Access): Record<string, string | undefined> {
+  return {
+    [`RCLONE_CONFIG_${name}_TYPE`]: "s3",
+    [`RCLONE_CONFIG_${name}_PROVIDER`]: "Minio",
+    [`RCLONE_CONFIG_${name}_ENDPOINT`]: s3[0],
+    [`RCLONE_CONFIG_${name}_ACCESS_KEY_ID`]: clientId,
+    [`RCLONE_CONFIG_${name}_SECRET_ACCESS_KEY`]: secret,
+  };
 }
 
 function countOf(option: keyof typeof values, fallback: number): number {
