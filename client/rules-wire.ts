@@ -88,13 +88,10 @@ export const rulesPlan = z
         uploaded: filesAndBytes.meta({ description: "Files and versions that would be copied to a remote" }),
         returned: filesAndBytes.meta({ description: "Those that would leave a remote" }),
         onlyThere: filesAndBytes.meta({ description: "Those that would have no replica on any node" }),
-        coldOn: z
-          .string()
-          .optional()
-          .meta({
-            description:
-              "The remote that would hold the only replica of files, now or later, because the folder's count is 1",
-          }),
+        coldOn: z.string().optional().meta({
+          description:
+            "The remote that would hold the only replica of files, now or later, because the folder's count is 1",
+        }),
       })
       .optional()
       .meta({ description: "The effect on remotes. Omitted if there is none" }),

@@ -16,6 +16,9 @@ import { FolderFsync } from "../fs/folder-fsync.ts";
 import type { FsAttributes } from "../fs/fs-attributes.ts";
 import { claimPartial, cleanUpPartials, isResumable, newPartialPath, type PartialFile } from "../fs/partial-files.ts";
 
+/** Chunks arrive 64 KiB at a time. With room for many, the download continues during a write, and writes are larger. */
+const highWaterMark = 2 * 1024 * 1024;
+
 /** The partial files being written. A second Ctrl-C exits immediately and must leave only resumable ones behind. */
 const unfinished = new Set<string>();
 process.on("exit", () => {
@@ -79,7 +82,7 @@ export class DownloadWriter {
       const streamOptions = { mode: mode | 0o600, flush: true };
       const from = resume === undefined ? { flags: "wx" } : { flags: "r+", start: resume.start };
       if (isSmall) await writeSmallFile(part, bytes, { ...streamOptions, modifiedMs: attributes?.modifiedMs });
-      else await pipeline(bytes, createWriteStream(part, { ...streamOptions, ...from }));
+      else await pipeline(bytes, createWriteStream(part, { ...streamOptions, ...from, highWaterMark }));
       // Restore the permission bits that the umask cleared. Errors are ignored: some file systems have no permissions.
       if (existing !== undefined || sourceMode !== undefined) await chmod(part, mode).catch(() => undefined);
       if (attributes !== undefined && !isSmall) await applyFsAttributes(part, { ...attributes, mode: undefined });

@@ -7,7 +7,8 @@ import { presentSources } from "../read-sources.ts";
 import type { LeaderContext } from "./context.ts";
 
 /**
- * Yields the bytes `[start, end)`. If a holder fails, the next one continues at the same offset.
+ * Yields the bytes `[start, end)`, in chunks that are valid until the next read. If a holder fails, the next one
+ * continues at the same offset.
  * @throws {DepositoError} `blob-not-found` if no holder can supply them at the moment; the signal's reason
  */
 export async function* readFromNodes(
@@ -15,7 +16,7 @@ export async function* readFromNodes(
   blobId: BlobId,
   { start, end }: { readonly start: number; readonly end: number },
 ): AsyncGenerator<Uint8Array, void, void> {
-  const { self, replication, holder, peers } = options;
+  const { self, replication, holder, peers, clients } = options;
   const record = readFileByBlob(replication.catalog, blobId);
   if (record !== undefined && start === end) return;
   let offset = start;
@@ -23,7 +24,9 @@ export async function* readFromNodes(
   for (const node of record === undefined ? [] : presentSources(options, record)) {
     const range = { start: offset, end };
     try {
-      const chunks = await (node === self ? holder.read(blobId, range) : peers.readBlob(node, blobId, range, signal));
+      const chunks = await (node === self
+        ? holder.read(blobId, range, clients.buffers)
+        : peers.readBlob(node, blobId, range, signal));
       for await (const chunk of chunks) {
         offset += chunk.length;
         yield chunk;

@@ -9,6 +9,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { blockBytes } from "../../remote/format/blocks.ts";
 import { type BlobIdentity, sealedSize } from "../../remote/format/sealed-blob.ts";
@@ -126,10 +127,12 @@ export class MultipartUploader {
     const plain = readFromNodes(context, blob.blobId, { start: offset, end: offset + length });
     let filled = 0;
     for await (const chunk of remote.sealBlob(objectId, keyNumber, blob, plain, offset / blockBytes)) {
+      const { length: chunkBytes } = chunk;
       buffer.set(chunk, filled);
-      filled += chunk.length;
+      freeBuffer(chunk);
+      filled += chunkBytes;
       if (filled === buffer.length) return;
-      await context.pace(chunk.length);
+      await context.pace(chunkBytes);
     }
   }
 

@@ -2,6 +2,7 @@
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { ObjectId } from "../../catalog/model/remote-types.ts";
 import { blockBytes } from "../../remote/format/blocks.ts";
 import { type PackedBlob, sealedSize } from "../../remote/format/sealed-blob.ts";
@@ -63,8 +64,10 @@ async function findDamage(
     else
       for (const entry of entries) {
         const location = { objectId, offset: entry.offset };
-        for await (const chunk of remote.readBlob(location, keyNumber, entry, range, reader.signal))
+        for await (const chunk of remote.readBlob(location, keyNumber, entry, range, reader.signal)) {
           await reader.pace(chunk.length);
+          freeBuffer(chunk);
+        }
         unproven.delete(entry);
       }
   } catch (error) {

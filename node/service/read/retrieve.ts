@@ -22,6 +22,10 @@ import type { Grant } from "../request/grant.ts";
 import { readRecord } from "../request/read-record.ts";
 import type { Retrieval } from "../types.ts";
 import type { BlobCache } from "./blob-cache.ts";
+import { joinChunks } from "./join-chunks.ts";
+
+/** A shorter read from a remote is not worth a buffer from the pool. */
+const minJoinedBytes = 4 * 1024 * 1024;
 
 /** Bytes `[start, end)` of a file. */
 type ByteRange = { readonly start: number; readonly end: number };
@@ -132,7 +136,9 @@ function readFromRemote(
   range: ByteRange,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const chunks = readRemoteReplica(options, replica, range, signal);
+  const blocks = readRemoteReplica(options, replica, range, signal);
+  const isLarge = range.end - range.start >= minJoinedBytes;
+  const chunks = isLarge ? joinChunks(blocks, options.buffers, options.clock) : blocks;
   return options.clients.remoteReads.read(replica.remoteId, clientId, chunks, signal);
 }
 
