@@ -157,7 +157,9 @@ function noteFailure(
     typeof source === "string"
       ? source
       : `remote ${readRemote(replication.catalog, source.remoteId)?.name ?? "(removed)"}`;
-  logger.warn({ holder, blob: blobId, at, err: error }, "reading a replica failed");
+  // The nodes that are asked after a remote are not expected to have the bytes.
+  const isExpected = failures.remote !== undefined && error.code === "blob-not-found";
+  if (!isExpected) logger.warn({ holder, blob: blobId, at, err: error }, "reading a replica failed");
   if (typeof source === "string") failures.nodes.push({ node: source, error });
   else failures.remote = { name: holder, error };
   if (source === self) reportLocalLoss(reportLost, blobId, error);

@@ -9,6 +9,7 @@ import type { Retrieval } from "../../../../../node/service/types.ts";
 test("S3: a copy frees its buffers piece by piece and leaves the source's buffers intact", async () => {
   const piece = Buffer.alloc(64 * 1024, 7);
   const source = {
+    record: { holders: [{ node: "n1", state: "present" }] },
     async *read() {
       yield piece;
       yield piece;
