@@ -26,6 +26,7 @@ import { measureUsage } from "./usage.ts";
 
 const usage = `node bench/remote.ts [OPTIONS]: needs minio and rclone on the path
 
+  --only PART      small, large or deposits (default: all three)
   --mib SIZE       the larger file in MiB; the other is a quarter of it (default: 2048)
   --files COUNT    small files (default: 10000)
   --nodes COUNT    nodes, each of which holds a replica (default: 3)
@@ -34,13 +35,15 @@ const usage = `node bench/remote.ts [OPTIONS]: needs minio and rclone on the pat
 `;
 const text = { type: "string" } as const;
 const { values } = readOptions(usage, {
-  options: { mib: text, files: text, nodes: text, rounds: text, seconds: text },
+  options: { only: text, mib: text, files: text, nodes: text, rounds: text, seconds: text },
 });
 const largeMiB = countOf("mib", 2048);
 const fileCount = countOf("files", 10_000);
 const nodeCount = countOf("nodes", 3);
 const roundCount = countOf("rounds", 5);
 const seconds = countOf("seconds", 4);
+const parts = { small: measureSmallFiles, large: measureLargeFiles, deposits: measureDeposits };
+if (values.only !== undefined && !Object.hasOwn(parts, values.only)) fail("--only must be small, large or deposits");
 for (const program of ["minio", "rclone"])
   if (spawnSync(program, ["--version"]).error !== undefined) fail(`${program} is not on the path`);
 
@@ -81,11 +84,7 @@ await rclone("mkdir", "store:bench");
 const credentials = { accessKeyId: store.clientId, secretAccessKey: store.secret };
 await operator.remotes.add({ name: remote, address: `${store.s3[0]}/bench/deposito`, credentials });
 
-await measureSmallFiles();
-printRow(["", "deposito", "rclone", "ratio", "processor time of the nodes", "peak memory of the nodes"]);
-printRow(Array<string>(6).fill("---"));
-for (const sizeMiB of [Math.floor(largeMiB / 4), largeMiB]) await measureLargeFile(sizeMiB);
-await measureDeposits();
+for (const [name, measurePart] of Object.entries(parts)) if ((values.only ?? name) === name) await measurePart();
 process.exit();
 
 /** The count includes the read-back, the checks of the owner, and any metadata backup that falls due. */
@@ -102,6 +101,12 @@ async function measureSmallFiles(): Promise<void> {
   process.stdout.write(
     `${fileCount} small files were on the remote after ${took.seconds.toFixed(1)} s and ${requests} requests.\n\n`,
   );
+}
+
+async function measureLargeFiles(): Promise<void> {
+  printRow(["", "deposito", "rclone", "ratio", "processor time of the nodes", "peak memory of the nodes"]);
+  printRow(Array<string>(6).fill("---"));
+  for (const sizeMiB of [Math.floor(largeMiB / 4), largeMiB]) await measureLargeFile(sizeMiB);
 }
 
 /** deposito reads an upload back before it counts. rclone does not, so its upload is also shown with such a check. */
