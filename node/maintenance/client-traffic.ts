@@ -16,6 +16,7 @@ import { RemoteReadSlots } from "./remote-read-slots.ts";
  * The node counts as idle this long after the last request. Until then, the client's next request may be in transit.
  */
 const idleAfterMs = 200;
+const crowdedRequests = 4;
 /**
  * After a start, background work is throttled this long, to leave the CPU to catch-up and to other starting processes.
  */
@@ -74,6 +75,11 @@ export class ClientTraffic {
 
   get isIdle(): boolean {
     return this.#inFlight === 0 && this.#clock.monotonicMs() - this.#lastActivityMs > idleAfterMs;
+  }
+
+  /** Whether so many requests are in flight that they probably wait for each other. */
+  get isCrowded(): boolean {
+    return this.#inFlight >= crowdedRequests;
   }
 
   /**

@@ -15,6 +15,7 @@ import type {
   RemoteLocation,
   RemoteObject,
   RemoteRecord,
+  RemoteReplica,
   RemoteTotals,
 } from "../model/remote-types.ts";
 import type { FileRecord, Mutable } from "../model/types.ts";
@@ -120,12 +121,18 @@ function removeEntry(draft: Overlay, index: LogIndex, remoteId: RemoteId, locati
   changeObject(draft, object, { ...object, liveBlobs, liveBytes, deadAtIndex: liveBlobs === 0 ? index : undefined });
 }
 
+/** Computed property names would be shorter, but every deposit comes through here. */
+const totalsByState: Record<RemoteReplica["state"], (bytes: number) => Partial<RemoteTotals>> = {
+  present: (presentBytes) => ({ presentFiles: 1, presentBytes }),
+  missing: (missingBytes) => ({ missingFiles: 1, missingBytes }),
+  leaving: (leavingBytes) => ({ leavingFiles: 1, leavingBytes }),
+};
+
 /** One file's contribution to the totals of its remote. */
 function remoteTotalsOf({ remote, holders, blob: { sizeBytes } }: FileRecord): Partial<RemoteTotals> {
   if (remote === undefined) return {};
   return {
-    [`${remote.state}Files`]: 1,
-    [`${remote.state}Bytes`]: sizeBytes,
+    ...totalsByState[remote.state](sizeBytes),
     ...(remote.state !== "present" && remote.damaged === true && { damagedFiles: 1, damagedBytes: sizeBytes }),
     ...(remote.location !== undefined && countPresent(holders) === 0 && { onlyFiles: 1, onlyBytes: sizeBytes }),
   };

@@ -9,6 +9,8 @@ import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import type { ClientTraffic } from "../client-traffic.ts";
 
 const busyMiBPerSecond = 32;
+/** When requests queue, all other work adds to their latency. An uploaded file costs the nodes about as much as a deposit. */
+const crowdedSlowdown = 4;
 /** Reading a blob and deriving its key cost about as much as encrypting this many bytes. */
 export const blobOverheadBytes = 128 << 10;
 /**
@@ -19,12 +21,12 @@ const burstBytes = 1 << 20;
 
 export class ClientPacer {
   readonly #clock: Clock;
-  readonly #clients: Pick<ClientTraffic, "isIdle">;
+  readonly #clients: Pick<ClientTraffic, "isIdle" | "isCrowded">;
   readonly #throttle: ByteThrottle;
   #unpacedBytes = 0;
   #pause: Promise<void> | undefined;
 
-  constructor(clock: Clock, clients: Pick<ClientTraffic, "isIdle">) {
+  constructor(clock: Clock, clients: Pick<ClientTraffic, "isIdle" | "isCrowded">) {
     this.#clock = clock;
     this.#clients = clients;
     this.#throttle = new ByteThrottle(clock, busyMiBPerSecond);
@@ -43,7 +45,7 @@ export class ClientPacer {
     const bytes = this.#unpacedBytes;
     this.#unpacedBytes = 0;
     if (this.#clients.isIdle) return new Promise((resolve) => this.#clock.defer(resolve));
-    this.#throttle.charge(bytes);
+    this.#throttle.charge(this.#clients.isCrowded ? crowdedSlowdown * bytes : bytes);
     return sleep(this.#clock, this.#throttle.debtMs, signal);
   }
 }

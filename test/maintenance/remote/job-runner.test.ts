@@ -47,7 +47,7 @@ test("JobRunner: a bug ends the job", async () => {
 
 test("ClientPacer: transfers wait only while the node serves clients", async () => {
   const { clock, stopper } = start();
-  const clients = { isIdle: true };
+  const clients = { isIdle: true, isCrowded: false };
   const pacer = new ClientPacer(clock, clients);
   await pacer.pace(2 ** 30, stopper.signal);
   clients.isIdle = false;
@@ -57,9 +57,20 @@ test("ClientPacer: transfers wait only while the node serves clients", async () 
   assert.equal(await paced, "done");
 });
 
+test("ClientPacer: transfers wait four times as long while requests queue", async () => {
+  const waitOf = async (isCrowded: boolean) => {
+    const { clock, stopper } = start();
+    const paced = new ClientPacer(clock, { isIdle: false, isCrowded }).pace(32 * 2 ** 20, stopper.signal);
+    let seconds = 0;
+    for (; await Promise.race([paced, tick(true)]); seconds++) clock.advance(1000);
+    return seconds;
+  };
+  assert.deepEqual([await waitOf(false), await waitOf(true)], [1, 4]);
+});
+
 test("ClientPacer: on an idle node, a long run of work lets other events through", async () => {
   const { clock, stopper } = start();
-  const pacer = new ClientPacer(clock, { isIdle: true });
+  const pacer = new ClientPacer(clock, { isIdle: true, isCrowded: false });
   let blobs = 0;
   const seen = tick().then(() => blobs);
   for (; blobs < 100; blobs++) await pacer.pace(blobOverheadBytes, stopper.signal);
