@@ -83,7 +83,10 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
         if (folder.endsWith("/")) parseFileName(folder);
         if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
-        const change = { ...changeOf(edit), remote: remote == null ? remote : service.remotes.resolve(remote) };
+        const change = {
+          ...changeOf(edit),
+          remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
+        };
         const fingerprint = JSON.stringify([folder, change]);
         const context = requestContextOf(exchange, grant, {
           name: parseFileName("rules"),
