@@ -38,7 +38,7 @@ export type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 export type { ClusterEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";
-export type { Remotes, RemoveRemoteOptions } from "./operations/remotes.ts";
+export type { Remotes, RemoteVerification, RemoveRemoteOptions } from "./operations/remotes.ts";
 export type { Rules } from "./operations/rules.ts";
 export type { Usage } from "./operations/usage.ts";
 export type {
@@ -59,7 +59,6 @@ export type {
   RemoteEdit,
   RemoteJson,
   RemoteRemoval,
-  RemoteVerification,
 } from "./remotes-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";

@@ -117,7 +117,6 @@ export const remoteVerificationPage = z
   })
   .meta({ id: "RemoteVerificationPage" });
 export type VerificationPage = z.infer<typeof remoteVerificationPage>;
-export type RemoteVerification = Omit<VerificationPage, "next">;
 
 export const remoteBackup = z.object({ name, at: z.iso.datetime(), bytes: count }).meta({ id: "RemoteBackup" });
 export type RemoteBackup = z.infer<typeof remoteBackup>;

@@ -10,13 +10,14 @@ import type {
   RemoteJson,
   RemoteList,
   RemoteRemoval,
-  RemoteVerification,
   VerificationPage,
 } from "../remotes-wire.ts";
 
 const path = "/v1/cluster/remotes";
 const pathOf = (name: string, suffix = "") => `${path}/${encodeURIComponent(name)}${suffix}`;
 const remote = { name: "string", state: "string" } as const;
+
+export type RemoteVerification = Omit<VerificationPage, "next">;
 
 export interface RemoveRemoteOptions extends Abortable {
   /** Only report what the removal needs, or what it would lose. */
