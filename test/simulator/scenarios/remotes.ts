@@ -3,6 +3,7 @@
 import type { NodeId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { storingMembers } from "../../../node/catalog/placement/members.ts";
 import { backupsPrefix, dataPrefix } from "../../../node/remote/layout.ts";
 import { assertCheck } from "../checkers/violation.ts";
 import { callNode } from "../clients/call-node.ts";
@@ -22,7 +23,16 @@ const never = new AbortController().signal;
 
 /** Waits until every file has exactly the remote replica that its rules ask for. */
 export function awaitRemoteReplicas(world: World): Promise<void> {
-  return waitUntilNone(world, "every file has its remote replica", () => world.checks.remotes.unsettledFiles());
+  return waitUntilNone(world, "every file has its remote replica", () =>
+    world.checks.remotes.unsettledFiles().filter((file) => !waitsForLostNode(world, file)),
+  );
+}
+
+/** A replica rightly stays on its remote while the only node that could take it over is gone, but still a member. */
+function waitsForLostNode(world: World, { remote, replicas }: FileRecord): boolean {
+  const members = storingMembers(world.checks.remotes.members);
+  const live = members.filter(({ id }) => !world.node(id).isLost);
+  return remote?.state === "leaving" && live.length < members.length && live.length < replicas;
 }
 
 /** Waits until `files` returns none, and otherwise says where their replicas are. */
