@@ -41,12 +41,14 @@ export async function hasWantedReplicas(
   return files.every(({ record: { name, blob, holders, replicas: count, remote }, healthState }) => {
     const replicas = remote?.state === "present" ? count - 1 : count;
     const present = holders.filter(({ node, state }) => state === "present" && isPlaceable(node));
-    assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= replicas, () => {
-      return `${coordinator} reports ${name} as safe, with ${present.length} of ${replicas} replicas on available nodes`;
+    // A replica that is leaving its remote keeps the file safe until a node has taken it over.
+    const safeWith = remote?.state === "leaving" && !remote.damaged ? count - 1 : replicas;
+    assertCheck("SafeIsSafe", healthState !== "safe" || present.length >= safeWith, () => {
+      return `${coordinator} reports ${name} as safe, with ${present.length} of ${safeWith} replicas on available nodes`;
     });
     const holding = members.filter(({ id }) => present.some(({ node }) => node === id));
     const machines = countMachines(holding);
-    const wantedMachines = Math.min(replicas, countMachines(storingMembers(members)));
+    const wantedMachines = Math.min(safeWith, countMachines(storingMembers(members)));
     assertCheck("SafeIsSafe", healthState !== "safe" || machines >= wantedMachines, () => {
       return `${coordinator} reports ${name} as safe, with replicas on ${machines} of ${wantedMachines} machines`;
     });
