@@ -7,7 +7,7 @@ import { runSeed } from "./run-seed.ts";
 
 /** Most runs are short, because many combinations of faults and sizes find more bugs than a few long runs. */
 const runs = [
-  { count: 220, from: 7, durationMs: 4000, length: "running 4 s each" },
+  { count: 294, from: 7, durationMs: 4000, length: "running 4 s each" },
   { count: 40, from: 961, durationMs: undefined, length: "with random durations" },
 ];
 for (const { count, from, durationMs, length } of runs)
