@@ -12,6 +12,9 @@ import { bytes } from "../../format.ts";
 import { maxReplicas } from "../../state/cluster.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
+import { moveEntries } from "../../state/files/move.ts";
+import { baseNameOf, parentOf } from "../../state/files/names.ts";
+import type { SelectionTotals } from "../../state/files/totals.ts";
 import { undoDays } from "../../state/files/undo-days.ts";
 import { folder } from "../../state/route.ts";
 import { client } from "../../state/session.ts";
@@ -100,7 +103,7 @@ export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
       action={selection.move}
       isReady={to !== from && !isInside}
       onClose={onClose}
-      onConfirm={async () => void runBatch(entries, { type: "move", from, to }, sum.files)}
+      onConfirm={async () => void moveEntries(entries, to)}
     >
       <label>
         <span>{selection.toFolder}</span>
@@ -122,12 +125,11 @@ export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
   );
 }
 
-export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
+export function ConfirmRename({ entries: [entry], sum, onClose }: BatchDialogProps) {
   const { selection } = text.value;
-  const from = folder.value ?? "";
   if (entry === undefined) return null;
   const suffix = entry.type === "folder" ? "/" : "";
-  const baseName = entry.name.slice(from.length, suffix === "" ? undefined : -1);
+  const baseName = baseNameOf(entry.name);
   return (
     <Confirm
       title={selection.renameTitle(escapeUnprintable(baseName))}
@@ -136,8 +138,8 @@ export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
       onClose={onClose}
       onConfirm={async (form) => {
         const name = fieldValue(form, "name");
-        if (name !== "" && name !== baseName)
-          void runBatch([entry], { type: "move", from: entry.name, to: `${from}${name}${suffix}` }, 1);
+        const names = new Map([[entry.name, `${parentOf(entry.name)}${name}${suffix}`]]);
+        if (name !== "" && name !== baseName) void runBatch([entry], { type: "move", names }, sum.files);
       }}
     >
       <label>
@@ -159,12 +161,4 @@ export function ConfirmRename({ entries: [entry], onClose }: BatchDialogProps) {
 function extensionStart(name: string): number {
   const dot = name.lastIndexOf(".");
   return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-}
-
-/** Totals of the selection, including the files in those selected folders whose usage is known. */
-export interface SelectionTotals {
-  readonly files: number;
-  readonly size: number;
-  /** The bytes of all replicas together. */
-  readonly stored: number;
 }

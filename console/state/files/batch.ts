@@ -8,6 +8,7 @@ import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../..
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
 import { applyChange, refreshListing } from "./listing.ts";
+import { parentOf } from "./names.ts";
 import { deselectNames } from "./selection.ts";
 
 /** The action to apply to each file. */
@@ -17,8 +18,8 @@ export type BatchTask =
   /** Restores deleted files to the version that was deleted. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
-  /** Replaces the prefix `from` of each name with `to`. */
-  | { readonly type: "move"; readonly from: string; readonly to: string };
+  /** `names` has the new name of each selected file and folder. */
+  | { readonly type: "move"; readonly names: ReadonlyMap<string, string> };
 
 /** A file, identified by the version that the user selected. */
 export interface Target {
@@ -74,14 +75,14 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const { signal: stopped } = (controller = new AbortController());
   const done: Target[] = [];
   const refused: string[] = [];
-  /** The original names of the files that were processed. */
-  const gone = new Set<string>();
+  /** The original names of the files in `done`. */
+  const doneNames: string[] = [];
   let error: unknown;
   let reportedMs = 0;
   const report = (isFinished: boolean) => {
     if (owner.value !== initialOwner || (!isFinished && performance.now() < reportedMs + reportIntervalMs)) return;
     reportedMs = performance.now();
-    const undo = isFinished && done.length > 0 ? undoOf(task, done) : undefined;
+    const undo = isFinished && done.length > 0 ? undoOf(task, done, doneNames) : undefined;
     const counts = { done: done.length, total: Math.max(total, done.length) };
     batchProgress.value = { task, ...counts, refused: [...refused], error, undo, isFinished };
   };
@@ -90,7 +91,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     for await (const { name, target, problem } of executeTask(api, task, expandTargets(selection, api, stopped))) {
       if (problem === undefined) {
         done.push(target);
-        gone.add(name);
+        doneNames.push(name);
       } else if (isPerFileError(problem)) refused.push(name);
       else {
         error ??= problem;
@@ -104,11 +105,9 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   batch(() => {
     if (task.type === "remove" || task.type === "move") {
       const folders = refused.length > 0 || stopped.aborted ? [] : selection.filter(isFolder);
-      for (const { name } of folders) {
-        applyChange(name, undefined);
-        gone.add(name);
-      }
-      deselectNames(gone); // a file that is restored later must not be selected again
+      for (const { name } of folders) applyChange(name, undefined);
+      // A file that is restored later must not be selected again.
+      deselectNames(new Set([...doneNames, ...folders.map(({ name }) => name)]));
     }
     report(true);
   });
@@ -121,10 +120,11 @@ function isFolder(item: Entry | Target): item is FolderEntry {
   return "type" in item && item.type === "folder";
 }
 
-function undoOf(task: BatchTask, done: readonly Target[]): BatchProgress["undo"] {
+function undoOf(task: BatchTask, done: readonly Target[], doneNames: readonly string[]): BatchProgress["undo"] {
   if (task.type === "remove" && task.canUndo) return () => runBatch(done, { type: "restore" }, done.length);
   if (task.type !== "move") return undefined;
-  return () => runBatch(done, { type: "move", from: task.to, to: task.from }, done.length);
+  const names = new Map(done.map(({ name }, index) => [name, doneNames[index] as string]));
+  return () => runBatch(done, { type: "move", names }, done.length);
 }
 
 /**
@@ -211,7 +211,14 @@ async function restore(
 
 function changeOf(task: BatchTask, name: string) {
   if (task.type === "keep") return { replicas: task.replicas };
-  return task.type === "move" ? { name: task.to + name.slice(task.from.length), overwrite: false } : {};
+  return task.type === "move" ? { name: movedName(task.names, name), overwrite: false } : {};
+}
+
+/** Returns the new name of a file that was selected itself, or that lies in a selected folder. */
+function movedName(names: ReadonlyMap<string, string>, name: string): string {
+  let selected = name;
+  while (selected !== "" && !names.has(selected)) selected = parentOf(selected);
+  return (names.get(selected) ?? "") + name.slice(selected.length);
 }
 
 interface Failed {

@@ -1,0 +1,94 @@
+/**
+ * The one list of actions on files and folders. The context menu and the selection tray both show it, and the tray's
+ * buttons carry the keyboard shortcuts.
+ */
+
+import { effect, signal } from "@preact/signals";
+import { isBatchRunning } from "../../state/files/batch.ts";
+import type { Entry } from "../../state/files/entries.ts";
+import { totalsOf } from "../../state/files/totals.ts";
+import { folder } from "../../state/route.ts";
+import { owner } from "../../state/session.ts";
+import { download, downloads, downloadZip, zipKey } from "../../state/transfers/downloads.ts";
+import type { Text } from "../../text/en.ts";
+
+/** The commands that ask before they act. `CommandDialog` shows their dialogs. */
+type DialogId = "share" | "rename" | "move" | "keep" | "remove";
+
+export interface Command {
+  readonly id: "download" | DialogId;
+  readonly label: (text: Text) => string;
+  /** The shortcut, as a value of `KeyboardEvent.key`. */
+  readonly key?: string;
+  readonly isDestructive?: boolean;
+  readonly appliesTo: (entries: readonly Entry[]) => boolean;
+  readonly run: (entries: readonly Entry[]) => void;
+}
+
+/** The command whose dialog is open. It keeps the entries as they were when the user chose it. */
+export const pendingCommand = signal<{ readonly id: DialogId; readonly entries: readonly Entry[] } | undefined>(
+  undefined,
+);
+
+effect(() => {
+  void [folder.value, owner.value];
+  pendingCommand.value = undefined;
+});
+
+function withDialog(id: DialogId): Pick<Command, "id" | "run"> {
+  return {
+    id,
+    run: (entries) => {
+      pendingCommand.value = { id, entries };
+    },
+  };
+}
+
+/** Only one batch runs at a time. */
+function canChange(entries: readonly Entry[]): boolean {
+  return entries.length > 0 && !isBatchRunning.value;
+}
+
+function isOneFile(entries: readonly Entry[]): boolean {
+  return entries.length === 1 && entries[0]?.type === "file";
+}
+
+/** Returns the key of these entries' download in `downloads`. One file arrives as itself, anything else as an archive. */
+export function downloadKeyOf(entries: readonly Entry[]): string {
+  return isOneFile(entries) ? (entries[0] as Entry).name : zipKey;
+}
+
+const commands: readonly Command[] = [
+  {
+    id: "download",
+    label: ({ file }) => file.download,
+    appliesTo: (entries) => entries.length > 0,
+    run: (entries) => {
+      const key = downloadKeyOf(entries);
+      const state = downloads.value.get(key);
+      if (state !== undefined && "share" in state) return;
+      void (key === zipKey ? downloadZip(entries, folder.value ?? "", totalsOf(entries).size) : download(key));
+    },
+  },
+  { ...withDialog("share"), label: ({ file }) => file.share, appliesTo: isOneFile },
+  {
+    ...withDialog("rename"),
+    label: ({ selection }) => selection.rename,
+    key: "F2",
+    appliesTo: (entries) => entries.length === 1 && canChange(entries),
+  },
+  { ...withDialog("move"), label: ({ selection }) => selection.move, key: "m", appliesTo: canChange },
+  { ...withDialog("keep"), label: ({ selection }) => selection.keep, appliesTo: canChange },
+  {
+    ...withDialog("remove"),
+    label: ({ file }) => file.delete,
+    key: "Delete",
+    isDestructive: true,
+    appliesTo: canChange,
+  },
+];
+
+/** Returns the commands that apply to these entries, in display order. */
+export function commandsFor(entries: readonly Entry[]): readonly Command[] {
+  return commands.filter(({ appliesTo }) => appliesTo(entries));
+}

@@ -1,0 +1,11 @@
+/** Takes the names of files and folders apart. A folder's name ends with `/`, and the top folder's name is empty. */
+
+/** Returns the folder that holds a file or a folder. It is empty or ends with `/`. */
+export function parentOf(name: string): string {
+  return name.length < 2 ? "" : name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
+}
+
+/** Returns the last segment of a name, without a folder's final `/`. */
+export function baseNameOf(name: string): string {
+  return name.slice(parentOf(name).length, name.endsWith("/") ? -1 : undefined);
+}
