@@ -17,6 +17,7 @@ export interface FileEntry {
   /** The sort key for the name; see `naturalKey`. */
   readonly key: string;
   readonly size: number;
+  readonly contentType: string;
   readonly changedMs: number;
   readonly etag: string;
   readonly version: number;
@@ -61,13 +62,14 @@ export function entriesOf({ records, prefixes }: Pick<RecordPage, "records" | "p
 }
 
 export function fileEntry(record: FileRecordJson, folder: string): FileEntry {
-  const { name, size, etag, version, modifiedAt = record.updatedAt } = record;
+  const { name, size, contentType, etag, version, modifiedAt = record.updatedAt } = record;
   const changedMs = Date.parse(modifiedAt);
   return {
     type: "file",
     name,
     key: naturalKey(name.slice(folder.length)),
     size,
+    contentType,
     changedMs,
     etag,
     version,
