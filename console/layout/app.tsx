@@ -13,8 +13,8 @@ import { DropTarget } from "../files/actions/drop-target.tsx";
 import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
-import { route } from "../state/route.ts";
-import { statusClient } from "../state/session.ts";
+import { clusterLink, filesLink, replaceRoute, route } from "../state/route.ts";
+import { owner, statusClient } from "../state/session.ts";
 import { isHelpOpen, listenForShortcuts } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
 import { Header } from "./header.tsx";
@@ -41,6 +41,7 @@ export function App() {
         <DepositTray />
       </div>
       <main id="content" tabIndex={-1}>
+        {route.value.view === "home" && <Landing />}
         {route.value.view === "cluster" && <ClusterView />}
         {route.value.view === "files" && <FilesView />}
         {route.value.view === "access" && <AccessView />}
@@ -48,6 +49,12 @@ export function App() {
       {isHelpOpen.value && <ShortcutsDialog />}
     </>
   );
+}
+
+/** Leads a client to its files, and an operator, who has none, to the cluster. */
+function Landing() {
+  useEffect(() => replaceRoute(owner.value === undefined ? clusterLink : filesLink("")), []);
+  return null;
 }
 
 /** Handles the skip link without following it, because the URL fragment holds the route. */

@@ -1,29 +1,56 @@
 /**
- * The console's router. The current page is stored in the URL fragment, which is never sent to a node: `#/cluster`,
- * `#/access`, `#/files/photos/` for a folder, and `#/files/photos/cat.jpg` for a file.
+ * The console's router. The current page is stored in the URL fragment, which is never sent to a node:
+ *
+ *     #/files/photos/                           a folder
+ *     #/files/photos/cat.jpg                    a file
+ *     #/trash/photos/                           what was deleted from a folder
+ *     #/past/2026-05-01T09:30:00.000Z/photos/   a folder as it was at that time
+ *     #/rules  #/access  #/cluster
  */
 
 import { computed, signal } from "@preact/signals";
 
-export type Route =
-  | { readonly view: "cluster" | "access" }
-  /** `folder` is empty or ends with `/`; `file` is a full name, including the folder. */
-  | { readonly view: "files"; readonly folder: string; readonly file: string | undefined };
+/** `folder` is empty or ends with `/`; `file` is a full name, including the folder. */
+interface Path {
+  readonly folder: string;
+  readonly file: string | undefined;
+}
 
-export const route = signal<Route>(parse(location.hash));
+export type Route =
+  /** `home` is any fragment that names no page. Where it leads depends on who is signed in. */
+  | { readonly view: "home" | "rules" | "access" | "cluster" }
+  | ({ readonly view: "files" } & Path)
+  | ({ readonly view: "trash" } & Path)
+  | ({ readonly view: "past"; readonly timeMs: number } & Path);
+
+export const homeLink = "#/";
+export const rulesLink = "#/rules";
+export const accessLink = "#/access";
+export const clusterLink = "#/cluster";
+
+export const route = signal<Route>(parseRoute(location.hash));
 addEventListener("hashchange", () => {
-  route.value = parse(location.hash);
+  route.value = parseRoute(location.hash);
 });
 
 /** The current folder, or undefined outside the Files page. */
 export const folder = computed(() => (route.value.view === "files" ? route.value.folder : undefined));
 
-function parse(hash: string): Route {
-  const [, view, ...segments] = hash.split("/");
-  if (view !== "files") return { view: view === "access" ? view : "cluster" };
-  const name = segments.map(decode).join("/");
+export function parseRoute(hash: string): Route {
+  const [, view, ...segments] = hash.split("/").map(decode);
+  if (view === "rules" || view === "access" || view === "cluster") return { view };
+  if (view === "files" || view === "trash") return { view, ...parsePath(segments) };
+  if (view === "past") {
+    const timeMs = Date.parse(segments[0] ?? "");
+    if (!Number.isNaN(timeMs)) return { view, timeMs, ...parsePath(segments.slice(1)) };
+  }
+  return { view: "home" };
+}
+
+function parsePath(segments: readonly string[]): Path {
+  const name = segments.join("/");
   const folder = name.slice(0, name.lastIndexOf("/") + 1);
-  return { view, folder, file: name === folder ? undefined : name };
+  return { folder, file: name === folder ? undefined : name };
 }
 
 /** A URL typed by hand may contain invalid percent-encoding. */
@@ -35,9 +62,23 @@ function decode(segment: string): string {
   }
 }
 
+function encodePath(name: string): string {
+  return name.split("/").map(encodeURIComponent).join("/");
+}
+
 /** Returns the link to a file or a folder. A folder name is empty or ends with `/`. */
 export function filesLink(name: string): string {
-  return `#/files/${name.split("/").map(encodeURIComponent).join("/")}`;
+  return `#/files/${encodePath(name)}`;
+}
+
+/** Returns the link to a deleted file, or to what was deleted from a folder. */
+export function trashLink(name: string): string {
+  return `#/trash/${encodePath(name)}`;
+}
+
+/** Returns the link to a file or a folder as it was at a time. */
+export function pastLink(timeMs: number, name: string): string {
+  return `#/past/${new Date(timeMs).toISOString()}/${encodePath(name)}`;
 }
 
 export function navigate(link: string): void {
