@@ -3,6 +3,7 @@
  * that call them render again when the language changes.
  */
 
+import { sizeText } from "../client/display/sizes.ts";
 import { locale } from "./state/preferences.ts";
 
 const formats = new Map<string, Intl.NumberFormat>();
@@ -21,13 +22,9 @@ export function count(value: number): string {
   return number(value);
 }
 
-const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-
-/** Formats a size such as `48.2 kB`: at most three significant digits, in powers of 1000. */
+/** Formats a size such as `47.1 KiB`. */
 export function bytes(value: number): string {
-  const power = value < 1000 ? 0 : Math.min(Math.floor(Math.log10(value) / 3), units.length - 1);
-  const shown = number(value / 1000 ** power, { maximumSignificantDigits: power === 0 ? 21 : 3 });
-  return `${shown} ${units[power]}`;
+  return sizeText(value, locale.value);
 }
 
 /** `0.42` becomes `42 %`. */

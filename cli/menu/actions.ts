@@ -6,10 +6,10 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, posix } from "node:path";
+import { sizeText } from "../../client/display/sizes.ts";
 import { retrieveFile } from "../download/retrieve-file.ts";
 import { hashFile } from "../fs/local-files.ts";
 import { localPath } from "../fs/local-path.ts";
-import { sizeText } from "../output/format.ts";
 import { homeFolder } from "../profile/app-folders.ts";
 import { presentReplicas, replicasText, waitForReplicas } from "../remote/replica-status.ts";
 import type { Session } from "../session.ts";

@@ -5,6 +5,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { sizeText } from "../../client/display/sizes.ts";
 import { formatAddress, isLoopback } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { createLogger } from "../../node/base/telemetry/logger.ts";
@@ -18,7 +19,7 @@ import {
 } from "../../node/config/config.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
 import { readEnvironmentFile } from "../../node/config/settings-file.ts";
-import { durationText, sizeText } from "../output/format.ts";
+import { durationText } from "../output/format.ts";
 import { shellQuote } from "../output/shell-quote.ts";
 
 export interface CheckOptions {

@@ -6,9 +6,10 @@
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import { sizeText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
-import { sizeText, timeText } from "./format.ts";
+import { timeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */

@@ -1,9 +1,9 @@
 /** Formats a file that is lost or lacks replicas, as listed by `deposito status --files`. */
 
+import { sizeText } from "../../client/display/sizes.ts";
 import { fileLabelKey } from "../../client/display/state-labels.ts";
 import type { UnsafeFileJson } from "../../client/index.ts";
 import { presentReplicas } from "../remote/replica-status.ts";
-import { sizeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
 /**

@@ -3,12 +3,12 @@
 import { rm, rmdir } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { checkName } from "../../client/base/names.ts";
+import { sizeText } from "../../client/display/sizes.ts";
 import { requireWritable, type TargetFolder } from "../download/download-target.ts";
 import { applyFsAttributes, DownloadWriter } from "../download/download-writer.ts";
 import { retrieveFile } from "../download/retrieve-file.ts";
 import { type FsAttributes, fromSourceMetadata } from "../fs/fs-attributes.ts";
 import { invalidLocalNameError, localPath } from "../fs/local-path.ts";
-import { sizeText } from "../output/format.ts";
 import type { Session } from "../session.ts";
 import { hasSameBytes, isCopyOf } from "./compare-files.ts";
 import type { Direction } from "./direction.ts";

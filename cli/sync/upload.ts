@@ -1,7 +1,7 @@
 /** The upload direction of `deposito sync`: makes the files under a prefix in the cluster match a local folder. */
 
+import { sizeText } from "../../client/display/sizes.ts";
 import { fromSourceMetadata } from "../fs/fs-attributes.ts";
-import { sizeText } from "../output/format.ts";
 import { replicasText } from "../remote/replica-status.ts";
 import { isNotFound } from "../remote/resolve-name.ts";
 import type { Session } from "../session.ts";

@@ -6,6 +6,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
+import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 
 export const en = {
@@ -73,138 +74,7 @@ export const en = {
     expired: "You were signed out because your credentials are no longer valid.",
   },
 
-  health: {
-    empty: "No files stored yet.",
-    fullyReplicated: (files: number) =>
-      files === 1 ? "1 file is fully replicated." : `All ${count(files)} files are fully replicated.`,
-    replicating: (replicas: number) =>
-      replicas === 1 ? "Creating 1 replica." : `Creating ${count(replicas)} replicas.`,
-    short: (files: number) =>
-      files === 1 ? "1 file is under-replicated." : `${count(files)} files are under-replicated.`,
-    atRisk: (files: number) =>
-      files === 1 ? "1 file has only one replica left." : `${count(files)} files have only one replica left.`,
-    lost: (files: number) =>
-      files === 1 ? "1 file is lost. Upload it again." : `${count(files)} files are lost. Upload them again.`,
-    unreadable: (files: number) =>
-      files === 1 ? "1 file is currently unreachable." : `${count(files)} files are currently unreachable.`,
-    down: (nodes: string, howMany: number) => (howMany === 1 ? `${nodes} is down.` : `${nodes} are down.`),
-    noLeader: "The cluster has no leader. Uploads and downloads are unavailable.",
-    noLeaderDetail: "Electing a leader requires a majority of voters. Start the nodes that are down.",
-    leads: (node: string, term: number) => `Leader: ${node} (term ${count(term)})`,
-    nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes up`,
-    upgradePending: (nodes: string) => `Upgrade in progress: waiting for ${nodes} to be upgraded`,
-    counting: "Counting files",
-    colocated: (files: number) =>
-      `${files === 1 ? "1 file has" : `${count(files)} files have`} replicas on the same machine.`,
-    unplaced: (replicas: number) =>
-      `No node available for ${count(replicas)} ${replicas === 1 ? "replica" : "replicas"}`,
-  },
-  unsafe: {
-    title: "Files that need attention",
-    drainBlocked: (node: string) => `Files blocking the drain of ${node}`,
-    file: "File",
-    state: "Status",
-    size: "Size",
-    replicas: "Replicas",
-    first: (shown: number) => `Showing the first ${count(shown)}. Run “deposito status --files” to list all.`,
-  },
-  totals: {
-    label: "Totals",
-    files: "Files",
-    replicas: "Replicas",
-    ofWanted: (wanted: number) => `of ${count(wanted)}`,
-    short: "Under-replicated",
-    atRisk: "At risk",
-    stored: "Used",
-    free: (free: number) => `${bytes(free)} free`,
-  },
-  nodes: {
-    title: "Nodes",
-    leader: "leader",
-    roles: { voter: "voter", storage: "storage" },
-    learner: "catching up",
-    zone: (zone: string) => `zone ${zone}`,
-    machine: (machine: string) => `machine ${machine}`,
-    thisNode: "this node",
-    disk: "Disk",
-    node: "Node",
-    condition: "Status",
-    stored: (used: string) => `${used} used`,
-    free: (free: string) => `${free} free`,
-    full: "full",
-    replicas: "Replicas",
-    toCreate: (replicas: number) => `${count(replicas)} to create`,
-    toDelete: (replicas: number) => `${count(replicas)} to delete`,
-    behind: "Log lag",
-    entries: (entries: number) => (entries === 1 ? "1 entry" : `${count(entries)} entries`),
-    upToDate: "none",
-    leads: "n/a",
-    sync: "Log sync",
-    longest: (time: string) => `max ${time}`,
-    verified: "Verified",
-    since: (when: string) => `oldest check ${when}`,
-    lastSeen: (when: string) => `last seen ${when}`,
-    noStatus: "No status reported yet.",
-    actionsLabel: (node: string) => `Actions for ${node}`,
-    lead: "Make leader",
-    drain: "Drain",
-    keep: "Stop draining",
-    remove: "Remove",
-    add: "Add node",
-  },
-  nodeActions: {
-    lead: (node: string) => `Make ${node} the leader?`,
-    leadDetail: "The leadership transfer takes a few milliseconds. Requests are not interrupted.",
-    drain: (node: string) => `Drain ${node}?`,
-    drainDetail:
-      "Its replicas are moved to other nodes. It keeps voting and serving requests, but accepts no new replicas until you stop draining.",
-    keep: (node: string) => `Stop draining ${node}?`,
-    keepDetail: "The node keeps its remaining replicas and accepts new ones again.",
-    remove: (node: string) => `Remove ${node} from the cluster?`,
-    removeDetail:
-      "The node stops voting immediately, and shuts down once its replicas are on other nodes. It can rejoin only as a new, empty node.",
-    acceptLoss: (node: string) => `${node} is permanently lost: accept the loss of data stored only there`,
-    add: "Add node",
-    addDetail:
-      "For deposito server, run deposito invite instead. Otherwise, first add the node to the cluster configuration, and start it with an empty data directory. It waits until you add it here.",
-    id: "Node ID",
-    peerHost: "Peer host",
-    peerPort: "Peer port",
-  },
-  traffic: {
-    title: "Traffic",
-    deposits: "Uploads",
-    retrievals: "Downloads",
-    perSecond: (rate: string) => `${rate} req/s`,
-    peak: (rate: string) => `peak ${rate}`,
-    median: (time: string) => `median ${time}`,
-    p99: (time: string) => `p99 ${time}`,
-    idle: "no requests",
-  },
-  events: {
-    title: "Events",
-    none: "Cluster events will appear here.",
-    leader: (node: string, term: number) => `${node} is the leader (term ${count(term)})`,
-    noLeader: "The cluster has no leader",
-    up: (node: string) => `${node} is up`,
-    down: (node: string) => `${node} is down`,
-    unknown: (node: string) => `${node} has not reported yet`,
-    voter: (node: string) => `${node} is now a voter`,
-    learner: (node: string) => `${node} joined and is catching up`,
-    leaving: (node: string) => `${node} is leaving`,
-    removed: (node: string) => `${node} left the cluster`,
-    missing: (replicas: number) => (replicas === 1 ? "1 replica to create" : `${count(replicas)} replicas to create`),
-    fullyReplicated: "All files are fully replicated again",
-    stillShort: (files: number) =>
-      files === 1
-        ? "Repair cannot continue: 1 file is still under-replicated"
-        : `Repair cannot continue: ${count(files)} files are still under-replicated`,
-    emptying: (node: string, replicas: number) => `${node} still has ${count(replicas)} replicas`,
-    emptied: (node: string) => `${node} is empty`,
-    files: (files: number) => `Replicas changed for ${count(files)} files`,
-    file: (name: string, present: number, wanted: number) => `${name}: ${count(present)} of ${count(wanted)} replicas`,
-    disconnected: "Connection lost",
-  },
+  ...clusterEn,
   ...filesEn,
   shortcuts: {
     title: "Shortcuts",

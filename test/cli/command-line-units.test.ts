@@ -7,7 +7,7 @@ import { describe, test } from "node:test";
 import { findLocalFiles } from "../../cli/fs/local-files.ts";
 import { parseTypedPath } from "../../cli/menu/actions.ts";
 import { parseEntityTag } from "../../cli/options/common-options.ts";
-import { durationText, parseSize, sizeText, truncateStart } from "../../cli/output/format.ts";
+import { durationText, parseSize, truncateStart } from "../../cli/output/format.ts";
 import { ProgressTracker } from "../../cli/output/progress.ts";
 import { shellQuote } from "../../cli/output/shell-quote.ts";
 import { TransferMeter } from "../../cli/output/transfer-meter.ts";
@@ -17,6 +17,7 @@ import { resolveProfile } from "../../cli/profile/resolve-profile.ts";
 import { UnreachableNodes } from "../../cli/profile/unreachable-nodes.ts";
 import { english } from "../../cli/texts/english.ts";
 import { textsFor } from "../../cli/texts/texts.ts";
+import { sizeText } from "../../client/display/sizes.ts";
 import { temporaryFolder } from "../support/serve.ts";
 
 describe("Command line: unit tests", () => {

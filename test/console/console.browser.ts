@@ -74,7 +74,7 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
   await t.test("a new replica count shows the space that it frees, and is then applied", async () => {
     await page.getByRole("link", { name: "large.bin" }).click();
     await page.getByRole("button", { name: "Fewer replicas" }).click();
-    await page.getByText("Frees 3 MB on").waitFor();
+    await page.getByText("Frees 2.9 MiB on").waitFor();
     await visitor.assertAccessible();
     await page.getByRole("button", { name: "Keep 2 replicas" }).click();
     await page

@@ -36,7 +36,7 @@ test("Console: when its node dies, the page and its uploads continue on another 
     .waitFor();
   await page.keyboard.press("2");
   await page.getByRole("link", { name: "film" }).click();
-  await page.getByRole("complementary", { name: "film" }).getByText("12 MB").waitFor();
+  await page.getByRole("complementary", { name: "film" }).getByText("11.4 MiB").waitFor();
   assert.ok((await client.retrieve("n2", "film")).bytes.equals(film));
   await visitor.assertAccessible();
 });

@@ -2,8 +2,8 @@
 
 import { randomBytes } from "node:crypto";
 import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
-import { sizeText } from "../../output/format.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { inParallel } from "../../transfer/in-parallel.ts";
 

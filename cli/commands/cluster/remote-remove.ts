@@ -2,11 +2,11 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { RemoteRemoval } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { sizeText } from "../../output/format.ts";
 import { waitTimeoutError } from "../../remote/replica-status.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 

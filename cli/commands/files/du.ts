@@ -1,9 +1,9 @@
 /** `deposito du`: shows the storage used by each folder, and the client's quota usage. */
 
 import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderUsage } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
-import { sizeText } from "../../output/format.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 

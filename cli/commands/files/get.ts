@@ -7,6 +7,7 @@ import { stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { checkName } from "../../../client/base/names.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { ByteRange } from "../../../client/index.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { DownloadWriter } from "../../download/download-writer.ts";
@@ -23,7 +24,6 @@ import {
 } from "../../options/common-options.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { sizeText } from "../../output/format.ts";
 import { listPrefix, type PrefixSummary, scanPrefix } from "../../remote/list-prefix.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

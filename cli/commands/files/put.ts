@@ -8,6 +8,7 @@ import { Readable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { orAborted } from "../../../client/base/abortable.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { DepositResult } from "../../../client/index.ts";
 import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -22,7 +23,6 @@ import {
   withCommonOptions,
   withWait,
 } from "../../options/common-options.ts";
-import { sizeText } from "../../output/format.ts";
 import type { TransferProgress } from "../../output/progress.ts";
 import { shellQuote } from "../../output/shell-quote.ts";
 import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";

@@ -1,9 +1,9 @@
 /** `deposito replicas`: changes the replica count of a file or of every file in a folder, or previews the change. */
 
 import type { Command } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
-import { sizeText } from "../../output/format.ts";
 import type { TransferProgress } from "../../output/progress.ts";
 import { shellQuote } from "../../output/shell-quote.ts";
 import { listPrefix, scanPrefix } from "../../remote/list-prefix.ts";

@@ -1,6 +1,7 @@
 /** `deposito revert`: restores a file to an earlier version, or a file or a folder to its state at a point in time. */
 
 import { type Command, InvalidArgumentError } from "commander";
+import { sizeText } from "../../../client/display/sizes.ts";
 import {
   DepositoProblem,
   type FileVersion,
@@ -12,7 +13,7 @@ import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/
 import { durationParser } from "../../options/duration.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { sizeText, timeText } from "../../output/format.ts";
+import { timeText } from "../../output/format.ts";
 import { shellQuote } from "../../output/shell-quote.ts";
 import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
 import { unlessNotFound } from "../../remote/resolve-name.ts";

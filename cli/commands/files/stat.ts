@@ -2,9 +2,10 @@
 
 import type { Command } from "commander";
 import { holderText } from "../../../client/display/remote-status.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
-import { sizeText, timeText } from "../../output/format.ts";
+import { timeText } from "../../output/format.ts";
 import { stateText } from "../../remote/replica-status.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

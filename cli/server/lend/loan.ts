@@ -1,7 +1,7 @@
 /** Reads what a lent directory offers to its borrower, and words it for the lender. */
 
 import { resolve } from "node:path";
-import { sizeText } from "../../output/format.ts";
+import { sizeText } from "../../../client/display/sizes.ts";
 import { shellQuote } from "../../output/shell-quote.ts";
 import { findServerDirectory, type ServerDirectory } from "../directory/server-directory.ts";
 import { refusal } from "../refusal.ts";

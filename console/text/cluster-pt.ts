@@ -1,0 +1,143 @@
+/** The Brazilian Portuguese UI strings of the Cluster page. Translates `cluster-en.ts`. */
+
+import { bytes, count } from "../format.ts";
+import type { clusterEn } from "./cluster-en.ts";
+
+export const clusterPt: typeof clusterEn = {
+  health: {
+    empty: "Nenhum arquivo armazenado ainda.",
+    fullyReplicated: (files) =>
+      files === 1
+        ? "1 arquivo está totalmente replicado."
+        : `Todos os ${count(files)} arquivos estão totalmente replicados.`,
+    replicating: (replicas) => (replicas === 1 ? "Criando 1 réplica." : `Criando ${count(replicas)} réplicas.`),
+    short: (files) =>
+      files === 1 ? "1 arquivo tem réplicas faltando." : `${count(files)} arquivos têm réplicas faltando.`,
+    atRisk: (files) =>
+      files === 1 ? "1 arquivo está com apenas uma réplica." : `${count(files)} arquivos estão com apenas uma réplica.`,
+    lost: (files) =>
+      files === 1
+        ? "1 arquivo foi perdido. Envie-o novamente."
+        : `${count(files)} arquivos foram perdidos. Envie-os novamente.`,
+    unreadable: (files) =>
+      files === 1
+        ? "1 arquivo está inacessível no momento."
+        : `${count(files)} arquivos estão inacessíveis no momento.`,
+    down: (nodes, howMany) => (howMany === 1 ? `${nodes} está fora do ar.` : `${nodes} estão fora do ar.`),
+    noLeader: "O cluster está sem líder. Uploads e downloads estão indisponíveis.",
+    noLeaderDetail: "A eleição de um líder exige a maioria dos votantes. Inicie os nós que estão fora do ar.",
+    leads: (node, term) => `Líder: ${node} (mandato ${count(term)})`,
+    nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar`,
+    upgradePending: (nodes) => `Atualização em andamento: falta atualizar ${nodes}`,
+    counting: "Contando os arquivos",
+    colocated: (files) =>
+      `${files === 1 ? "1 arquivo tem" : `${count(files)} arquivos têm`} réplicas na mesma máquina.`,
+    unplaced: (replicas) => `Nenhum nó disponível para ${count(replicas)} ${replicas === 1 ? "réplica" : "réplicas"}`,
+  },
+  unsafe: {
+    title: "Arquivos que precisam de atenção",
+    drainBlocked: (node) => `Arquivos que impedem o esvaziamento de ${node}`,
+    file: "Arquivo",
+    state: "Status",
+    size: "Tamanho",
+    replicas: "Réplicas",
+    first: (shown) => `Exibindo os primeiros ${count(shown)}. Execute “deposito status --files” para listar todos.`,
+  },
+  totals: {
+    label: "Totais",
+    files: "Arquivos",
+    replicas: "Réplicas",
+    ofWanted: (wanted) => `de ${count(wanted)}`,
+    short: "Com réplicas faltando",
+    atRisk: "Em risco",
+    stored: "Em uso",
+    free: (free) => `${bytes(free)} livres`,
+  },
+  nodes: {
+    title: "Nós",
+    leader: "líder",
+    roles: { voter: "votante", storage: "armazenamento" },
+    learner: "sincronizando",
+    zone: (zone) => `zona ${zone}`,
+    machine: (machine) => `máquina ${machine}`,
+    thisNode: "este nó",
+    disk: "Disco",
+    node: "Nó",
+    condition: "Status",
+    stored: (used) => `${used} em uso`,
+    free: (free) => `${free} livres`,
+    full: "cheio",
+    replicas: "Réplicas",
+    toCreate: (replicas) => `${count(replicas)} a criar`,
+    toDelete: (replicas) => `${count(replicas)} a excluir`,
+    behind: "Atraso do log",
+    entries: (entries) => (entries === 1 ? "1 entrada" : `${count(entries)} entradas`),
+    upToDate: "nenhum",
+    leads: "n/a",
+    sync: "Gravação do log",
+    longest: (time) => `máx. ${time}`,
+    verified: "Verificado",
+    since: (when) => `verificação mais antiga ${when}`,
+    lastSeen: (when) => `último contato ${when}`,
+    noStatus: "Nenhum status informado ainda.",
+    actionsLabel: (node) => `Ações para ${node}`,
+    lead: "Tornar líder",
+    drain: "Esvaziar",
+    keep: "Parar de esvaziar",
+    remove: "Remover",
+    add: "Adicionar nó",
+  },
+  nodeActions: {
+    lead: (node) => `Tornar ${node} o líder?`,
+    leadDetail: "A transferência de liderança leva alguns milissegundos. As requisições não são interrompidas.",
+    drain: (node) => `Esvaziar ${node}?`,
+    drainDetail:
+      "As réplicas são movidas para outros nós. O nó continua votando e atendendo requisições, mas não aceita novas réplicas até você parar o esvaziamento.",
+    keep: (node) => `Parar de esvaziar ${node}?`,
+    keepDetail: "O nó mantém as réplicas restantes e volta a aceitar novas.",
+    remove: (node) => `Remover ${node} do cluster?`,
+    removeDetail:
+      "O nó deixa de votar imediatamente e é encerrado quando suas réplicas estiverem em outros nós. Ele só pode voltar como um nó novo e vazio.",
+    acceptLoss: (node) => `${node} foi perdido definitivamente: aceitar a perda dos dados que só existem nele`,
+    add: "Adicionar nó",
+    addDetail:
+      "Com deposito server, execute deposito invite em vez disso. Nos outros casos, primeiro inclua o nó na configuração do cluster e inicie-o com um diretório de dados vazio. Ele aguarda até ser adicionado aqui.",
+    id: "ID do nó",
+    peerHost: "Host do peer",
+    peerPort: "Porta do peer",
+  },
+  traffic: {
+    title: "Tráfego",
+    deposits: "Uploads",
+    retrievals: "Downloads",
+    perSecond: (rate) => `${rate} req/s`,
+    peak: (rate) => `pico ${rate}`,
+    median: (time) => `mediana ${time}`,
+    p99: (time) => `p99 ${time}`,
+    idle: "sem requisições",
+  },
+  events: {
+    title: "Eventos",
+    none: "Os eventos do cluster aparecerão aqui.",
+    leader: (node, term) => `${node} é o líder (mandato ${count(term)})`,
+    noLeader: "O cluster está sem líder",
+    up: (node) => `${node} está no ar`,
+    down: (node) => `${node} está fora do ar`,
+    unknown: (node) => `${node} ainda não informou seu status`,
+    voter: (node) => `${node} agora é votante`,
+    learner: (node) => `${node} entrou e está sincronizando`,
+    leaving: (node) => `${node} está saindo`,
+    removed: (node) => `${node} saiu do cluster`,
+    missing: (replicas) => (replicas === 1 ? "1 réplica a criar" : `${count(replicas)} réplicas a criar`),
+    fullyReplicated: "Todos os arquivos estão totalmente replicados novamente",
+    stillShort: (files) =>
+      files === 1
+        ? "O reparo não pode continuar: 1 arquivo ainda tem réplicas faltando"
+        : `O reparo não pode continuar: ${count(files)} arquivos ainda têm réplicas faltando`,
+    emptying: (node, replicas) => `${node} ainda tem ${count(replicas)} réplicas`,
+    emptied: (node) => `${node} está vazio`,
+    files: (files) => `As réplicas de ${count(files)} arquivos mudaram`,
+    file: (name, present, wanted) => `${name}: ${count(present)} de ${count(wanted)} réplicas`,
+    disconnected: "Conexão perdida",
+  },
+};
