@@ -21,7 +21,12 @@ export interface MenuItem {
 }
 
 /** A line separates the groups. Empty groups are left out. */
-export type MenuGroups = readonly (readonly MenuItem[])[];
+export type MenuGroups = readonly (readonly MenuItem[] | HeadedGroup)[];
+
+interface HeadedGroup {
+  readonly heading: string;
+  readonly items: readonly MenuItem[];
+}
 
 interface MenuProps {
   readonly label: string;
@@ -36,6 +41,9 @@ export function Menu({ label, groups, at, onClose }: MenuProps) {
   const element = useRef<HTMLDivElement>(null);
   const opener = useRef<Element | null>(null);
   const [keys] = useState(() => new MenuKeys());
+  const shown = groups
+    .map((group) => ("items" in group ? group : { heading: undefined, items: group }))
+    .filter(({ items }) => items.length > 0);
   const buttons = () => [...(element.current?.querySelectorAll("button") ?? [])];
   const close = () => {
     if (opener.current instanceof HTMLElement) opener.current.focus({ preventScroll: true });
@@ -77,7 +85,7 @@ export function Menu({ label, groups, at, onClose }: MenuProps) {
     if (event.key === "Tab" || event.key === "Escape") return close();
     const all = buttons();
     const current = all.findIndex((button) => button === document.activeElement);
-    const labels = groups.flat().map((item) => item.label);
+    const labels = shown.flatMap(({ items }) => items.map((item) => item.label));
     all[keys.press(event.key, event.timeStamp, labels, current)]?.focus();
   };
 
@@ -96,12 +104,14 @@ export function Menu({ label, groups, at, onClose }: MenuProps) {
         event.stopPropagation();
       }}
     >
-      {groups
-        .filter((items) => items.length > 0)
-        .flatMap((items, index) => [
-          index > 0 && <hr key={index} />,
-          ...items.map((item, position) => <Item key={`${index} ${position}`} item={item} onClose={close} />),
-        ])}
+      {shown.map(({ heading, items }, index) => (
+        <fieldset key={index}>
+          {heading !== undefined && <legend>{heading}</legend>}
+          {items.map((item, position) => (
+            <Item key={position} item={item} onClose={close} />
+          ))}
+        </fieldset>
+      ))}
     </div>
   );
 }

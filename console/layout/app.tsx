@@ -1,7 +1,4 @@
-/**
- * The console's root component. It shows the sign-in page, or the header and the current page: Cluster, Files or
- * Access.
- */
+/** The console's root component. It shows the sign-in page, or the header and the page that the route names. */
 
 import { useEffect } from "preact/hooks";
 import { AccessView } from "../access/access-view.tsx";
@@ -12,18 +9,30 @@ import { DepositTray } from "../files/actions/deposit-tray.tsx";
 import { DropTarget } from "../files/actions/drop-target.tsx";
 import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
+import { ZipTray } from "../files/zip-tray.tsx";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
-import { clusterLink, filesLink, replaceRoute, route } from "../state/route.ts";
-import { owner, statusClient } from "../state/session.ts";
+import { landingLink } from "../state/pages.ts";
+import { homeLink, replaceRoute, route } from "../state/route.ts";
+import { hasExpired, statusClient } from "../state/session.ts";
 import { isHelpOpen, listenForShortcuts } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
+import { ClientOnly } from "./client-only.tsx";
 import { Header } from "./header.tsx";
 import { ShortcutsDialog } from "./shortcuts-dialog.tsx";
 import { SignIn } from "./sign-in.tsx";
 
 export function App() {
   useEffect(listenForShortcuts, []);
-  if (statusClient.value === undefined) return <SignIn />;
+  const isSignedIn = statusClient.value !== undefined;
+  useEffect(() => {
+    // After a sign-out the next user starts at their own landing page. After an expiry the same user continues.
+    return () => {
+      if (isSignedIn && !hasExpired.peek()) replaceRoute(homeLink);
+    };
+  }, [isSignedIn]);
+  if (!isSignedIn) return <SignIn />;
+  const { view } = route.value;
+  const { nav } = text.value;
   return (
     <>
       <a class="skip" href="#content" onClick={focusContent}>
@@ -37,23 +46,27 @@ export function App() {
       {/* Displayed at the bottom, but placed before the long file list in tab order. */}
       <div class="trays">
         <SelectionTray />
+        <ZipTray />
         <BatchTray />
         <DepositTray />
       </div>
       <main id="content" tabIndex={-1}>
-        {route.value.view === "home" && <Landing />}
-        {route.value.view === "cluster" && <ClusterView />}
-        {route.value.view === "files" && <FilesView />}
-        {route.value.view === "access" && <AccessView />}
+        {view === "home" && <Landing />}
+        {view === "cluster" && <ClusterView />}
+        {view === "files" && (
+          <ClientOnly title={nav.files}>
+            <FilesView />
+          </ClientOnly>
+        )}
+        {view === "access" && <AccessView />}
       </main>
       {isHelpOpen.value && <ShortcutsDialog />}
     </>
   );
 }
 
-/** Leads a client to its files, and an operator, who has none, to the cluster. */
 function Landing() {
-  useEffect(() => replaceRoute(owner.value === undefined ? clusterLink : filesLink("")), []);
+  useEffect(() => replaceRoute(landingLink.value), []);
   return null;
 }
 

@@ -1,6 +1,7 @@
 /** The console's top bar: logo, cluster name, navigation, connection status and session menu. */
 
 import { cluster, connection, respondingNode } from "../state/cluster.ts";
+import { landingLink, pages } from "../state/pages.ts";
 import { route } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { Logo } from "./logo.tsx";
@@ -9,6 +10,7 @@ import { SessionMenu } from "./session-menu.tsx";
 export function Header() {
   const { nav, connection: strings, appTitle } = text.value;
   const { view } = route.value;
+  const current = view === "past" ? "files" : view;
   const state = connection.value;
   const node = respondingNode.value?.id ?? location.host;
   const labels = {
@@ -19,22 +21,20 @@ export function Header() {
   };
   return (
     <header class="header">
-      <a class="brand" href="#/cluster">
+      <a class="brand" href={landingLink.value}>
         <Logo />
         <span>{appTitle}</span>
         {cluster.value !== undefined && <span class="brand-cluster">{cluster.value.cluster}</span>}
       </a>
       <nav aria-label={nav.label}>
-        <a href="#/cluster" aria-current={view === "cluster" ? "page" : undefined}>
-          {nav.cluster}
+        {pages.value.map((page) => (
+          <a key={page.view} href={page.link} aria-current={page.view === current ? "page" : undefined}>
+            {nav[page.view]}
+          </a>
+        ))}
+        <a class="api" href="/docs">
+          {nav.api}
         </a>
-        <a href="#/files/" aria-current={view === "files" ? "page" : undefined}>
-          {nav.files}
-        </a>
-        <a href="#/access" aria-current={view === "access" ? "page" : undefined}>
-          {nav.access}
-        </a>
-        <a href="/docs">{nav.api}</a>
       </nav>
       <span class={`contact ${state}`} role="status">
         {labels[state]}

@@ -4,6 +4,7 @@
  */
 
 import { signal } from "@preact/signals";
+import { pages } from "./pages.ts";
 import { navigate } from "./route.ts";
 
 export const isHelpOpen = signal(false);
@@ -26,8 +27,8 @@ function onKey(event: KeyboardEvent): void {
 }
 
 function actionOf(key: string): (() => void) | undefined {
-  if (key === "1") return () => navigate("#/cluster");
-  if (key === "2") return () => navigate("#/files/");
+  const page = pages.value.find((candidate) => candidate.key === key);
+  if (page !== undefined) return () => navigate(page.link);
   if (key === "?")
     return () => {
       isHelpOpen.value = true;
@@ -37,5 +38,5 @@ function actionOf(key: string): (() => void) | undefined {
   // If several elements have this key, use the last one, so that Escape first closes what was opened last.
   const marked = [...document.querySelectorAll<HTMLElement>(`[data-key="${CSS.escape(key)}"]`)].at(-1);
   if (marked === undefined) return undefined;
-  return () => (marked instanceof HTMLInputElement ? marked.focus() : marked.click());
+  return () => (marked.matches("[type=search]") ? marked.focus() : marked.click());
 }

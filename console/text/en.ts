@@ -8,6 +8,7 @@ import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
 import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
+import { shellEn } from "./shell-en.ts";
 
 export const en = {
   name: "English",
@@ -22,7 +23,7 @@ export const en = {
   requestId: "Request ID",
   helpLink: "Learn more",
 
-  nav: { label: "Main", cluster: "Cluster", files: "Files", access: "Access", api: "API" },
+  ...shellEn,
   access: accessEn,
   connection: {
     connecting: "Connecting",
@@ -76,20 +77,6 @@ export const en = {
 
   ...clusterEn,
   ...filesEn,
-  shortcuts: {
-    title: "Shortcuts",
-    views: "Go to Cluster, Files",
-    deposit: "Upload files",
-    move: "Move through the list",
-    open: "Open",
-    space: "Space",
-    select: "Select a file",
-    range: "Select a range",
-    selectAll: "Select all",
-    delete: "Delete selected",
-    close: "Close, or clear the selection",
-    help: "Show shortcuts",
-  },
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",

@@ -6,6 +6,7 @@ import { accessPt } from "./access-pt.ts";
 import { clusterPt } from "./cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
+import { shellPt } from "./shell-pt.ts";
 
 export const pt: Text = {
   name: "Português",
@@ -20,7 +21,7 @@ export const pt: Text = {
   requestId: "ID da requisição",
   helpLink: "Saiba mais",
 
-  nav: { label: "Principal", cluster: "Cluster", files: "Arquivos", access: "Acesso", api: "API" },
+  ...shellPt,
   access: accessPt,
   connection: {
     connecting: "Conectando",
@@ -75,20 +76,6 @@ export const pt: Text = {
 
   ...clusterPt,
   ...filesPt,
-  shortcuts: {
-    title: "Atalhos",
-    views: "Ir para Cluster, Arquivos",
-    deposit: "Enviar arquivos",
-    move: "Navegar pela lista",
-    open: "Abrir",
-    space: "Espaço",
-    select: "Selecionar um arquivo",
-    range: "Selecionar um intervalo",
-    selectAll: "Selecionar tudo",
-    delete: "Excluir selecionados",
-    close: "Fechar ou limpar a seleção",
-    help: "Mostrar atalhos",
-  },
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",

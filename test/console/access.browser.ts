@@ -14,6 +14,7 @@ test('Console: a client creates and removes a key, an operator removes a client,
   const { page } = visitor;
   const { clientId } = client.credentials;
   await visitor.signInAsClient(client.credentials);
+  await visitor.goTo("Cluster");
   await t.test("the what-if panel lists the files that depend on a node", async () => {
     await page.getByText("What if nodes go offline?").click();
     await page.getByRole("checkbox", { name: "n1" }).check();

@@ -50,7 +50,7 @@ test("Console: batch actions on files and folders", async (t) => {
     await page.getByText("2 of 2 restored").waitFor();
     assert.deepEqual(await left(), names);
     await client.remove("docs/a.txt");
-    await page.getByRole("button", { name: "Deleted" }).click();
+    await visitor.choose("Folder", "Trash");
     await dialog.getByLabel("a.txt").check();
     await visitor.assertAccessible();
     await dialog.getByRole("button", { name: "Restore" }).click();

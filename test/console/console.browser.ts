@@ -26,18 +26,16 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
   const { page } = visitor;
   const large = randomBytes(3_000_000);
 
-  await t.test("a client signs in, and its secret is not in the URL", async () => {
+  await t.test("a client lands in its files, and its secret is not in the URL", async () => {
     await visitor.assertAccessible();
     await visitor.signInAsClient(credentials);
-    await page.getByRole("heading", { name: "No files stored yet." }).waitFor();
+    await page.getByText("This folder is empty.").waitFor();
     await visitor.assertAccessible();
     assert.ok(!page.url().includes(credentials.secret));
   });
 
   await t.test("three dropped files are uploaded, and their replica maps fill", async () => {
-    await page.keyboard.press("2");
-    await page.getByText("This folder is empty.").waitFor();
-    await page.getByLabel("Replicas for new files").selectOption("3");
+    await visitor.choose("Upload", "3 replicas");
     await visitor.drop([
       { name: "large.bin", type: "application/octet-stream", bytes: large },
       { name: "words.txt", type: "text/plain", bytes: Buffer.from("as they were written") },

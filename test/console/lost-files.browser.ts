@@ -58,6 +58,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
   const visitor = await ConsoleUser.open(browser, origin);
   const { page } = visitor;
   await visitor.signInAsClient(client.credentials);
+  await visitor.goTo("Cluster");
 
   await t.test(
     "the table links to the lost file, whose details give the same advice and show no repair in progress",

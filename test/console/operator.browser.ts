@@ -58,6 +58,8 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
     await narrow.page.getByLabel("ID do cliente").fill(clientId);
     await narrow.page.getByLabel("Segredo").fill(secret);
     await narrow.page.getByRole("button", { name: "Entrar" }).first().click();
+    await narrow.page.getByRole("link", { name: "photos/" }).waitFor();
+    await narrow.page.getByRole("link", { name: "Cluster" }).click();
     await narrow.page.getByRole("heading", { name: "1 arquivo está totalmente replicado." }).waitFor();
     for (const hash of ["#/cluster", "#/files/photos/", "#/files/photos/one.jpg"]) {
       await narrow.page.evaluate((to) => {

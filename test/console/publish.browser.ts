@@ -16,7 +16,7 @@ test("Console: a folder is published, and made private again", async (t) => {
   const address = `http://127.0.0.1:${s3Port}/my-site/`;
 
   await t.test("a folder is published under a public name, as a website with an index page", async () => {
-    await page.getByRole("button", { name: "Publish" }).click();
+    await visitor.choose("Folder", "Publish");
     assert.equal(await dialog.getByLabel("Public name").inputValue(), "my-site");
     await dialog.getByLabel("Index page").fill("index.html");
     await dialog.getByLabel("Allow anyone to list files").check();
@@ -41,7 +41,7 @@ test("Console: a folder is published, and made private again", async (t) => {
     assert.equal(await page.getByText("Public", { exact: true }).count(), 1);
     await page.getByRole("link", { name: "photos/" }).click();
     await page.getByLabel("Select cat.jpg").check();
-    await page.getByRole("button", { name: "Publish" }).click();
+    await visitor.choose("Folder", "Publish");
     await dialog.getByLabel("Public name").fill("my-site");
     await dialog.getByRole("button", { name: "Publish" }).click();
     await dialog.getByText("the public name my-site is taken").waitFor();
@@ -67,7 +67,7 @@ test("Console: a folder is published, and made private again", async (t) => {
     const { keyId, secret } = await client.addKey({ can: "write", folder: "photos/" });
     const other = await ConsoleUser.open(browser, api, {}, "/console#/files/photos/");
     await other.signInAsClient({ clientId: keyId, secret });
-    await other.page.getByRole("button", { name: "Publish" }).click();
+    await other.choose("Folder", "Publish");
     await other.page.getByText("This key cannot publish folders.").waitFor();
     assert.equal(await other.page.getByRole("dialog").getByRole("button").count(), 1);
   });

@@ -68,13 +68,33 @@ export class ConsoleUser {
     await this.page.getByLabel("Client ID").fill(clientId);
     await this.page.getByLabel("Secret").fill(secret);
     await this.page.getByRole("button", { name: "Sign in" }).first().click();
-    await this.page.getByRole("navigation", { name: "Main" }).waitFor();
+    await this.#landed();
   }
 
   async signInAsOperator(adminToken: string): Promise<void> {
     await this.page.getByLabel("Admin token").fill(adminToken);
     await this.page.getByRole("button", { name: "Sign in" }).last().click();
-    await this.page.getByRole("navigation", { name: "Main" }).waitFor();
+    await this.#landed();
+  }
+
+  /** Waits for the redirect to the landing page, which a navigation by the test would otherwise race with. */
+  async #landed(): Promise<void> {
+    await this.page.getByRole("navigation", { name: "Main" }).locator("[aria-current]").waitFor();
+  }
+
+  /** Follows a link of the header. */
+  async goTo(name: "Files" | "Trash" | "Rules" | "Access" | "Cluster"): Promise<void> {
+    await this.page.getByRole("navigation", { name: "Main" }).getByRole("link", { name, exact: true }).click();
+  }
+
+  /** Opens the menu of a button, such as Folder or Upload, and chooses an item. */
+  async choose(menu: string | RegExp, item: string): Promise<void> {
+    await this.page.getByRole("button", { name: menu, exact: true }).click();
+    await this.page
+      .getByRole("menu")
+      .getByRole("menuitem", { name: item, exact: true })
+      .or(this.page.getByRole("menuitemradio", { name: item, exact: true }))
+      .click();
   }
 
   /** Simulates dragging files onto the page and dropping them. */

@@ -1,0 +1,55 @@
+/** The toolbar's menu of what applies to the open folder as a whole, and the badge of a public folder. */
+
+import { useState } from "preact/hooks";
+import { Icon } from "../components/icon.tsx";
+import { MenuButton, type MenuGroups } from "../components/menu.tsx";
+import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
+import { publicCoverage } from "../state/files/public-folders.ts";
+import { text } from "../text/text.ts";
+import { DeletedFiles } from "./actions/deleted-files.tsx";
+import { PublishDialog } from "./actions/publish-dialog.tsx";
+
+type FolderDialog = "publish" | "deleted";
+
+export function FolderMenu({ folder }: { readonly folder: string }) {
+  const [dialog, setDialog] = useState<FolderDialog>();
+  const { toolbar: strings, nav, publish } = text.value;
+  const close = () => setDialog(undefined);
+  const groups: MenuGroups = [
+    [{ label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") }],
+    [{ label: nav.trash, icon: "trash", run: () => setDialog("deleted") }],
+    [
+      {
+        label: strings.download,
+        icon: "download",
+        isDisabled: isZipRunning.value,
+        run: () => void downloadFolder(folder),
+      },
+    ],
+  ];
+  return (
+    <>
+      <MenuButton label={strings.folder} icon="folder" groups={groups} />
+      {dialog === "publish" && <PublishDialog folder={folder} onClose={close} />}
+      {dialog === "deleted" && <DeletedFiles folder={folder} onClose={close} />}
+    </>
+  );
+}
+
+/** Says that the folder is public, which must be visible without opening a menu. It opens the publish dialog. */
+export function PublicBadge({ folder }: { readonly folder: string }) {
+  const [isOpen, setOpen] = useState(false);
+  const coverage = folder === "" ? undefined : publicCoverage(folder);
+  const label = coverage === undefined ? undefined : text.value.publish.badges[coverage];
+  return (
+    <>
+      {label !== undefined && (
+        <button type="button" class="button quiet public-badge" aria-label={label} onClick={() => setOpen(true)}>
+          <Icon name="globe" />
+          <span class="caption">{label}</span>
+        </button>
+      )}
+      {isOpen && <PublishDialog folder={folder} onClose={() => setOpen(false)} />}
+    </>
+  );
+}

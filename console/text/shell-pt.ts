@@ -1,0 +1,36 @@
+/** Portuguese UI strings for the frame of the console. Part of `pt.ts`. */
+
+import type { shellEn } from "./shell-en.ts";
+
+export const shellPt: typeof shellEn = {
+  nav: {
+    label: "Principal",
+    files: "Arquivos",
+    trash: "Lixeira",
+    rules: "Regras",
+    access: "Acesso",
+    cluster: "Cluster",
+    api: "API",
+  },
+  toolbar: {
+    upload: "Enviar",
+    folder: "Pasta",
+    download: "Baixar como zip",
+    downloadFailed: "O download falhou",
+  },
+  shortcuts: {
+    title: "Atalhos",
+    groups: { pages: "Ir para", folder: "Em uma pasta", selection: "Selecionar", selected: "Com a seleção" },
+    deposit: "Enviar arquivos",
+    move: "Navegar pela lista",
+    open: "Abrir",
+    space: "Espaço",
+    select: "Selecionar um arquivo",
+    range: "Selecionar um intervalo",
+    selectAll: "Selecionar tudo",
+    menu: "Mostrar as ações",
+    delete: "Excluir selecionados",
+    close: "Fechar ou limpar a seleção",
+    help: "Atalhos",
+  },
+};
