@@ -17,6 +17,10 @@ export const publicFolder = z
     folder,
     name,
     url: z.url().nullable().meta({ description: "The folder's public URL; null if the S3 API is not enabled" }),
+    frontPage: z.enum(["index-page", "listing", "none"]).optional().meta({
+      description:
+        "What a browser gets at `url`: the index page, a page that lists the files, or neither. Omitted by older nodes",
+    }),
     files: z.enum(["all", "some", "none"]).meta({
       description:
         "Which files anyone can read. `some`: those that the S3 bucket policy or their own ACL makes public; `none`: neither makes any file public",

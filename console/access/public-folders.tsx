@@ -5,7 +5,7 @@ import { escapeUnprintable } from "../../client/display/invisible-characters.ts"
 import { describePublicParts } from "../../client/display/public-parts.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
-import { PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
+import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
 import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { owner } from "../state/session.ts";
@@ -23,31 +23,23 @@ export function PublicFolders() {
       {folders?.length === 0 && <p class="dim">{strings.none}</p>}
       {folders !== undefined && folders.length > 0 && (
         <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
-          {folders.map(({ folder, name, url, ...access }) => (
-            <tr key={folder}>
+          {folders.map((publication) => (
+            <tr key={publication.folder}>
               <th scope="row">
-                <a href={filesLink(folder)}>{escapeUnprintable(folder)}</a>
+                <a href={filesLink(publication.folder)}>{escapeUnprintable(publication.folder)}</a>
               </th>
               <td data-title={share.address}>
-                {url === null ? (
-                  name
-                ) : (
-                  <a class="mono" href={url} target="_blank" rel="noreferrer">
-                    {url}
-                  </a>
-                )}
+                <FolderAddress publication={publication} />
               </td>
               <td data-title={strings.everyone}>
-                {escapeUnprintable(
-                  describePublicParts({ folder, ...access }, { ...strings.reads, list: strings.lists }),
-                )}
+                {escapeUnprintable(describePublicParts(publication, { ...strings.reads, list: strings.lists }))}
               </td>
               <td class="act">
                 <button
                   type="button"
                   class="button quiet"
-                  aria-label={`${strings.change}: ${escapeUnprintable(folder)}`}
-                  onClick={() => setEditing(folder)}
+                  aria-label={`${strings.change}: ${escapeUnprintable(publication.folder)}`}
+                  onClick={() => setEditing(publication.folder)}
                 >
                   {strings.change}
                 </button>

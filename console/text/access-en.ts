@@ -1,8 +1,10 @@
 /** English UI strings for access keys, clients and the "what if" panel. Part of `en.ts`. */
 
 import { bytes, count } from "../format.ts";
+import { publishingEn } from "./publish-en.ts";
 
 export const accessEn = {
+  publishing: publishingEn,
   whatIf: {
     title: "What if nodes go offline?",
     choose: "Select nodes to see which files would become unreachable.",

@@ -2,8 +2,10 @@
 
 import { bytes, count } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
+import { publishingPt } from "./publish-pt.ts";
 
 export const accessPt: AccessText = {
+  publishing: publishingPt,
   whatIf: {
     title: "E se alguns nós ficarem fora do ar?",
     choose: "Selecione nós para ver quais arquivos ficariam inacessíveis.",

@@ -1,23 +1,26 @@
 /**
- * The dialog that makes a folder public. It also shows the public URL, edits the listing and website settings, and
- * makes the folder private again.
+ * The form that makes a folder public, and its dialog. The form also shows the public URL, edits the listing and website
+ * settings, and makes the folder private again.
  */
 
+import { useLayoutEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
-import { DepositoProblem, type PublishOptions } from "../../../client/index.ts";
+import { DepositoProblem, type PublicFolderJson, type PublishOptions } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { fieldValue } from "../../components/form-fields.ts";
 import {
+  folderLinkOf,
   publicFolders,
   publish,
   readPublicFolders,
   suggestedName,
   unpublish,
 } from "../../state/files/public-folders.ts";
+import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 
 interface PublishProps {
@@ -27,11 +30,28 @@ interface PublishProps {
 }
 
 export function PublishDialog({ folder, onClose }: PublishProps) {
+  const [isBusy, setBusy] = useState(false);
+  return (
+    <Dialog title={text.value.publish.title(escapeUnprintable(folder.slice(0, -1)))} isBusy={isBusy} onClose={onClose}>
+      <PublishForm folder={folder} onClose={onClose} onBusy={setBusy} />
+    </Dialog>
+  );
+}
+
+interface PublishFormProps extends PublishProps {
+  /** Reports whether a change is in flight. */
+  readonly onBusy?: (isBusy: boolean) => void;
+}
+
+/** Loads its own data. It stays open after publishing, to show the link. */
+export function PublishForm({ folder, onClose, onBusy }: PublishFormProps) {
   const { key: loadedKey, error: loadError } = useQuery(folder, readPublicFolders);
   const { isBusy, error, run, submit } = useAction();
+  useLayoutEffect(() => onBusy?.(isBusy), [isBusy]);
   const { publish: strings, loading, close } = text.value;
   const existing = publicFolders.value?.find((publication) => publication.folder === folder);
   const isPublic = existing !== undefined && isAnyPartPublic(existing);
+  const isLoaded = loadedKey === folder && loadError === undefined;
   const parent = publicFolders.value?.find(
     (publication) => publication.folder !== folder && publicPartOf(publication, folder) === "all",
   );
@@ -40,39 +60,45 @@ export function PublishDialog({ folder, onClose }: PublishProps) {
     onClose();
   };
   return (
-    <Dialog title={strings.title(escapeUnprintable(folder.slice(0, -1)))} isBusy={isBusy} onClose={onClose}>
-      <form class="fields" onSubmit={submit((form) => publish(folder, readPublishForm(form)))}>
-        {loadedKey === undefined && <p role="status">{loading}</p>}
-        <PublishingProblem error={loadError} />
-        {loadedKey !== undefined && loadError === undefined && (
-          <>
-            <div class="fields" role="status">
-              {isPublic ? <PublicUrl url={existing.url} /> : <p>{strings.detail}</p>}
-              {isPublic && existing.files !== "all" && <p>{strings.some}</p>}
-              {parent !== undefined && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
-            </div>
-            <PublishFields folder={folder} />
-          </>
-        )}
-        <ErrorMessage error={error} />
-        <div class="dialog-actions">
-          {existing !== undefined && (
-            <button type="button" class="button grave" disabled={isBusy} onClick={() => void run(makePrivate)}>
-              {strings.unpublish}
-            </button>
-          )}
-          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
-            {close}
+    <form class="fields" onSubmit={submit((form) => publish(folder, readPublishForm(form)))}>
+      {loadedKey !== folder && <p role="status">{loading}</p>}
+      <PublishingProblem error={loadError} />
+      {isLoaded && (
+        <>
+          <div class="fields" role="status">
+            {isPublic && <PublicAddress publication={existing} />}
+            {isPublic && existing.files !== "all" && <p>{strings.some}</p>}
+            {existing?.files !== "all" && <Exposure folder={folder} />}
+            {parent !== undefined && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
+          </div>
+          <PublishFields folder={folder} />
+        </>
+      )}
+      <ErrorMessage error={error} />
+      <div class="dialog-actions">
+        {existing !== undefined && (
+          <button type="button" class="button grave" disabled={isBusy} onClick={() => void run(makePrivate)}>
+            {strings.unpublish}
           </button>
-          {loadedKey !== undefined && loadError === undefined && (
-            <button type="submit" class="button primary" disabled={isBusy}>
-              {isPublic ? strings.change : strings.open}
-            </button>
-          )}
-        </div>
-      </form>
-    </Dialog>
+        )}
+        <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+          {close}
+        </button>
+        {isLoaded && (
+          <button type="submit" class="button primary" disabled={isBusy}>
+            {isPublic ? strings.change : strings.open}
+          </button>
+        )}
+      </div>
+    </form>
   );
+}
+
+/** Says how many files publishing would expose. Counting a huge folder is slow, so the form does not wait for it. */
+function Exposure({ folder }: { readonly folder: string }) {
+  const { data: usage } = useQuery(folder, async (signal) => await client.peek()?.usage({ prefix: folder, signal }));
+  const { publish: strings, access } = text.value;
+  return <p>{usage === undefined ? strings.detail : access.publishing.willExpose(usage.files, usage.bytes)}</p>;
 }
 
 /** Explains why the public folders could not be loaded. A restricted key is not allowed to read them. */
@@ -81,19 +107,43 @@ export function PublishingProblem({ error }: { readonly error: unknown }) {
   return <ErrorMessage error={error} message={isLimited ? text.value.publish.limited : undefined} />;
 }
 
-function PublicUrl({ url }: { readonly url: string | null }) {
-  const { publish: strings, share } = text.value;
+function PublicAddress({ publication }: { readonly publication: PublicFolderJson }) {
+  const { publish: strings, share, access } = text.value;
+  const { url, frontPage, indexPage } = publication;
   if (url === null) return <p>{strings.noAddress}</p>;
+  const link = folderLinkOf(publication);
   return (
-    <div>
-      <p>{strings.availableAt}</p>
-      <p class="public-address">
-        <a class="mono" href={url} target="_blank" rel="noreferrer">
-          {url}
-        </a>
-        <CopyButton value={url} label={share.address} />
-      </p>
-    </div>
+    <>
+      <div>
+        <p>{link === undefined ? access.publishing.filesAt : strings.availableAt}</p>
+        <p class="public-address">
+          <FolderAddress publication={publication} />
+          {link !== undefined && <CopyButton value={link} label={share.address} />}
+        </p>
+      </div>
+      {indexPage !== null && frontPage !== "index-page" && (
+        <p>
+          <em>{access.publishing.noIndexPage(escapeUnprintable(indexPage))}</em>
+        </p>
+      )}
+      {link === undefined && indexPage === null && <p>{access.publishing.noFrontPage}</p>}
+    </>
+  );
+}
+
+/** A link to the folder if a browser gets a page there, and otherwise the pattern of its files' addresses. */
+export function FolderAddress({ publication }: { readonly publication: PublicFolderJson }) {
+  const link = folderLinkOf(publication);
+  if (publication.url === null) return <>{publication.name}</>;
+  return link === undefined ? (
+    <span class="mono">
+      {publication.url}
+      <var class="dim">{text.value.access.publishing.fileName}</var>
+    </span>
+  ) : (
+    <a class="mono" href={link} target="_blank" rel="noreferrer">
+      {link}
+    </a>
   );
 }
 
@@ -119,9 +169,12 @@ function PublishFields({ folder }: { readonly folder: string }) {
         {strings.nameHelp}
       </p>
       <label class="choice">
-        <input type="checkbox" name="list" defaultChecked={existing?.list} />
+        <input type="checkbox" name="list" defaultChecked={existing?.list} aria-describedby="public-list-help" />
         <span>{strings.list}</span>
       </label>
+      <p id="public-list-help" class="dim">
+        {text.value.access.publishing.listHelp}
+      </p>
       <label>
         <span>{strings.indexPage}</span>
         <input {...inputProps} name="index" defaultValue={existing?.indexPage ?? ""} aria-describedby="website-help" />

@@ -23,6 +23,11 @@ export function publicCoverage(folder: string): "all" | "some" | undefined {
   return parts.includes("all") ? "all" : parts.find((part) => part !== undefined);
 }
 
+/** The URL of a public folder, if a browser gets a page there. Its files may be readable even if it does not. */
+export function folderLinkOf({ url, frontPage = "none" }: PublicFolderJson): string | undefined {
+  return frontPage === "none" ? undefined : (url ?? undefined);
+}
+
 export async function readPublicFolders(signal?: AbortSignal): Promise<void> {
   const api = client.peek();
   const folders = await api?.publicFolders({ signal });

@@ -11,13 +11,14 @@ import {
   publicFolders,
   publishing,
 } from "../../../../../client/publish-wire.ts";
-import { DepositoError } from "../../../../base/errors.ts";
+import { DepositoError, hasCode } from "../../../../base/errors.ts";
 import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { readableFiles } from "../../../../catalog/folders/public-access.ts";
-import type { FileName, PublicName } from "../../../../catalog/model/names.ts";
+import { type FileName, type PublicName, parseFileName } from "../../../../catalog/model/names.ts";
 import { type Publication, parsePublicName } from "../../../../catalog/tables/publications.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import { forbidden } from "../../../../service/request/permissions.ts";
+import type { Service } from "../../../../service/service.ts";
 import type { RequestContext } from "../../../../service/types.ts";
 import { type Exchange, fileNameOf } from "../../../exchange.ts";
 import type { ApiOptions } from "../../../options.ts";
@@ -36,7 +37,7 @@ const params = z.object({
 /** `GET /v1/public-folders`, and `PUT` and `DELETE /v1/public-folders/{name}`. */
 export function publicationRoutes(options: ApiOptions): readonly Route[] {
   const { service, config } = options;
-  const jsonOf = ({ request }: Exchange, grant: Grant, publication: Publication): PublicFolderJson => {
+  const jsonOf = async ({ request }: Exchange, grant: Grant, publication: Publication): Promise<PublicFolderJson> => {
     const { folder, name, indexPage = null, errorPage = null } = publication;
     const access = service.publications.access(grant, publication);
     const { reads = [], lists = [], aclEpoch } = access ?? {};
@@ -47,7 +48,8 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       ...(files !== "all" && { patterns: [...reads], hasAcls: aclEpoch !== undefined }),
       ...(!list && lists.length > 0 && { listedPrefixes: [...lists] }),
     };
-    return { folder, name, url, files, list, ...details, indexPage, errorPage };
+    const frontPage = (await hasPublicIndexPage(service, publication)) ? "index-page" : list ? "listing" : "none";
+    return { folder, name, url, frontPage, files, list, ...details, indexPage, errorPage };
   };
   return [
     {
@@ -61,7 +63,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       async handle(exchange, grant) {
         const publications = await service.publications.list(grant);
         const json: PublicFolders = {
-          folders: publications.map((publication) => jsonOf(exchange, grant, publication)),
+          folders: await Promise.all(publications.map((publication) => jsonOf(exchange, grant, publication))),
         };
         sendJson(exchange, 200, json);
       },
@@ -99,7 +101,7 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
           publishContextOf(exchange, grant, folder, fingerprint),
         );
         if (published === undefined) throw forbidden("not publish the folder: a concurrent request unpublished it");
-        sendJson(exchange, 200, jsonOf(exchange, grant, published));
+        sendJson(exchange, 200, await jsonOf(exchange, grant, published));
       },
     },
     {
@@ -123,6 +125,20 @@ export function publicationRoutes(options: ApiOptions): readonly Route[] {
       },
     },
   ];
+}
+
+/** Whether an anonymous reader gets the index page of the folder itself. */
+async function hasPublicIndexPage(service: Service, publication: Publication): Promise<boolean> {
+  const { name, folder, indexPage } = publication;
+  const grant = indexPage === undefined ? undefined : await service.publications.anonymousGrant(name);
+  if (grant === undefined) return false;
+  try {
+    await service.record(grant, parseFileName(folder + indexPage));
+    return true;
+  } catch (error) {
+    if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return false;
+    throw error;
+  }
 }
 
 function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fingerprint: string): RequestContext {
