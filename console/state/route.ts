@@ -41,8 +41,10 @@ export function parseRoute(hash: string): Route {
   if (view === "rules" || view === "access" || view === "cluster") return { view };
   if (view === "files" || view === "trash") return { view, ...parsePath(segments) };
   if (view === "past") {
-    const timeMs = Date.parse(segments[0] ?? "");
-    if (!Number.isNaN(timeMs)) return { view, timeMs, ...parsePath(segments.slice(1)) };
+    const [time = "", ...path] = segments;
+    // `Date.parse` alone finds a date in almost any text with a number, such as "photos 1".
+    const timeMs = /^\d{4}-\d\d-\d\d/.test(time) ? Date.parse(time) : Number.NaN;
+    if (!Number.isNaN(timeMs)) return { view, timeMs, ...parsePath(path) };
   }
   return { view: "home" };
 }

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FakePage } from "./support/fake-page.ts";
+
+await FakePage.open();
+const { filesLink, parseRoute, pastLink, trashLink } = await import("../../console/state/route.ts");
+
+test("Route: a name survives its link, whatever characters it has", () => {
+  const timeMs = Date.UTC(2026, 4, 1, 9, 30, 0, 123);
+  for (const folder of ["", "a b/", "50%/#?/", "a//b/", "past/trash/", "ação/"])
+    for (const file of [undefined, `${folder}%2F <x>.txt`]) {
+      const name = file ?? folder;
+      assert.deepEqual(parseRoute(filesLink(name)), { view: "files", folder, file });
+      assert.deepEqual(parseRoute(trashLink(name)), { view: "trash", folder, file });
+      assert.deepEqual(parseRoute(pastLink(timeMs, name)), { view: "past", timeMs, folder, file });
+    }
+});
+
+test("Route: links typed by hand lead to their page", () => {
+  for (const view of ["cluster", "access", "rules"]) assert.deepEqual(parseRoute(`#/${view}`), { view });
+  for (const view of ["files", "trash"])
+    assert.deepEqual(parseRoute(`#/${view}`), { view, folder: "", file: undefined });
+  assert.deepEqual(parseRoute("#/files/100%/"), { view: "files", folder: "100%/", file: undefined });
+  const timeMs = Date.UTC(2026, 4, 1);
+  assert.deepEqual(parseRoute("#/past/2026-05-01"), { view: "past", timeMs, folder: "", file: undefined });
+});
+
+test("Route: a fragment that names no page, or no time, leads to the landing page", () => {
+  for (const hash of ["", "#", "#/", "#/unknown", "#/past", "#/past/photos/", "#/past/photos 1/", "#/past/2026-13-01/"])
+    assert.deepEqual(parseRoute(hash), { view: "home" }, hash);
+});
