@@ -6,6 +6,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { Confirm } from "../components/dialog.tsx";
+import { Icon } from "../components/icon.tsx";
 import { account, client, operator, refreshAccount, session, signOut } from "../state/session.ts";
 import { isHelpOpen } from "../state/shortcuts.ts";
 import { isSending } from "../state/transfers/deposits.ts";
@@ -28,8 +29,9 @@ export function SessionMenu() {
   ];
   return (
     <div class="session">
-      <button type="button" class="button quiet" popovertarget={menuId}>
-        {identities.join(" + ")}
+      <button type="button" class="button quiet" popovertarget={menuId} aria-label={identities.join(" + ")}>
+        <Icon name="user" />
+        <span class="caption">{identities.join(" + ")}</span>
       </button>
       <div id={menuId} class="menu" popover="auto">
         {client.value !== undefined && (

@@ -56,9 +56,12 @@ test("Console: the frame leads to the files, by mouse, by keyboard and on a phon
   });
 
   await t.test("Escape leaves the search field, and u opens the file picker", async () => {
+    // Playwright starts to intercept file pickers in the background, so it must listen well before the key is pressed.
+    const chooser = page.waitForEvent("filechooser");
     await page.keyboard.press("Escape");
-    const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.keyboard.press("u")]);
-    await chooser.setFiles({ name: "picked.txt", mimeType: "text/plain", buffer: Buffer.from("picked") });
+    await page.locator("main:focus").waitFor();
+    await page.keyboard.press("u");
+    await (await chooser).setFiles({ name: "picked.txt", mimeType: "text/plain", buffer: Buffer.from("picked") });
     await page.getByRole("link", { name: "picked.txt" }).waitFor();
   });
 
