@@ -21,6 +21,7 @@ const stageOrder: readonly DepositStage["type"][] = [
   "cut-off",
   "comparing",
   "sending",
+  "batched",
   "settling",
   "replicating",
   "waiting",
@@ -162,7 +163,7 @@ function RowButton({ label, displayName, onClick }: RowButtonProps) {
   );
 }
 
-function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strings }: Text): string {
+function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strings, actions }: Text): string {
   switch (stage.type) {
     case "waiting":
       return strings.waiting;
@@ -174,6 +175,8 @@ function describeStage(stage: DepositStage, sizeBytes: number, { deposits: strin
         stage.retryError instanceof DepositoProblem ? stage.retryError.title : strings.noResponse,
       );
     }
+    case "batched":
+      return actions.batched;
     case "cut-off":
       return strings.cutOff;
     case "comparing":

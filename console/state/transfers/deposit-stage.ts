@@ -3,7 +3,7 @@
  * the stages, and the deposit tray displays them.
  */
 
-import type { DepositResult, FileRecordJson } from "../../../client/index.ts";
+import type { DepositResult, FileRecordJson, PutOptions } from "../../../client/index.ts";
 
 export type DepositStage =
   | { readonly type: "waiting" }
@@ -14,6 +14,8 @@ export type DepositStage =
       readonly bytesPerSecond: number;
       readonly retryError?: Error;
     }
+  /** In flight with other small files, in one request. */
+  | { readonly type: "batched" }
   /** No node responds, or no majority is reachable. The deposit restarts automatically after the outage. */
   | { readonly type: "cut-off" }
   /** A file with this name exists. If the sizes match, the local file is hashed to see whether it is identical. */
@@ -50,6 +52,13 @@ export interface Deposit {
   readonly replaces: string | undefined;
   /** The number of outages that have interrupted this deposit. */
   readonly outages: number;
+  /** Whether the deposit gets a request of its own, because it failed in a batch. */
+  readonly isAlone: boolean;
+}
+
+/** A deposit replaces no file, except the version that the user agreed to replace. */
+export function preconditionOf({ replaces }: Deposit): Pick<PutOptions, "ifMatch" | "ifNoneMatch"> {
+  return replaces === undefined ? { ifNoneMatch: "*" } : { ifMatch: replaces };
 }
 
 /**
@@ -57,12 +66,19 @@ export interface Deposit {
  * replicas, but the user need not wait.
  */
 export const finalStages: readonly DepositStage["type"][] = ["done", "replicating", "kept", "stopped"];
-/** Stages that occupy one of the upload slots. While all slots are cut off, no other deposit starts. */
-export const activeStages: readonly DepositStage["type"][] = ["sending", "cut-off", "comparing", "settling"];
+/** Stages in which the deposit proceeds without the user. */
+export const activeStages: readonly DepositStage["type"][] = [
+  "waiting",
+  "sending",
+  "batched",
+  "cut-off",
+  "comparing",
+  "settling",
+];
 
-/** A deposit cannot be stopped once all its bytes are sent, because the nodes complete it anyway. */
+/** A deposit cannot be stopped once all its bytes may have been sent, because the nodes complete it anyway. */
 export function canStop({ stage }: Deposit): boolean {
-  return stage.type !== "settling" && !finalStages.includes(stage.type);
+  return stage.type !== "settling" && stage.type !== "batched" && !finalStages.includes(stage.type);
 }
 
 /** Returns the stage of an acknowledged deposit: `replicating` until all replicas are present, then `done`. */

@@ -1,9 +1,9 @@
 /**
- * The console's upload queue. It deposits a few files at a time, resumes after outages, asks the user before replacing
+ * The console's upload queue. It keeps a few requests in flight, batches small files, resumes after outages, asks the user before replacing
  * a file, and tracks each file until all its replicas exist.
  */
 
-import { batch, computed, effect, signal, untracked } from "@preact/signals";
+import { computed, effect, signal, untracked } from "@preact/signals";
 import { hexOf, newSha256 } from "../../../client/base/sha256.ts";
 import { iterateChunks } from "../../../client/base/source.ts";
 import {
@@ -11,6 +11,7 @@ import {
   DepositoProblem,
   type FileRecordJson,
   NodesUnreachable,
+  type PutResult,
   type Retry,
 } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
@@ -25,19 +26,21 @@ import {
   signOutIfUnauthenticated,
   transferClient,
 } from "../session.ts";
+import { nextRequest, putBatch } from "./deposit-batch.ts";
 import {
   activeStages,
   canStop,
   type Deposit,
   type DepositStage,
   finalStages,
+  preconditionOf,
   replicationStage,
   stageOf,
 } from "./deposit-stage.ts";
 import type { PickedFile } from "./dropped-files.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
-/** The number of concurrent deposits. A browser has only six connections to a node for all its requests. */
+/** The number of concurrent uploads, of a file or a batch. A browser has only six connections to a node for all its requests. */
 const maxSending = 3;
 /** Files of this size or more are sent in parts, so that an interrupted transfer resumes where it stopped. */
 const resumableThresholdBytes = 8 * 1024 * 1024;
@@ -47,6 +50,8 @@ const resumableRetryTimeoutMs = 10 * 60_000;
  * A deposit fails after this many outages, since it may be their cause: a proxy may abort requests that are too large.
  */
 const maxOutages = 3;
+/** How many files of a batch are compared with the existing ones at a time. */
+const comparedTogether = 16;
 const pollMs = 5000;
 const refreshAfterMs = 100;
 
@@ -57,12 +62,13 @@ export const newFileReplicas = signal<number | undefined>(undefined);
 export const finished = computed(() => deposits.value.filter(({ stage }) => finalStages.includes(stage.type)));
 
 /** Whether any deposit is queued or in flight. Leaving the page or signing out would abort it. */
-export const isSending = computed(() =>
-  deposits.value.some(({ stage }) => stage.type === "waiting" || activeStages.includes(stage.type)),
-);
+export const isSending = computed(() => deposits.value.some(({ stage }) => activeStages.includes(stage.type)));
 const isReplicating = computed(() => deposits.value.some(({ stage }) => stage.type === "replicating"));
 
 warnBeforeUnload(isSending);
+
+/** An upload keeps its slot while it is cut off, so that no other starts during an outage. */
+let usedSlots = 0;
 
 // A deposit belongs to the client that queued it. If the session expires, it resumes when that client signs in again.
 effect(() => {
@@ -90,6 +96,7 @@ export function depositFiles(files: readonly PickedFile[], folder = ""): void {
       controller: new AbortController(),
       replaces: undefined,
       outages: 0,
+      isAlone: false,
     }),
   );
   // New deposits replace finished ones in the list.
@@ -132,22 +139,98 @@ function setStage(id: number, stage: DepositStage): void {
 }
 
 function update(id: number, changes: Partial<Deposit>): void {
-  deposits.value = deposits.value.map((deposit) => (deposit.id === id ? { ...deposit, ...changes } : deposit));
+  updateMany(new Map([[id, changes]]));
+}
+
+/** Each update copies the queue, so a batch reports all its files at once. */
+function updateMany(changesById: ReadonlyMap<number, Partial<Deposit>>): void {
+  if (changesById.size === 0) return;
+  deposits.value = deposits.value.map((deposit) => {
+    const changes = changesById.get(deposit.id);
+    return changes === undefined ? deposit : { ...deposit, ...changes };
+  });
+}
+
+/** Applies the same changes to those deposits that the user has not stopped. */
+function updateAll(targets: readonly Deposit[], changes: Partial<Deposit>): void {
+  updateMany(new Map(targets.filter(({ controller }) => !controller.signal.aborted).map(({ id }) => [id, changes])));
 }
 
 function sendNext(): void {
   const api = transferClient.value;
-  if (api === undefined) return;
-  const sending = deposits.value.filter(({ stage }) => activeStages.includes(stage.type)).length;
-  const next = deposits.value.filter(({ stage }) => stage.type === "waiting").slice(0, maxSending - sending);
-  batch(() => {
-    for (const deposit of next) setStage(deposit.id, { type: "sending", sentBytes: 0, bytesPerSecond: 0 });
-  });
-  for (const deposit of next) void send(deposit, api);
+  while (api !== undefined && usedSlots < maxSending) {
+    const members = nextRequest(deposits.value.filter(({ stage }) => stage.type === "waiting"));
+    const [first] = members;
+    if (first === undefined) return;
+    usedSlots += 1;
+    updateAll(members, { stage: { type: "sending", sentBytes: 0, bytesPerSecond: 0 } });
+    void (members.length > 1 ? sendBatch(members, api) : send(first, api)).finally(() => {
+      usedSlots -= 1;
+      sendNext();
+      refreshSoon();
+    });
+  }
+}
+
+async function sendBatch(members: readonly Deposit[], api: DepositoClient): Promise<void> {
+  // A file can be stopped before the batch is sent, or once it is interrupted. The other files are then queued again.
+  const signal = AbortSignal.any(members.map(({ controller }) => controller.signal));
+  const onRetry = ({ error }: Retry) =>
+    updateAll(members, { stage: { type: "sending", sentBytes: 0, bytesPerSecond: 0, retryError: error } });
+  const onSend = () => updateAll(members, { stage: { type: "batched" } });
+  let results: readonly PutResult[];
+  try {
+    results = await putBatch(members, newTransferClient({ onRetry }) ?? api, { signal, onSend });
+  } catch {
+    return updateAll(members, { stage: { type: "waiting" }, isAlone: !signal.aborted });
+  }
+  const acknowledged = new Map<number, Partial<Deposit>>();
+  const failures: Failure[] = [];
+  for (const [index, deposit] of members.entries()) {
+    const result = results[index] as PutResult;
+    if ("error" in result) failures.push({ deposit, error: result.error });
+    else {
+      acknowledged.set(deposit.id, { stage: stageOf(result, result) });
+      applyChange(deposit.name, result);
+    }
+  }
+  updateMany(acknowledged);
+  await afterBatchFailures(failures, api);
+}
+
+interface Failure {
+  readonly deposit: Deposit;
+  readonly error: Error;
+}
+
+async function afterBatchFailures(failures: readonly Failure[], api: DepositoClient): Promise<void> {
+  const failedWith = (matches: (error: Error) => boolean) =>
+    failures.filter(({ error }) => matches(error)).map(({ deposit }) => deposit);
+  const conflicts = failedWith(isConflict);
+  const cutOff = failedWith(isOutage);
+  const expired = failures.find(({ error }) => isUnauthenticated(error));
+  if (transferClient.value === api) signOutIfUnauthenticated(expired?.error);
+  // The batch itself may be the cause: a proxy may refuse its size. Alone, each file succeeds or gets its own error.
+  const others = failedWith((error) => !isConflict(error) && !isOutage(error));
+  updateAll(others, { stage: { type: "waiting" }, isAlone: expired === undefined });
+  updateAll(conflicts, { stage: { type: "comparing" } });
+  updateAll(cutOff, { stage: { type: "cut-off" } });
+  for (const { name, controller } of cutOff) {
+    await waitUntilAvailable(name, api, controller.signal);
+    if (!controller.signal.aborted) break;
+  }
+  const hasRecurred = cutOff.some(({ outages }) => outages > 0);
+  updateAll(cutOff, { stage: { type: "waiting" }, outages: 1, isAlone: hasRecurred });
+  for (let start = 0; start < conflicts.length; start += comparedTogether) {
+    const group = conflicts.slice(start, start + comparedTogether);
+    const compared = await Promise.all(group.map(async (each) => [each, await afterConflict(each, api)] as const));
+    const unstopped = compared.filter(([{ controller }]) => !controller.signal.aborted);
+    updateMany(new Map(unstopped.map(([{ id }, changes]) => [id, changes])));
+  }
 }
 
 async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
-  const { id, name, file, replicas, controller, replaces } = deposit;
+  const { id, name, file, replicas, controller } = deposit;
   const isStopped = () => controller.signal.aborted;
   const resumable = file.size >= resumableThresholdBytes;
   let sentBytes = 0;
@@ -164,8 +247,7 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     const response = await sender.put(name, file.slice(), {
       resumable,
       replicas,
-      ifMatch: replaces,
-      ifNoneMatch: replaces === undefined ? "*" : undefined,
+      ...preconditionOf(deposit),
       signal: controller.signal,
       onProgress: ({ bytes }) => {
         if (isStopped()) return;
@@ -180,17 +262,11 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
   } catch (error) {
     const next = await afterFailure(error, deposit, api);
     if (!isStopped()) update(id, next);
-  } finally {
-    sendNext();
-    refreshSoon();
   }
 }
 
-async function afterFailure(
-  error: unknown,
-  { id, name, file, controller, replaces, outages }: Deposit,
-  api: DepositoClient,
-): Promise<Partial<Deposit>> {
+async function afterFailure(error: unknown, deposit: Deposit, api: DepositoClient): Promise<Partial<Deposit>> {
+  const { id, name, controller, outages } = deposit;
   if (isUnauthenticated(error)) {
     if (transferClient.value === api) signOutIfUnauthenticated(error);
     return { stage: { type: "waiting" } };
@@ -200,10 +276,18 @@ async function afterFailure(
     await waitUntilAvailable(name, api, controller.signal);
     return { stage: { type: "waiting" }, outages: outages + 1 };
   }
-  if (!hasSlug(error, "precondition-failed")) return { stage: { type: "failed", error } };
+  if (!isConflict(error)) return { stage: { type: "failed", error } };
+  updateAll([deposit], { stage: { type: "comparing" } });
+  return await afterConflict(deposit, api);
+}
+
+/** Compares a deposit with the file that has its name. The user is asked only if they differ. */
+async function afterConflict(
+  { name, file, controller, replaces }: Deposit,
+  api: DepositoClient,
+): Promise<Partial<Deposit>> {
   try {
     const record = await api.stat(name, { signal: controller.signal });
-    if (!controller.signal.aborted) setStage(id, { type: "comparing" });
     if (await isAlreadyStored(file, record, controller.signal))
       return { stage: stageOf({ ...record, outcome: "unchanged" }, record) };
     return { stage: { type: "exists", etag: record.etag, isNewer: replaces !== undefined } };
@@ -212,6 +296,10 @@ async function afterFailure(
     if (hasSlug(thrown, "file-not-found")) return { stage: { type: "waiting" }, replaces: undefined };
     return { stage: { type: "failed", error: thrown } };
   }
+}
+
+function isConflict(error: unknown): boolean {
+  return hasSlug(error, "precondition-failed");
 }
 
 /** Whether the error would affect every deposit, not only this one. */

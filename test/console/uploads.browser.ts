@@ -1,0 +1,111 @@
+/** Browser tests of the console's uploads of many small files, which travel in batches. */
+
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import type { Route } from "playwright-core";
+import { ConsoleUser } from "./support/console-user.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+test("Console: small files upload in batches", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  // A host name other than localhost makes the page insecure, so it has no Web Crypto.
+  const plainOrigin = api.replace("127.0.0.1", "node.test");
+  const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");
+  await user.signInAsClient(credentials);
+  const { page } = user;
+  const filesOf = (prefix: string, count = 12) =>
+    Array.from({ length: count }, (_, at) => ({
+      name: `${prefix}-${at}.txt`,
+      type: "text/plain",
+      bytes: Buffer.from(`${prefix} ${at}`),
+    }));
+  const stored = async (prefix: string) => (await client.page({ prefix, limit: 1000 })).records;
+  const dismiss = () => page.getByRole("button", { name: "Dismiss" }).click();
+  const archiveRoute = "**/v1/archive";
+
+  await t.test("300 files take a few requests, which carry each file's digest, over plain HTTP too", async () => {
+    const plainUser = await ConsoleUser.open(browser, plainOrigin, {}, "/console#/files/");
+    await plainUser.signInAsClient(credentials);
+    for (const [prefix, uploader] of Object.entries({ secure: user, plain: plainUser })) {
+      const bodies: string[] = [];
+      await uploader.page.route(archiveRoute, async (route) => {
+        bodies.push(route.request().postData() ?? "");
+        await route.continue();
+      });
+      const files = filesOf(prefix, 300);
+      await uploader.drop(files);
+      await uploader.page.getByText("300 files uploaded").waitFor();
+      await uploader.page.unroute(archiveRoute);
+      assert.equal(bodies.length, 2);
+      const sent = bodies.join();
+      for (const { bytes } of files) assert.ok(sent.includes(createHash("sha256").update(bytes).digest("hex")));
+      const records = await stored(prefix);
+      assert.equal(records.length, 300);
+      assert.match(records[0]?.contentType ?? "", /^text\/plain/);
+    }
+    await plainUser.page.close();
+    await dismiss();
+  });
+
+  await t.test("only files with different content are asked about, and replaced on request", async () => {
+    const files = filesOf("ask");
+    for (const [at, { name, bytes }] of files.slice(0, 10).entries()) await client.put(name, at < 9 ? "other" : bytes);
+    await user.drop(files);
+    await page.getByText("9 need attention").waitFor();
+    await page.getByText("already uploaded").waitFor();
+    await user.assertAccessible();
+    assert.equal((await stored("ask-0"))[0]?.size, "other".length);
+    await client.put("ask-0.txt", "changed meanwhile");
+    await page.getByRole("button", { name: "Replace all 9" }).press("Enter");
+    await page.getByText("the existing file has changed").waitFor();
+    await page.getByRole("button", { name: "Skip: ask-0.txt" }).press("Enter");
+    await page.getByText("11 files uploaded, 1 skipped").waitFor();
+    assert.equal(await (await client.get("ask-1.txt")).text(), "ask 1");
+    assert.equal(await (await client.get("ask-0.txt")).text(), "changed meanwhile");
+    await dismiss();
+  });
+
+  await t.test("a file that the node refuses gets its own error, and the others are stored", async () => {
+    const tooLong = { name: "x".repeat(2000), type: "text/plain", bytes: Buffer.from("x") };
+    await user.drop([tooLong, ...filesOf("mixed")]);
+    await page.getByText("The file name is not valid").waitFor();
+    await page.getByText("12 of 13 uploaded").waitFor();
+    await page.getByRole("button", { name: "Cancel: xxx" }).press("Enter");
+    await dismiss();
+  });
+
+  await t.test("files go one by one if a proxy refuses the batch", async () => {
+    await page.route(archiveRoute, (route) => route.fulfill({ status: 413, body: "too large" }));
+    await user.drop(filesOf("proxy"));
+    await page.getByText("12 files uploaded").waitFor();
+    assert.equal((await stored("proxy")).length, 12);
+    await page.unroute(archiveRoute);
+    await dismiss();
+  });
+
+  await t.test("a batch whose response is lost is sent again, and nothing is asked or stored twice", async () => {
+    const loseResponse = async (route: Route) => {
+      await route.fetch();
+      await route.abort();
+    };
+    await page.route(archiveRoute, loseResponse, { times: 1 });
+    await user.drop(filesOf("lost"));
+    await page.getByText("12 files uploaded").waitFor();
+    for (const { createdAt, updatedAt } of await stored("lost")) assert.equal(updatedAt, createdAt);
+    await dismiss();
+  });
+
+  await t.test("one file of an interrupted batch can be cancelled, and the others continue", async () => {
+    await page.route(archiveRoute, (route) => route.abort());
+    await user.drop(filesOf("cancel"));
+    await page.getByText("retrying: no response").first().waitFor();
+    await page.getByRole("button", { name: "Cancel: cancel-3.txt" }).press("Enter");
+    await page.unroute(archiveRoute);
+    await page.getByText("11 files uploaded, 1 cancelled").waitFor();
+    assert.deepEqual([(await stored("cancel")).length, await stored("cancel-3")], [11, []]);
+  });
+
+  for (const error of user.errors.splice(0)) assert.match(error, /Failed to load resource/);
+  user.assertNoErrors();
+});
