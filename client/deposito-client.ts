@@ -85,6 +85,11 @@ export interface PageOptions {
    * have a `next`.
    */
   readonly search?: string | undefined;
+  /**
+   * Like `search`, but with up to 16 words, separated by spaces. A name must contain them all, in any order. Older nodes
+   * refuse this with `invalid-query`.
+   */
+  readonly words?: string | undefined;
   /** The `next` cursor of the previous page. */
   readonly after?: string | undefined;
   /** The page size, from 1 to 1000. Default: 100. */
@@ -376,7 +381,7 @@ export class DepositoClient extends ClusterView {
   }
 
   /** The number and total size of the files under a prefix. With a delimiter, also the totals of each folder. */
-  async usage(options: Omit<PageOptions, "after" | "limit" | "search"> & Abortable = {}): Promise<Usage> {
+  async usage(options: Omit<PageOptions, "after" | "limit" | "search" | "words"> & Abortable = {}): Promise<Usage> {
     const { signal, ...query } = options;
     return await sumUsagePages((after) =>
       this.connection.requestJson(

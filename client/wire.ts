@@ -411,6 +411,9 @@ const usageFields = {
 const folderUsage = z.object({
   prefix: z.string().meta({ example: "photos/" }),
   ...usageFields,
+  folderMarkers: nonNegativeInt.optional().meta({
+    description: "How many of `files` are empty and have a name that ends in `/`. Absent if there are none",
+  }),
   modifiedAt: time.meta({ description: "When the bytes or the media type of any file in the folder last changed" }),
 });
 export type FolderUsage = z.infer<typeof folderUsage>;

@@ -10,6 +10,7 @@ import "./style/frame.css";
 import "./style/cluster.css";
 import "./style/files.css";
 import "./style/access.css";
+import "./style/actions.css";
 import { render } from "preact";
 import { App } from "./layout/app.tsx";
 import { followCluster } from "./state/cluster.ts";

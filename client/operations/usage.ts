@@ -15,7 +15,7 @@ export async function sumUsagePages(read: (after: string | undefined) => Promise
     for (const folder of page.folders) {
       const existing = folders.get(folder.prefix);
       if (existing === undefined) folders.set(folder.prefix, { ...folder });
-      else add(existing, folder).modifiedAt = later(existing.modifiedAt, folder.modifiedAt);
+      else addFolder(existing, folder);
     }
     after = page.next;
   }
@@ -29,6 +29,11 @@ function add<Sum extends Sums>(sum: Sum, { files, bytes, replicaBytes }: Sums): 
   sum.bytes += bytes;
   sum.replicaBytes += replicaBytes;
   return sum;
+}
+
+function addFolder(sum: FolderUsage, part: FolderUsage): void {
+  add(sum, part).modifiedAt = later(sum.modifiedAt, part.modifiedAt);
+  if (part.folderMarkers !== undefined) sum.folderMarkers = (sum.folderMarkers ?? 0) + part.folderMarkers;
 }
 
 /** Both timestamps are in UTC and have the same length, so they compare as strings. */

@@ -1,10 +1,12 @@
 /** The toolbar of the Files page: where the user is, search, and what can be done with the open folder. */
 
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
+import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
 import { search } from "../state/files/listing.ts";
 import { filesLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
+import { newFolder } from "./actions/commands.ts";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
 import { UploadMenu } from "./upload-menu.tsx";
 
@@ -21,6 +23,16 @@ export function Toolbar({ folder }: { readonly folder: string }) {
           search.value = value;
         }}
       />
+      <button
+        type="button"
+        class="button"
+        aria-label={newFolder.label(text.value)}
+        data-key={newFolder.key}
+        onClick={() => newFolder.run([])}
+      >
+        <Icon name={newFolder.icon} />
+        <span class="caption">{newFolder.label(text.value)}</span>
+      </button>
       <FolderMenu key={`menu ${folder}`} folder={folder} />
       <UploadMenu folder={folder} />
     </div>

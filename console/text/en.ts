@@ -6,6 +6,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessEn } from "./access-en.ts";
+import { actionsEn } from "./actions-en.ts";
 import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { shellEn } from "./shell-en.ts";
@@ -25,6 +26,7 @@ export const en = {
 
   ...shellEn,
   access: accessEn,
+  actions: actionsEn,
   connection: {
     connecting: "Connecting",
     live: (node: string) => `Connected to ${node}`,

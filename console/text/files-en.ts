@@ -147,9 +147,6 @@ export const filesEn = {
     move: "Move",
     moveTitle: (files: number, size: string) =>
       files === 1 ? `Move 1 file (${size})` : `Move ${count(files)} files (${size})`,
-    moveDetail: "Existing files with the same name will not be replaced. No data is copied, except for S3 versions.",
-    toFolder: "Destination folder",
-    intoItself: "A folder cannot be moved into itself.",
     keep: "Replicas",
     keepTitle: (files: number, size: string) =>
       files === 1 ? `Set replicas for 1 file (${size})` : `Set replicas for ${count(files)} files (${size})`,

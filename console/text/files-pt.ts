@@ -149,10 +149,6 @@ export const filesPt: FilesText = {
     move: "Mover",
     moveTitle: (files, size) =>
       files === 1 ? `Mover 1 arquivo (${size})` : `Mover ${count(files)} arquivos (${size})`,
-    moveDetail:
-      "Arquivos existentes com o mesmo nome não serão substituídos. Nenhum dado é copiado, exceto as versões do S3.",
-    toFolder: "Pasta de destino",
-    intoItself: "Não é possível mover uma pasta para dentro dela mesma.",
     keep: "Réplicas",
     keepTitle: (files, size) =>
       files === 1

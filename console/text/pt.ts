@@ -3,6 +3,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { bytes, count } from "../format.ts";
 import { accessPt } from "./access-pt.ts";
+import { actionsPt } from "./actions-pt.ts";
 import { clusterPt } from "./cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
@@ -23,6 +24,7 @@ export const pt: Text = {
 
   ...shellPt,
   access: accessPt,
+  actions: actionsPt,
   connection: {
     connecting: "Conectando",
     live: (node) => `Conectado a ${node}`,

@@ -1,5 +1,5 @@
 /**
- * The confirmation dialogs for actions on the selected files: delete, change the replica count, move and rename. Each
+ * The confirmation dialogs for actions on the selected files: delete, change the replica count, and rename. Each
  * dialog starts its action with `runBatch`.
  */
 
@@ -12,11 +12,9 @@ import { bytes } from "../../format.ts";
 import { maxReplicas } from "../../state/cluster.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { moveEntries } from "../../state/files/move.ts";
 import { baseNameOf, parentOf } from "../../state/files/names.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { undoDays } from "../../state/files/undo-days.ts";
-import { folder } from "../../state/route.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 
@@ -34,14 +32,18 @@ interface RemoveProps extends Omit<BatchDialogProps, "entries"> {
 }
 
 export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: RemoveProps) {
-  const { selection, file } = text.value;
+  const { selection, file, actions } = text.value;
+  const summary =
+    sum.files === 0
+      ? actions.onlyFolders.deleteTitle(entries.length)
+      : selection.deleteTitle(sum.files, bytes(sum.size));
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
   const days = undoDays(entries, rules);
   const detail = days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(days);
   return (
     <Confirm
-      title={title ?? selection.deleteTitle(sum.files, bytes(sum.size))}
+      title={title ?? summary}
       detail={key === undefined ? "" : detail}
       action={file.delete}
       isDestructive
@@ -80,47 +82,6 @@ export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps 
           ))}
         </select>
       </label>
-    </Confirm>
-  );
-}
-
-/** Asks for the destination folder, and suggests existing folders while the user types. */
-export function ConfirmMove({ entries, sum, onClose }: BatchDialogProps) {
-  const from = folder.value ?? "";
-  const [typed, setTyped] = useState(from);
-  const parent = typed.slice(0, typed.lastIndexOf("/") + 1);
-  const { data: suggestions = [] } = useQuery(parent, async (signal) => {
-    const page = await client.peek()?.page({ prefix: parent, delimiter: "/", limit: 1000, signal });
-    return page?.prefixes ?? [];
-  });
-  const { selection } = text.value;
-  const to = typed === "" || typed.endsWith("/") ? typed : `${typed}/`;
-  const isInside = entries.some(({ type, name }) => type === "folder" && to.startsWith(name));
-  return (
-    <Confirm
-      title={selection.moveTitle(sum.files, bytes(sum.size))}
-      detail={isInside ? selection.intoItself : selection.moveDetail}
-      action={selection.move}
-      isReady={to !== from && !isInside}
-      onClose={onClose}
-      onConfirm={async () => void moveEntries(entries, to)}
-    >
-      <label>
-        <span>{selection.toFolder}</span>
-        <input
-          name="folder"
-          list="known-folders"
-          value={typed}
-          spellcheck={false}
-          autocapitalize="none"
-          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-        />
-      </label>
-      <datalist id="known-folders">
-        {suggestions.map((name) => (
-          <option key={name} value={name} />
-        ))}
-      </datalist>
     </Confirm>
   );
 }

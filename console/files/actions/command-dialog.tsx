@@ -1,8 +1,12 @@
 /** Shows the dialog of the command that the user chose from a menu, from the selection tray or by its key. */
 
+import { search } from "../../state/files/listing.ts";
 import { totalsOf } from "../../state/files/totals.ts";
-import { ConfirmMove, ConfirmRemove, ConfirmRename, ConfirmReplicaCount } from "./batch-dialogs.tsx";
+import { folder } from "../../state/route.ts";
+import { ConfirmRemove, ConfirmRename, ConfirmReplicaCount } from "./batch-dialogs.tsx";
 import { pendingCommand } from "./commands.ts";
+import { MoveDialog } from "./move-dialog.tsx";
+import { NewFolderDialog } from "./new-folder-dialog.tsx";
 import { ShareDialog } from "./share-dialog.tsx";
 
 export function CommandDialog() {
@@ -13,15 +17,22 @@ export function CommandDialog() {
   };
   const props = { entries, sum: totalsOf(entries), onClose };
   switch (id) {
+    case "new-folder":
+      return <NewFolderDialog parent={folder.value ?? ""} onCreated={clearSearch} onClose={onClose} />;
     case "share":
       return <ShareDialog name={entries[0]?.name ?? ""} onClose={onClose} />;
     case "rename":
       return <ConfirmRename {...props} />;
     case "move":
-      return <ConfirmMove {...props} />;
+      return <MoveDialog entries={entries} onClose={onClose} />;
     case "keep":
       return <ConfirmReplicaCount {...props} />;
     case "remove":
       return <ConfirmRemove {...props} />;
   }
+}
+
+/** A search would hide the new folder. */
+function clearSearch(): void {
+  search.value = "";
 }

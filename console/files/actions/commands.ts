@@ -4,6 +4,7 @@
  */
 
 import { effect, signal } from "@preact/signals";
+import type { IconName } from "../../components/icon.tsx";
 import { isBatchRunning } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { totalsOf } from "../../state/files/totals.ts";
@@ -13,11 +14,12 @@ import { download, downloads, downloadZip, zipKey } from "../../state/transfers/
 import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
-type DialogId = "share" | "rename" | "move" | "keep" | "remove";
+type DialogId = "new-folder" | "share" | "rename" | "move" | "keep" | "remove";
 
 export interface Command {
   readonly id: "download" | DialogId;
   readonly label: (text: Text) => string;
+  readonly icon: IconName;
   /** The shortcut, as a value of `KeyboardEvent.key`. */
   readonly key?: string;
   readonly isDestructive?: boolean;
@@ -58,10 +60,21 @@ export function downloadKeyOf(entries: readonly Entry[]): string {
   return isOneFile(entries) ? (entries[0] as Entry).name : zipKey;
 }
 
+/** Acts on the open folder, so it applies when nothing is selected. The toolbar's button carries its shortcut. */
+export const newFolder: Command = {
+  ...withDialog("new-folder"),
+  label: ({ actions }) => actions.newFolder.title,
+  icon: "new-folder",
+  key: "n",
+  appliesTo: (entries) => entries.length === 0,
+};
+
 const commands: readonly Command[] = [
+  newFolder,
   {
     id: "download",
     label: ({ file }) => file.download,
+    icon: "download",
     appliesTo: (entries) => entries.length > 0,
     run: (entries) => {
       const key = downloadKeyOf(entries);
@@ -70,18 +83,20 @@ const commands: readonly Command[] = [
       void (key === zipKey ? downloadZip(entries, folder.value ?? "", totalsOf(entries).size) : download(key));
     },
   },
-  { ...withDialog("share"), label: ({ file }) => file.share, appliesTo: isOneFile },
+  { ...withDialog("share"), label: ({ file }) => file.share, icon: "link", appliesTo: isOneFile },
   {
     ...withDialog("rename"),
     label: ({ selection }) => selection.rename,
+    icon: "rename",
     key: "F2",
     appliesTo: (entries) => entries.length === 1 && canChange(entries),
   },
-  { ...withDialog("move"), label: ({ selection }) => selection.move, key: "m", appliesTo: canChange },
-  { ...withDialog("keep"), label: ({ selection }) => selection.keep, appliesTo: canChange },
+  { ...withDialog("move"), label: ({ selection }) => selection.move, icon: "move", key: "m", appliesTo: canChange },
+  { ...withDialog("keep"), label: ({ selection }) => selection.keep, icon: "replicas", appliesTo: canChange },
   {
     ...withDialog("remove"),
     label: ({ file }) => file.delete,
+    icon: "trash",
     key: "Delete",
     isDestructive: true,
     appliesTo: canChange,

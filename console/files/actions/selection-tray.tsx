@@ -30,7 +30,7 @@ export function SelectionTray() {
 }
 
 function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
-  const { selection } = text.value;
+  const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
   const downloadKey = downloadKeyOf(entries);
   const failed = downloads.value.get(downloadKey);
@@ -38,7 +38,9 @@ function SelectionBar({ entries }: { readonly entries: readonly Entry[] }) {
     <section class="tray" aria-labelledby="chosen-title">
       <header>
         <h2 id="chosen-title">
-          <span role="status">{selection.selected(files, bytes(size))}</span>
+          <span role="status">
+            {files === 0 ? actions.onlyFolders.selected(entries.length) : selection.selected(files, bytes(size))}
+          </span>
         </h2>
         <button type="button" class="button quiet" data-key="Escape" onClick={() => setSelection(entries, false)}>
           {selection.none}

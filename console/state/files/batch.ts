@@ -77,13 +77,17 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const refused: string[] = [];
   /** The original names of the files in `done`. */
   const doneNames: string[] = [];
+  /** The files in `done` without the markers of folders, which `total` does not include either. */
+  let fileCount = 0;
   let error: unknown;
   let reportedMs = 0;
   const report = (isFinished: boolean) => {
     if (owner.value !== initialOwner || (!isFinished && performance.now() < reportedMs + reportIntervalMs)) return;
     reportedMs = performance.now();
     const undo = isFinished && done.length > 0 ? undoOf(task, done, doneNames) : undefined;
-    const counts = { done: done.length, total: Math.max(total, done.length) };
+    // A task on empty folders has only their markers to count.
+    const doneCount = total === 0 ? done.length : fileCount;
+    const counts = { done: doneCount, total: Math.max(total, doneCount) };
     batchProgress.value = { task, ...counts, refused: [...refused], error, undo, isFinished };
   };
   report(false);
@@ -92,6 +96,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       if (problem === undefined) {
         done.push(target);
         doneNames.push(name);
+        if (!name.endsWith("/")) fileCount += 1;
       } else if (isPerFileError(problem)) refused.push(name);
       else {
         error ??= problem;
@@ -121,10 +126,11 @@ function isFolder(item: Entry | Target): item is FolderEntry {
 }
 
 function undoOf(task: BatchTask, done: readonly Target[], doneNames: readonly string[]): BatchProgress["undo"] {
-  if (task.type === "remove" && task.canUndo) return () => runBatch(done, { type: "restore" }, done.length);
+  const total = doneNames.filter((name) => !name.endsWith("/")).length;
+  if (task.type === "remove" && task.canUndo) return () => runBatch(done, { type: "restore" }, total);
   if (task.type !== "move") return undefined;
   const names = new Map(done.map(({ name }, index) => [name, doneNames[index] as string]));
-  return () => runBatch(done, { type: "move", names }, done.length);
+  return () => runBatch(done, { type: "move", names }, total);
 }
 
 /**

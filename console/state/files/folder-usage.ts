@@ -38,7 +38,11 @@ export async function refreshFolderUsage(folder: string, api: DepositoClient): P
     const { folders } = await api.usage({ prefix: folder, delimiter: "/", signal: request.controller.signal });
     if (inFlight !== request) return;
     folderUsage.value = new Map(
-      folders.map(({ prefix, modifiedAt, ...sum }) => [prefix, { ...sum, changedMs: Date.parse(modifiedAt) }]),
+      // The list shows a folder's marker as a folder, not as a file.
+      folders.map(({ prefix, modifiedAt, files, folderMarkers = 0, ...sum }) => [
+        prefix,
+        { ...sum, files: files - folderMarkers, changedMs: Date.parse(modifiedAt) },
+      ]),
     );
   } catch {
     // The list works without usage, and reports node errors itself.

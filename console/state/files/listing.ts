@@ -4,7 +4,7 @@
  */
 
 import { computed, effect, signal, untracked } from "@preact/signals";
-import type { DepositoClient, FileRecordJson, RecordPage } from "../../../client/index.ts";
+import { type DepositoClient, DepositoProblem, type FileRecordJson, type RecordPage } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
 import { folder } from "../route.ts";
 import { client, owner, signOutIfUnauthenticated } from "../session.ts";
@@ -132,18 +132,26 @@ async function* pagesOf(
   let after: string | null | undefined;
   while (after !== null) {
     const isFirst = after === undefined;
-    const query = {
-      prefix,
-      delimiter: "/",
-      search: searchText === "" ? undefined : searchText,
-      after,
-      limit: pageSize,
-    };
-    const page: RecordPage = await api.page({ ...query, signal });
+    const page = await readPage(api, { prefix, delimiter: "/", after, limit: pageSize, signal }, searchText);
     signal.throwIfAborted();
     after = page.next;
     yield { entries: entriesOf(page, prefix), isFirst, isLast: after === null };
   }
+}
+
+/** Several words match in any order. A node that refuses them, because it is older, searches for the whole text. */
+async function readPage(
+  api: DepositoClient,
+  query: Parameters<DepositoClient["page"]>[0],
+  searchText: string,
+): Promise<RecordPage> {
+  const text = searchText.trim() || searchText;
+  try {
+    if (/\S\s/.test(text)) return await api.page({ ...query, words: text });
+  } catch (error) {
+    if (!(error instanceof DepositoProblem) || error.slug !== "invalid-query") throw error;
+  }
+  return await api.page({ ...query, search: text || undefined });
 }
 
 let pendingChanges: Changes = new Map();

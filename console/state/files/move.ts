@@ -6,7 +6,7 @@ import { parentOf } from "./names.ts";
 import { totalsOf } from "./totals.ts";
 
 /** Whether `folder` is one of these entries, or lies inside one. */
-export function isWithin(entries: readonly Entry[], folder: string): boolean {
+function isWithin(entries: readonly Entry[], folder: string): boolean {
   return entries.some(({ type, name }) => type === "folder" && folder.startsWith(name));
 }
 

@@ -26,6 +26,8 @@ export interface ListPage {
 /** The storage used by the files of one folder. */
 export interface FolderUsage extends ClientTotals {
   readonly prefix: string;
+  /** How many of the files are empty and named like a folder. Absent if there are none. */
+  readonly folderMarkers?: number;
   /** When any of the files last changed in a way that readers can see. */
   readonly modifiedAt: WallMs;
 }

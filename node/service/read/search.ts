@@ -1,5 +1,5 @@
 /**
- * Searches a client's file names for a substring, ignoring case and accents. There is no index: each request scans a
+ * Searches a client's file names for one or more substrings, ignoring case and accents. There is no index: each request scans a
  * bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
  */
 
@@ -12,8 +12,8 @@ import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
-  /** The text that a name must contain after the prefix. */
-  readonly search: string;
+  /** The texts that a name must all contain after the prefix, in any order. */
+  readonly search: readonly string[];
 }
 
 export function isSearch(request: ListRequest | SearchRequest): request is SearchRequest {
@@ -26,7 +26,7 @@ const rowsPerRead = 1024;
 const maxRows = 100_000;
 
 /**
- * Returns a page of the names that contain the text after `prefix`. A matching folder is returned instead of its
+ * Returns a page of the names that contain the texts after `prefix`. A matching folder is returned instead of its
  * contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
  *
  * A page may be short or empty and still have a `next`.
@@ -88,9 +88,12 @@ function matchingGroup(
   return undefined;
 }
 
-function matcherFor(query: string): (text: string) => boolean {
-  const wanted = normalize(query);
-  return (text) => normalize(text).includes(wanted);
+function matcherFor(texts: readonly string[]): (name: string) => boolean {
+  const wanted = texts.map(normalize);
+  return (name) => {
+    const normalized = normalize(name);
+    return wanted.every((text) => normalized.includes(text));
+  };
 }
 
 const isAscii = /^[\0-\x7f]*$/;

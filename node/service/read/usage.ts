@@ -63,7 +63,10 @@ export async function usage(
 }
 
 function withFile(folder: FolderUsage | undefined, prefix: string, file: FileRecord): FolderUsage {
-  return { prefix, ...add(folder, file), modifiedAt: Math.max(folder?.modifiedAt ?? 0, modifiedAtOf(file)) };
+  const modifiedAt = Math.max(folder?.modifiedAt ?? 0, modifiedAtOf(file));
+  const isMarker = file.blob.sizeBytes === 0 && file.name.endsWith("/");
+  const folderMarkers = (folder?.folderMarkers ?? 0) + (isMarker ? 1 : 0);
+  return { prefix, ...add(folder, file), ...(folderMarkers > 0 && { folderMarkers }), modifiedAt };
 }
 
 function add({ files, bytes, replicaBytes }: ClientTotals = noClientTotals, file: FileRecord): ClientTotals {

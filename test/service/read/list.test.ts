@@ -20,7 +20,7 @@ type ListOverrides = Partial<{
   delimiter: string | undefined;
   after: string | undefined;
   limit: number;
-  search: string;
+  search: readonly string[];
   isAborted: () => boolean;
 }>;
 
@@ -126,7 +126,7 @@ test("List: a search matches the names of files and folders at any depth, ignori
     "a/le Ca\u0302t/y",
     "câta",
   ]);
-  const found = await listPage(catalog, { delimiter: "/", search: "cat" });
+  const found = await listPage(catalog, { delimiter: "/", search: ["cat"] });
   assert.deepEqual(
     [found.prefixes, namesOf(found)],
     [
@@ -134,9 +134,23 @@ test("List: a search matches the names of files and folders at any depth, ignori
       ["a/cat.txt", "câta"],
     ],
   );
-  const inside = await listPage(catalog, { delimiter: "/", search: "cat", prefix: "a/" });
+  const inside = await listPage(catalog, { delimiter: "/", search: ["cat"], prefix: "a/" });
   assert.deepEqual([inside.prefixes, namesOf(inside)], [["a/le Ca\u0302t/"], ["a/cat.txt"]]);
-  assert.deepEqual(namesOf(await listPage(catalog, { search: "CATS" })), ["Cats/1", "Cats/2"]);
+  assert.deepEqual(namesOf(await listPage(catalog, { search: ["CATS"] })), ["Cats/1", "Cats/2"]);
+});
+
+test("List: a search for several texts finds the names that contain all of them, in any order", async () => {
+  const catalog = catalogOf([
+    "2026 invoices/a",
+    "Invoice 1 2025.pdf",
+    "Invoice 1 2026.pdf",
+    "invoices/2026/a",
+    "invoices/b 2026",
+    "invoices/c",
+  ]);
+  const page = await listPage(catalog, { delimiter: "/", search: ["invoice", "2026"] });
+  assert.deepEqual(page.prefixes, ["2026 invoices/", "invoices/2026/"]);
+  assert.deepEqual(namesOf(page), ["Invoice 1 2026.pdf", "invoices/b 2026"]);
 });
 
 test("List: a search continues where its page ended, however few matches the page had", async () => {
@@ -146,7 +160,7 @@ test("List: a search continues where its page ended, however few matches the pag
     const found: string[] = [];
     let after: string | undefined;
     do {
-      const query = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: "found", after, limit };
+      const query = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: ["found"], after, limit };
       const page = await search(catalog, new TickLimiter(systemClock), query, 1024);
       found.push(...page.prefixes);
       after = page.next;
@@ -157,7 +171,7 @@ test("List: a search continues where its page ended, however few matches the pag
 
 test("List: a search skips the contents of a matching folder", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
-  const page = await listPage(catalog, { delimiter: "/", search: "/" });
+  const page = await listPage(catalog, { delimiter: "/", search: ["/"] });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], []]);
   assert.ok(catalog.rowsRead < 3000, `${catalog.rowsRead} rows were read`);
 });

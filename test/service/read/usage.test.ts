@@ -49,6 +49,19 @@ test("Usage: a folder's totals include its files at any depth", async () => {
   assert.deepEqual((await usage(optionsFor(catalog), { ...request, delimiter: undefined })).folders, []);
 });
 
+test("Usage: a folder reports how many of its files only mark a folder", async () => {
+  const sizes = { "a/": 0, "a/b/": 0, "a/empty": 0, "a/full/": 1, "c/1": 1 };
+  const catalog = catalogOf(Object.entries(sizes).map(([name, bytes]) => ({ name, bytes, replicas: 1 })));
+  const { folders } = await usage(optionsFor(catalog), request);
+  assert.deepEqual(
+    folders.map(({ files, folderMarkers }) => [files, folderMarkers]),
+    [
+      [4, 2],
+      [1, undefined],
+    ],
+  );
+});
+
 test("Usage: each file is counted exactly once, wherever the pages end", async () => {
   const anyName = fc.array(fc.constantFrom("a", "b", "c0", "é"), { minLength: 1, maxLength: 3 });
   const anyFiles = fc.uniqueArray(

@@ -76,7 +76,7 @@ class HistoryFixture {
         "a list": () => service.list(page),
         "a list of folders": () => service.list({ ...page, delimiter: "/" }),
         "a list of a bucket": () => service.list({ ...page, prefix: folder, delimiter: "/", after: folder }),
-        "a search": () => service.list({ ...page, search: "2" } as typeof page),
+        "a search": () => service.list({ ...page, search: ["2"] } as typeof page),
         "the sizes of folders": () => service.usage({ ...page, delimiter: "/" }),
         "an account": () => service.account(grant),
         "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),

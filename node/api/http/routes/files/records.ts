@@ -206,13 +206,14 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
       problems: ["invalid-query"],
     },
     async handle(exchange, grant) {
-      const { prefix, delimiter, after, limit, search } = readQuery(exchange, recordsQuery);
+      const { prefix, delimiter, after, limit, search, words = [] } = readQuery(exchange, recordsQuery);
       const { response } = exchange;
       await largeRequests.acquire(grant.clientId, response, largeResponseBytes);
       await exchange.throttle.next();
       const isAborted = () => response.destroyed;
       const names = { grant, prefix, delimiter, after, limit, isAborted };
-      const listRequest: ListRequest | SearchRequest = search === undefined ? names : { ...names, search };
+      const texts = search === undefined ? words : [search, ...words];
+      const listRequest: ListRequest | SearchRequest = texts.length === 0 ? names : { ...names, search: texts };
       const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
       const body = serializeRecordList(page.records, service.healthView(), rest);

@@ -1,0 +1,66 @@
+/** The dialog that asks for a name and creates an empty folder. */
+
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { useAction } from "../../components/async-hooks.ts";
+import { Dialog } from "../../components/dialog.tsx";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { createFolder, isFolderName } from "../../state/files/folders.ts";
+import { baseNameOf } from "../../state/files/names.ts";
+import { text } from "../../text/text.ts";
+
+interface NewFolderProps {
+  readonly parent: string;
+  readonly onCreated: (folder: string) => void;
+  readonly onClose: () => void;
+}
+
+export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) {
+  const [typed, setTyped] = useState("");
+  const [takenName, setTakenName] = useState<string>();
+  const { isBusy, error, submit } = useAction();
+  const { actions, cancel } = text.value;
+  const strings = actions.newFolder;
+  const name = typed.trim();
+  const isInvalid = name !== "" && !isFolderName(name);
+  const refusal = isInvalid ? strings.invalid : name === takenName ? strings.exists : undefined;
+  const create = async () => {
+    const folder = `${parent}${name}/`;
+    if (!(await createFolder(folder))) return setTakenName(name);
+    onCreated(folder);
+    onClose();
+  };
+  return (
+    <Dialog title={strings.title} isBusy={isBusy} onClose={onClose}>
+      <form class="fields" onSubmit={submit(create)}>
+        <p>{strings.detail(folderLabel(parent))}</p>
+        <label>
+          <span>{strings.name}</span>
+          <input
+            name="name"
+            required
+            value={typed}
+            autocomplete="off"
+            spellcheck={false}
+            aria-invalid={refusal !== undefined}
+            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+          />
+        </label>
+        <ErrorMessage error={refusal ?? error} message={refusal} />
+        <div class="dialog-actions">
+          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+            {cancel}
+          </button>
+          <button type="submit" class="button primary" disabled={isBusy || !isFolderName(name)}>
+            {strings.create}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+/** Returns a folder's own name as the user sees it. */
+export function folderLabel(folder: string): string {
+  return folder === "" ? text.value.files.root : escapeUnprintable(baseNameOf(folder) || "/");
+}

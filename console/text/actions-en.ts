@@ -1,0 +1,34 @@
+/** English UI strings for creating folders, the folder picker and batched uploads. Part of `en.ts`. */
+
+import { count } from "../format.ts";
+
+const folders = (number: number) => (number === 1 ? "1 folder" : `${count(number)} folders`);
+
+export const actionsEn = {
+  newFolder: {
+    title: "New folder",
+    detail: (parent: string) => `The folder will be created in ${parent}.`,
+    name: "Folder name",
+    create: "Create",
+    exists: "A folder with this name already exists. Choose another name.",
+    invalid: "A folder name cannot be “.” or “..”, or contain “/”.",
+  },
+  picker: {
+    path: "Path of the destination",
+    subfolders: (folder: string) => `Folders in ${folder}`,
+    filter: "Filter folders",
+    none: "No folders here.",
+    truncated: (shown: number) => `Showing the first ${count(shown)}. Use the filter to find others.`,
+    moveHere: "Move here",
+    detail: "Open the destination folder. Existing files with the same name will not be replaced.",
+  },
+  /** For a selection that has folders but no files. */
+  onlyFolders: {
+    selected: (number: number) => `${folders(number)} selected`,
+    deleteTitle: (number: number) => `Delete ${folders(number)}?`,
+    moveTitle: (number: number) => `Move ${folders(number)}`,
+  },
+  batched: "uploading",
+};
+
+export type ActionsText = typeof actionsEn;

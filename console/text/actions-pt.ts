@@ -1,0 +1,32 @@
+/** Portuguese UI strings for creating folders, the folder picker and batched uploads. Translates `actions-en.ts`. */
+
+import { count } from "../format.ts";
+import type { ActionsText } from "./actions-en.ts";
+
+const folders = (number: number) => (number === 1 ? "1 pasta" : `${count(number)} pastas`);
+
+export const actionsPt: ActionsText = {
+  newFolder: {
+    title: "Nova pasta",
+    detail: (parent) => `A pasta será criada em ${parent}.`,
+    name: "Nome da pasta",
+    create: "Criar",
+    exists: "Já existe uma pasta com este nome. Escolha outro nome.",
+    invalid: "O nome de uma pasta não pode ser “.” ou “..”, nem conter “/”.",
+  },
+  picker: {
+    path: "Caminho do destino",
+    subfolders: (folder) => `Pastas em ${folder}`,
+    filter: "Filtrar pastas",
+    none: "Não há pastas aqui.",
+    truncated: (shown) => `Mostrando as primeiras ${count(shown)}. Use o filtro para encontrar as outras.`,
+    moveHere: "Mover para cá",
+    detail: "Abra a pasta de destino. Arquivos existentes com o mesmo nome não serão substituídos.",
+  },
+  onlyFolders: {
+    selected: (number) => `${folders(number)} ${number === 1 ? "selecionada" : "selecionadas"}`,
+    deleteTitle: (number) => `Excluir ${folders(number)}?`,
+    moveTitle: (number) => `Mover ${folders(number)}`,
+  },
+  batched: "enviando",
+};

@@ -1,0 +1,95 @@
+/** Browser tests of the console's New folder, its folder picker, and its search by several words. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ConsoleUser } from "./support/console-user.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+test("Console: folders and search", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  for (const name of ["bills/Invoice 1 2025.pdf", "bills/Invoice 1 2026.pdf", "work/<b>tax/notes.txt"])
+    await client.put(name, name);
+  const names = async (prefix: string) => (await client.page({ prefix })).records.map(({ name }) => name);
+  const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");
+  await user.signInAsClient(credentials);
+  const { page } = user;
+  const { keyboard } = page;
+  const dialog = page.getByRole("dialog");
+  const search = page.getByRole("searchbox", { name: "Search by name" });
+
+  await t.test("New folder refuses a name that is taken or invalid, and its folder survives a reload", async () => {
+    await page.getByRole("link", { name: "bills" }).waitFor();
+    await keyboard.press("n");
+    const name = dialog.getByLabel("Folder name");
+    await name.fill("a/b");
+    await dialog.getByText("A folder name cannot").waitFor();
+    await name.fill("bills");
+    await keyboard.press("Enter");
+    await dialog.getByText("already exists").waitFor();
+    await user.assertAccessible();
+    await name.fill(" Plans ");
+    await keyboard.press("Enter");
+    await page.getByRole("link", { name: "Plans" }).waitFor();
+    await page.reload();
+    await page.getByRole("row", { name: /Plans.*0 files/ }).waitFor();
+    assert.partialDeepStrictEqual(await client.stat("Plans/"), { size: 0, contentType: "application/x-directory" });
+  });
+
+  await t.test("an empty folder can be renamed and deleted", async () => {
+    await page.getByLabel("Select Plans").check();
+    await page.getByText("1 folder selected").waitFor();
+    await keyboard.press("F2");
+    await dialog.getByLabel("New name").fill("Ideas");
+    await keyboard.press("Enter");
+    await page.getByText("1 of 1 moved").waitFor();
+    await page.getByLabel("Select Ideas").check();
+    await keyboard.press("Delete");
+    await page.getByRole("dialog", { name: "Delete 1 folder?" }).getByRole("button", { name: "Delete" }).click();
+    await page.getByText("1 of 1 deleted").waitFor();
+    assert.deepEqual([await names("Plans"), await names("Ideas")], [[], []]);
+  });
+
+  await t.test("a search finds names with all its words; the API's `search` takes its text whole", async () => {
+    await search.fill("2026  invoice ");
+    await page.getByRole("link", { name: "Invoice 1 2026.pdf" }).waitFor();
+    assert.equal(await page.getByRole("link", { name: "Invoice 1" }).count(), 1);
+    assert.deepEqual((await client.page({ search: "invoice 2026" })).records, []);
+    assert.equal((await client.page({ search: "1 2025", words: "pdf bills" })).records.length, 1);
+    for (const words of [" ", "a ".repeat(17)]) await assert.rejects(client.page({ words }), { slug: "invalid-query" });
+  });
+
+  await t.test("a search result moves directly into the folder picked by keyboard", async () => {
+    await page.getByLabel("Select bills/Invoice 1 2026.pdf").check();
+    await keyboard.press("m");
+    await dialog.getByRole("button", { name: "work" }).waitFor();
+    for (const key of ["ArrowDown", "ArrowDown", "Enter"]) await keyboard.press(key);
+    await dialog.getByRole("button", { name: "<b>tax" }).waitFor();
+    await user.assertAccessible();
+    for (const key of ["ArrowDown", "ArrowRight"]) await keyboard.press(key);
+    await dialog.getByText("No folders here.").waitFor();
+    for (const key of ["Tab", "Tab", "Enter"]) await keyboard.press(key);
+    await page.getByText("1 of 1 moved").waitFor();
+    assert.deepEqual(await names("work/"), ["work/<b>tax/Invoice 1 2026.pdf", "work/<b>tax/notes.txt"]);
+  });
+
+  await t.test("a node that does not know `words` is asked for the whole text", async () => {
+    const json = { type: "/problems/invalid-query", title: "The query is not valid", detail: "words", status: 400 };
+    await page.route(/[?&]words=/, (route) =>
+      route.fulfill({ status: 400, contentType: "application/problem+json", json }),
+    );
+    await search.fill("1 2025");
+    await page.getByRole("link", { name: "Invoice 1 2025.pdf" }).waitFor();
+    for (const error of user.errors.splice(0)) assert.match(error, /status of 400/);
+  });
+
+  await t.test("a folder is not offered as its own destination", async () => {
+    await search.fill("");
+    await page.getByLabel(/^Select work\/?$/).check();
+    await keyboard.press("m");
+    await dialog.getByRole("button", { name: "bills" }).waitFor();
+    assert.equal(await dialog.getByRole("button", { name: "work" }).count(), 0);
+    assert.ok(await dialog.getByRole("button", { name: "Move here" }).isDisabled());
+  });
+
+  user.assertNoErrors();
+});
