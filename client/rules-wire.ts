@@ -33,12 +33,41 @@ const rules = {
   }),
 };
 
+const lockMode = z.enum(["governance", "compliance"]).meta({
+  description:
+    "A key with `write` can end a `governance` retention early through S3. Nobody can end a `compliance` one",
+});
+const retentionMeta = { description: "Locks each new version for this long. Omitted: only on request, through S3" };
+
 /** The rules of a folder. For each kind of rule, the longest matching prefix that sets it wins. */
-export const folderRules = z.object({ folder, ...z.object(rules).partial().shape }).meta({ id: "FolderRules" });
+export const folderRules = z
+  .object({
+    folder,
+    ...z.object(rules).partial().shape,
+    versioned: z.boolean().optional().meta({
+      description:
+        "True if S3 versioning is enabled. The folder then inherits no `keepVersionsDays`: it is 36,500 unless it is set",
+    }),
+    lock: z
+      .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
+      .optional()
+      .meta({ description: "Present if S3 Object Lock is enabled" }),
+  })
+  .meta({ id: "FolderRules" });
 export type FolderRulesJson = z.infer<typeof folderRules>;
 
 /** The response to `GET /v1/rules`. */
-export const allRules = z.object({ folders: z.array(folderRules) }).meta({ id: "AllRules" });
+export const allRules = z
+  .object({
+    folders: z.array(folderRules),
+    defaultReplicas: replicas.optional().meta({
+      description: "The replica count of a new file to which no rule gives one. Omitted by older nodes",
+    }),
+    canChange: z.boolean().optional().meta({
+      description: "False for a restricted key, which may only read rules. Omitted by older nodes",
+    }),
+  })
+  .meta({ id: "AllRules" });
 export type AllRules = z.infer<typeof allRules>;
 
 /** The body of `PATCH /v1/rules`. Omitted rules are unchanged, and null removes a rule. */
@@ -51,6 +80,18 @@ export const rulesEdit = z
     keepVersionsDays: rules.keepVersionsDays.nullable().optional(),
     endUploadsAfterDays: rules.endUploadsAfterDays.nullable().optional(),
     remote: rules.remote.nullable().optional(),
+    lock: z
+      .strictObject({
+        retention: z
+          .strictObject({ mode: lockMode, days: z.int().min(1).max(maxDays) })
+          .optional()
+          .meta(retentionMeta),
+      })
+      .optional()
+      .meta({
+        description:
+          "Enables S3 Object Lock and versioning on a top-level folder, for good, and replaces its default retention. Existing versions keep their locks, and get no new ones",
+      }),
   })
   .meta({ id: "RulesEdit" });
 export type RulesEdit = z.infer<typeof rulesEdit>;

@@ -6,9 +6,9 @@
 import type { Abortable, Connection } from "../connection/connection.ts";
 import { allRules, folderRules, rulesPlan } from "../connection/response-checks.ts";
 import type { RemoteNames } from "../remotes-wire.ts";
-import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../rules-wire.ts";
+import type { AllRules, FolderRulesJson, RulesEdit, RulesPlanJson } from "../rules-wire.ts";
 
-/** The rules of the client's folders. These calls require the client's own secret. */
+/** The rules of the client's folders. A restricted key can read those that reach its folders, and change none. */
 export class Rules {
   readonly #connection: Connection;
 
@@ -19,7 +19,12 @@ export class Rules {
 
   /** Lists every folder that has rules. */
   async list(options: Abortable = {}): Promise<readonly FolderRulesJson[]> {
-    return (await this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules)).folders;
+    return (await this.overview(options)).folders;
+  }
+
+  /** Like `list`, with the replica count that applies without a rule, and whether this key may change rules. */
+  overview(options: Abortable = {}): Promise<AllRules> {
+    return this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules);
   }
 
   /** Lists the names that a rule's `remote` can have. */

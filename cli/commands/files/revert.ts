@@ -1,6 +1,7 @@
 /** `deposito revert`: restores a file to an earlier version, or a file or a folder to its state at a point in time. */
 
 import { type Command, InvalidArgumentError } from "commander";
+import { ruleFor } from "../../../client/display/folder-rules.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
   DepositoProblem,
@@ -132,18 +133,16 @@ async function noVersionHint(session: Session, name: string): Promise<string> {
   const { texts } = output;
   const rules = await session
     .client()
-    .rules.list({ signal })
+    .rules.overview({ signal })
     .catch((error: unknown) => {
-      // A restricted key is not allowed to read rules.
+      // Older nodes do not let a restricted key read rules.
       if (!(error instanceof DepositoProblem)) throw error;
       return undefined;
     });
   if (rules === undefined) return texts.seeRulesHint;
-  const matchingRules = rules
-    .filter(({ folder, keepVersionsDays }) => keepVersionsDays !== undefined && name.startsWith(folder))
-    .toSorted((one, other) => other.folder.length - one.folder.length);
-  const { folder = "", keepVersionsDays = 0 } = matchingRules[0] ?? {};
-  if (keepVersionsDays > 0) return texts.versionsAreKeptHint(shellQuote(name));
+  const { folder = "", value: days = 0 } = ruleFor(rules.folders, name, "keepVersionsDays") ?? {};
+  if (days > 0) return texts.versionsAreKeptHint(shellQuote(name));
+  if (rules.canChange === false) return texts.seeRulesHint;
   // `rule set` would add a slash to the prefix of an S3 lifecycle rule, and so change another rule.
   return folder === toFolderPrefix(folder) ? texts.keepVersionsHint(shellQuote(folder || "/")) : texts.seeRulesHint;
 }

@@ -5,8 +5,9 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
+import { effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
+import type { FolderRulesJson, RulesEdit } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
@@ -150,12 +151,8 @@ async function remove(
   // An S3 lifecycle rule may have a prefix that does not end with a slash, so an exact match comes first.
   const existing = await session.client().rules.list({ signal: session.signal });
   const prefix = existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder);
-  // A node from before remotes refuses the field.
-  const hasRemote = existing.some((entry) => entry.folder === prefix && entry.remote !== undefined);
-  const fields = removed
-    .filter((name) => name !== "remote" || hasRemote)
-    .map((name) => kinds[name as keyof typeof kinds]);
-  await change(session, { folder: prefix, ...Object.fromEntries(fields.map((field) => [field, null])) }, options);
+  const fields = removed.map((name) => kinds[name as keyof typeof kinds]);
+  await change(session, removalOf(existing, prefix, fields), options);
 }
 
 /** On a terminal, a change that deletes data, leaves files only on a remote or has `warnings` needs a confirmation. */
@@ -170,11 +167,12 @@ async function change(
   for (const warning of warnings) output.note(warning);
   if (options.dryRun === true || (options.force !== true && canPrompt(session))) {
     const plan = await rules.plan(edit, { signal });
-    const lines = describePlan(plan, edit, output);
+    const effects = effectsOf(plan, edit);
+    const lines = effects.map((effect) => describeEffect(effect, output));
+    if (lines.length === 0) lines.push(output.texts.wouldAffectNone(plan.files));
     if (options.dryRun === true) return output.result({ folder: edit.folder, ...plan }, lines);
-    const isCold = (plan.remote?.onlyThere.files ?? 0) > 0;
-    const isRisky = warnings.length > 0 || isCold || describeDeletions(plan, edit, output).length > 0;
-    if (isRisky && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
+    const mustAsk = warnings.length > 0 || effects.some(isRisky);
+    if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
   }
   const changed = await rules.set(edit, { signal });
   output.result(changed, await tableOf([changed], output));
@@ -233,38 +231,30 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
   );
 }
 
-/** A line for each kind of data that the change would delete. */
-function describeDeletions(
-  { deleted, versions, uploads = 0 }: RulesPlanJson,
-  edit: RulesEdit,
-  { texts }: Output,
-): string[] {
+function describeEffect(effect: RuleEffect, { texts }: Output): string {
   const size = (bytes: number) => sizeText(bytes, texts.locale);
-  const lines = deleted.files > 0 ? [texts.wouldDelete(deleted.files, size(deleted.bytes))] : [];
-  if (versions === undefined) {
-    const isAffected = edit.keepVersionsDays !== undefined || edit.endUploadsAfterDays !== undefined;
-    return isAffected ? [...lines, texts.versionsNotCounted] : lines;
+  switch (effect.type) {
+    case "delete-files":
+      return texts.wouldDelete(effect.count, size(effect.bytes));
+    case "delete-versions":
+      return texts.wouldDeleteVersions(effect.count, size(effect.bytes));
+    case "shorten-versions":
+      return texts.wouldShortenVersions(effect.count);
+    case "abort-uploads":
+      return texts.wouldAbortUploads(effect.count);
+    case "uncounted":
+      return texts.versionsNotCounted;
+    case "recount":
+      return texts.wouldChangeReplicas(effect.count, size(effect.bytesToCopy), size(effect.bytesToFree));
+    case "keep-count":
+      return texts.wouldKeepCount(effect.count);
+    case "upload":
+      return texts.remotes.wouldUpload(effect.count, size(effect.bytes));
+    case "return":
+      return texts.remotes.wouldReturn(effect.count, size(effect.bytes));
+    case "only-on-remote":
+      return texts.remotes.wouldBeCold(effect.count, size(effect.bytes));
+    case "cold-rule":
+      return texts.remotes.coldRule(effect.remote);
   }
-  if (versions.deleted > 0) lines.push(texts.wouldDeleteVersions(versions.deleted, size(versions.bytes)));
-  if (versions.shortened > 0) lines.push(texts.wouldShortenVersions(versions.shortened));
-  if (uploads > 0) lines.push(texts.wouldAbortUploads(uploads));
-  return lines;
-}
-
-function describePlan(plan: RulesPlanJson, edit: RulesEdit, output: Output): readonly string[] {
-  const { files, recounted, kept } = plan;
-  const { texts } = output;
-  const size = (bytes: number) => sizeText(bytes, texts.locale);
-  const lines = describeDeletions(plan, edit, output);
-  if (recounted.files > 0)
-    lines.push(texts.wouldChangeReplicas(recounted.files, size(recounted.bytesToCopy), size(recounted.bytesToFree)));
-  if (kept > 0) lines.push(texts.wouldKeepCount(kept));
-  if (plan.remote !== undefined) {
-    const { uploaded, returned, onlyThere, coldOn } = plan.remote;
-    if (uploaded.files > 0) lines.push(texts.remotes.wouldUpload(uploaded.files, size(uploaded.bytes)));
-    if (returned.files > 0) lines.push(texts.remotes.wouldReturn(returned.files, size(returned.bytes)));
-    if (onlyThere.files > 0) lines.push(texts.remotes.wouldBeCold(onlyThere.files, size(onlyThere.bytes)));
-    if (coldOn !== undefined) lines.push(texts.remotes.coldRule(coldOn));
-  }
-  return lines.length === 0 ? [texts.wouldAffectNone(files)] : lines;
 }

@@ -8,7 +8,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
-import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
+import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import {
   type FolderRules,
@@ -29,13 +29,17 @@ import { planRules, type RulesPlan } from "./rules-plan.ts";
 
 type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
 
-/** Listing and changing rules requires a key with full access. */
+/** `list` and all changes require a key with full access. */
 export interface RuleOperations {
   /**
    * Lists the client's rules in folder order; with `bucket`, only that bucket's.
    * @throws {DepositoError} `forbidden`
    */
   list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]>;
+  /** Lists, in folder order, the rules that apply to some name that the key covers. */
+  visibleTo(grant: Grant): Promise<readonly FolderRules[]>;
+  /** The replica count of a new file to which neither a request nor a rule gives one. */
+  defaultReplicas(): number;
   /** @throws {DepositoError} `forbidden`, `replicas-out-of-range`, `limit-reached` */
   set(grant: Grant, folder: string, change: RulesChange, context?: SettingContext): Promise<FolderRules>;
   /** A dry run of `set`. @throws the same errors as `set`; `upload-aborted` if the client disconnects */
@@ -69,6 +73,11 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
   return {
     list: async (grant, bucket) =>
       bucket === undefined ? await allRules(options, grant) : bucketRules(options, grant, bucket),
+    visibleTo: async (grant) =>
+      rulesIn(await allFolders(options.replication.catalog, grant.clientId)).filter(({ folder }) =>
+        grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own)),
+      ),
+    defaultReplicas: () => Math.min(options.defaultReplicas, maxDefaultCount(options.replication.members())),
     set: (grant, folder, change, context = {}) => setRules(options, grant, folder, change, context),
     async plan(grant, folder, change, { isAborted } = {}) {
       await checkChange(options, grant, folder, change);

@@ -1,6 +1,6 @@
 /**
- * HTTP routes to list and change folder rules: the default replica count, lifecycle actions by age, and how long
- * noncurrent versions are kept. The API counts in days; the catalog stores milliseconds.
+ * HTTP routes to list and change folder rules: the default replica count, lifecycle actions by age, how long
+ * noncurrent versions are kept, and Object Lock. The API counts in days; the catalog stores milliseconds.
  */
 
 import { z } from "zod";
@@ -18,6 +18,7 @@ import {
 import { editQuery } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { ReplicaCount } from "../../../../base/ids.ts";
+import { bucketOf } from "../../../../catalog/folders/folder.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { type FolderRules, keepsOnlyVersions, type RulesChange } from "../../../../catalog/tables/rules.ts";
 import type { RulesPlan } from "../../../../service/folders/rules-plan.ts";
@@ -44,12 +45,21 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
       auth: "client",
       doc: {
         summary: "List the rules of the client's folders",
-        responses: { 200: jsonResponse("Every folder that has rules", allRules) },
+        responses: {
+          200: jsonResponse(
+            "Every folder that has rules. A restricted key gets those that reach its folders",
+            allRules,
+          ),
+        },
       },
       async handle(exchange, grant) {
-        const folders = (await service.rules.list(grant)).map(rulesJson);
+        const folders = (await service.rules.visibleTo(grant)).map(rulesJson);
         // Omit folders that have only S3 bucket settings; the S3 API reports those.
-        const json: AllRules = { folders: folders.filter((rules) => Object.keys(rules).length > 1) };
+        const json: AllRules = {
+          folders: folders.filter((rules) => Object.keys(rules).length > 1),
+          defaultReplicas: service.rules.defaultReplicas(),
+          canChange: grant.hasFullAccess,
+        };
         sendJson(exchange, 200, json);
       },
     },
@@ -83,10 +93,9 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
         if (folder.endsWith("/")) parseFileName(folder);
         if (!/^$|\/$/.test(folder) && (await service.rules.list(grant)).every((rules) => rules.folder !== folder))
           throw new DepositoError("invalid-body", "folder: must end with /");
-        const change = {
-          ...changeOf(edit),
-          remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
-        };
+        if (edit.lock !== undefined && (folder === "" || bucketOf(folder) !== folder))
+          throw new DepositoError("invalid-body", "lock: applies to a whole bucket, so name a top-level folder");
+        const change = { ...changeOf(edit), remote: remote == null ? remote : service.remotes.resolve(remote) };
         const fingerprint = JSON.stringify([folder, change]);
         const context = requestContextOf(exchange, grant, {
           name: parseFileName("rules"),
@@ -112,6 +121,7 @@ function changeOf({
   deleteAfterDays,
   keepVersionsDays,
   endUploadsAfterDays,
+  lock,
 }: Omit<RulesEdit, "folder" | "remote">): RulesChange {
   return {
     // The casts are safe: the schema accepts only positive integers.
@@ -120,6 +130,15 @@ function changeOf({
     removeAfterMs: msOf(deleteAfterDays),
     keepFormerMs: msOf(keepVersionsDays),
     endUploadsMs: msOf(endUploadsAfterDays),
+    ...(lock && lockChangeOf(lock)),
+  };
+}
+
+function lockChangeOf({ retention }: NonNullable<RulesEdit["lock"]>): RulesChange {
+  return {
+    s3Versions: "enabled",
+    hasLocks: true,
+    retention: retention === undefined ? null : { mode: retention.mode, forMs: msOf(retention.days) },
   };
 }
 
@@ -130,7 +149,7 @@ function msOf<T extends number | null | undefined>(days: T): T {
 function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly RemoteName[]): FolderRulesJson {
   // A rule that names a removed remote acts like `none`.
   const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
-  const { replicas, later, removeAfterMs, endUploadsMs } = rules;
+  const { replicas, later, removeAfterMs, endUploadsMs, hasLocks, retention } = rules;
   // While S3 versioning is suspended, the rules of the enclosing folders decide how long newly noncurrent versions are
   // kept.
   const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
@@ -143,6 +162,8 @@ function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly Re
     ...(keepFormerMs !== undefined && { keepVersionsDays: keepFormerMs / dayMs }),
     ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
     ...(remote !== undefined && { remote }),
+    ...(rules.s3Versions === "enabled" && { versioned: true }),
+    ...(hasLocks && { lock: retention ? { retention: { mode: retention.mode, days: retention.forMs / dayMs } } : {} }),
   };
 }
 

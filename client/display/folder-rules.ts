@@ -1,0 +1,105 @@
+/**
+ * Reads the node's reports about folder rules, for the command line and the console: which rule applies to a name, and
+ * what a dry run says that a change would do.
+ */
+
+import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../rules-wire.ts";
+
+export type RuleKind = Exclude<keyof FolderRulesJson, "folder">;
+
+export interface AppliedRule<Kind extends RuleKind> {
+  readonly value: NonNullable<FolderRulesJson[Kind]>;
+  /** The folder that sets the rule. */
+  readonly folder: string;
+}
+
+/** Returns the rule of this kind for a file or a folder: that of the innermost folder that sets one. */
+export function ruleFor<Kind extends RuleKind>(
+  folders: readonly FolderRulesJson[],
+  name: string,
+  kind: Kind,
+): AppliedRule<Kind> | undefined {
+  let found: AppliedRule<Kind> | undefined;
+  for (const rules of folders) {
+    const { folder } = rules;
+    const value = rules[kind];
+    if (value != null && name.startsWith(folder) && folder.length >= (found?.folder.length ?? 0))
+      found = { value, folder };
+  }
+  return found;
+}
+
+/** One thing that a change of rules would do. `count` counts files, versions or uploads. */
+export type RuleEffect =
+  | {
+      readonly type: "delete-files" | "delete-versions" | "upload" | "return" | "only-on-remote";
+      readonly count: number;
+      readonly bytes: number;
+    }
+  | { readonly type: "shorten-versions" | "abort-uploads" | "keep-count"; readonly count: number }
+  | { readonly type: "recount"; readonly count: number; readonly bytesToCopy: number; readonly bytesToFree: number }
+  /** The node is too old to count the versions and uploads that the change would delete. */
+  | { readonly type: "uncounted" }
+  /** Files with one replica would have it on this remote, now or later. */
+  | { readonly type: "cold-rule"; readonly remote: string };
+
+/** Lists what the dry run of `edit` found, deletions first. */
+export function effectsOf(plan: RulesPlanJson, edit: RulesEdit): readonly RuleEffect[] {
+  const { deleted, versions, uploads = 0, recounted, kept, remote } = plan;
+  const { files, bytesToCopy, bytesToFree } = recounted;
+  const effects: RuleEffect[] = [{ type: "delete-files", count: deleted.files, bytes: deleted.bytes }];
+  if (versions !== undefined)
+    effects.push(
+      { type: "delete-versions", count: versions.deleted, bytes: versions.bytes },
+      { type: "shorten-versions", count: versions.shortened },
+      { type: "abort-uploads", count: uploads },
+    );
+  else if (edit.keepVersionsDays !== undefined || edit.endUploadsAfterDays !== undefined)
+    effects.push({ type: "uncounted" });
+  effects.push({ type: "recount", count: files, bytesToCopy, bytesToFree }, { type: "keep-count", count: kept });
+  if (remote !== undefined)
+    effects.push(
+      { type: "upload", count: remote.uploaded.files, bytes: remote.uploaded.bytes },
+      { type: "return", count: remote.returned.files, bytes: remote.returned.bytes },
+      { type: "only-on-remote", count: remote.onlyThere.files, bytes: remote.onlyThere.bytes },
+    );
+  if (remote?.coldOn !== undefined) effects.push({ type: "cold-rule", remote: remote.coldOn });
+  return effects.filter((effect) => !("count" in effect) || effect.count > 0);
+}
+
+const riskyTypes: readonly RuleEffect["type"][] = [
+  "delete-files",
+  "delete-versions",
+  "shorten-versions",
+  "abort-uploads",
+  "uncounted",
+  "only-on-remote",
+];
+
+/** Whether the effect deletes data or leaves it only on a remote, so that the user should confirm it. */
+export function isRisky({ type }: RuleEffect): boolean {
+  return riskyTypes.includes(type);
+}
+
+/** The kinds of rules that a folder can give up again. */
+export const removableKinds = [
+  "replicas",
+  "later",
+  "deleteAfterDays",
+  "keepVersionsDays",
+  "endUploadsAfterDays",
+  "remote",
+] as const;
+export type RemovableKind = (typeof removableKinds)[number];
+
+/** Returns the edit that removes these kinds of rules from a folder. */
+export function removalOf(
+  folders: readonly FolderRulesJson[],
+  folder: string,
+  kinds: readonly RemovableKind[] = removableKinds,
+): RulesEdit {
+  // A node from before remotes refuses the field.
+  const hasRemote = folders.some((rules) => rules.folder === folder && rules.remote !== undefined);
+  const fields = kinds.filter((kind) => kind !== "remote" || hasRemote);
+  return { folder, ...Object.fromEntries(fields.map((field) => [field, null])) };
+}

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient, type RulesEdit } from "../../../../../client/index.ts";
+import { HttpClient } from "../../../s3/support/http-client.ts";
+import { startS3Server } from "../../../s3/support/start-server.ts";
+
+async function setUp() {
+  const { cluster, s3 } = await startS3Server(1);
+  const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
+  const client = new DepositoClient({ endpoints, clientId: cluster.client, secret: cluster.secret });
+  return { s3, endpoints, client };
+}
+
+const lock = { retention: { mode: "compliance", days: 30 } } as const;
+
+test("Rules: a restricted key reads the rules that reach its folders, and changes none", async () => {
+  const { client, endpoints } = await setUp();
+  for (const folder of ["", "a/", "a/in/", "a/in/deep/", "a/out/", "b/", "c/"])
+    await client.rules.set({ folder, keepVersionsDays: 7 });
+  const { keyId, secret } = await client.addKey({ can: "write", folders: ["a/in/", "c/"] });
+  const { rules } = new DepositoClient({ endpoints, clientId: keyId, secret });
+  const { folders, canChange, defaultReplicas } = await rules.overview();
+  assert.deepEqual(
+    folders.map(({ folder }) => folder),
+    ["", "a/", "a/in/", "a/in/deep/", "c/"],
+  );
+  assert.deepEqual([canChange, (await client.rules.overview()).canChange], [false, true]);
+  assert.equal(defaultReplicas, (await client.put("new", "x")).replicas);
+  await assert.rejects(rules.set({ folder: "c/", lock }), { slug: "forbidden" });
+  await assert.rejects(rules.plan({ folder: "c/", replicas: 1 }), { slug: "forbidden" });
+});
+
+test("Rules: a lock is S3's Object Lock, and binds the versions that are deposited while it has a retention", async () => {
+  const { client, s3 } = await setUp();
+  await client.put("vault/before", "x");
+  assert.equal((await client.rules.plan({ folder: "vault/", lock })).files, 1);
+  assert.deepEqual(await client.rules.list(), []);
+
+  const versioned = { folder: "vault/", keepVersionsDays: 36_500, versioned: true };
+  assert.deepEqual(await client.rules.set({ folder: "vault/", lock }), { ...versioned, lock });
+  assert.match((await s3.request("GET", "/vault?object-lock")).text, /<Mode>COMPLIANCE<\/Mode><Days>30<\/Days>/);
+  await client.put("vault/during", "x");
+  await client.rules.set({ folder: "vault/", lock: {} });
+  await client.put("vault/after", "x");
+
+  assert.deepEqual(await client.rules.list(), [{ ...versioned, lock: {} }]);
+  const isLocked = async (name: string) => (await client.stat(`vault/${name}`)).lockedUntil !== undefined;
+  assert.deepEqual(await Promise.all(["before", "during", "after"].map(isLocked)), [false, true, false]);
+});
+
+test("Rules: only a top-level folder can have a lock, and it cannot be removed", async () => {
+  const { client } = await setUp();
+  for (const folder of ["", "vault/inner/"])
+    await assert.rejects(client.rules.set({ folder, lock }), { slug: "invalid-body", detail: /top-level folder/ });
+  const removal = { folder: "vault/", lock: null } as unknown as RulesEdit;
+  await assert.rejects(client.rules.set(removal), { slug: "invalid-body" });
+  assert.deepEqual(await client.rules.list(), []);
+});
