@@ -636,6 +636,10 @@ export const clusterStatus = z
       }),
     }),
     failureCost: failureCost.optional(),
+    sizesRounded: z.boolean().optional().meta({
+      description:
+        "True for a client: sizes are rounded down to whole megabytes and two significant digits, so 0 can mean a small size. Omitted by older nodes",
+    }),
     remotes: z.array(remoteStatus).optional().meta({ description: "Omitted if the cluster has none" }),
     trouble: z.string().nullable().meta({
       description: "A cluster problem that only an operator can fix, and what to do about it; null if there is none",
@@ -653,6 +657,10 @@ export const clusterStatus = z
 export type ClusterStatusJson = z.infer<typeof clusterStatus>;
 
 const requestRate = z.object({
+  count: nonNegativeInt.optional().meta({
+    description:
+      "The requests since the previous sample. Each file of an archive counts as one. Omitted by older nodes",
+  }),
   perSecond: z.number().min(0),
   medianMs: z.number().min(0).nullable().meta({ description: "The median latency; null if no request completed" }),
   p99Ms: z.number().min(0).nullable().meta({ description: "The 99th percentile latency" }),

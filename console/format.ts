@@ -32,14 +32,6 @@ export function percent(fraction: number): string {
   return number(Math.floor(fraction * 100) / 100, { style: "percent" });
 }
 
-/** Formats a rate with about three significant digits; from 100 up, as an integer. */
-export function rate(value: number): string {
-  return number(value, {
-    maximumSignificantDigits: value >= 100 ? 21 : 3,
-    maximumFractionDigits: value >= 100 ? 0 : 2,
-  });
-}
-
 export function milliseconds(value: number): string {
   if (value >= 1000) return `${number(value / 1000, { maximumSignificantDigits: 3 })} s`;
   return `${number(value, { maximumSignificantDigits: value >= 100 ? 3 : 2 })} ms`;
@@ -57,6 +49,13 @@ export function ago(time: string | number, now = Date.now()): string {
   const seconds = Math.round((new Date(time).getTime() - now) / 1000);
   const [unit, size] = steps.find(([, length]) => Math.abs(seconds) >= length) ?? ["second", 1];
   return new Intl.RelativeTimeFormat(locale.value, { numeric: "auto" }).format(Math.trunc(seconds / size), unit);
+}
+
+/** The time since `time`, rounded up to one unit of a minute or more: `3 minutes`, `2 days`. */
+export function atMostSince(time: string, now = Date.now()): string {
+  const seconds = Math.max(1, (now - Date.parse(time)) / 1000);
+  const [unit, size] = steps.slice(0, -1).find(([, length]) => seconds >= length) ?? ["minute", 60];
+  return number(Math.ceil(seconds / size), { style: "unit", unit, unitDisplay: "long" });
 }
 
 const timeFormats = new Map<string, Intl.DateTimeFormat>();

@@ -6,8 +6,8 @@
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
-import { sizeText } from "../../client/display/sizes.ts";
-import type { ClusterNodeJson, ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
+import { statusSizeText, usedText } from "../../client/display/sizes.ts";
+import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
 import { timeText } from "./format.ts";
 import type { Output } from "./output.ts";
@@ -15,17 +15,17 @@ import type { Output } from "./output.ts";
 /** Returns the lines of the status: the most important facts first, then one row for each node. */
 export async function describeCluster(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { texts } = output;
-  const { cluster, leader, term, nodes, failureCost } = status;
+  const { cluster, leader, nodes, failureCost } = status;
   const lines = [
     output.styled(
       "bold",
-      leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.withLeader(cluster, leader, term),
+      leader === null ? texts.cluster.leaderless(cluster) : texts.cluster.withLeader(cluster, leader),
     ),
     quorumText(status, output),
     replicasText(status, output),
   ];
   if (failureCost !== undefined) {
-    const text = failureCostText(failureCost, nodes, texts.failureCost, (bytes) => sizeText(bytes, texts.locale));
+    const text = failureCostText(failureCost, status, texts.failureCost, texts.locale);
     lines.push(failureCost.costsNothing ? text : output.styled("yellow", text));
   }
   if (status.trouble !== null) lines.push(output.styled("red", status.trouble));
@@ -38,23 +38,23 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
   const more = [columns.replicas, columns.used, columns.free, columns.address];
   const table = await output.table(
     [...head, ...more],
-    nodes.map((node) => nodeRow(node, leader, output)),
+    nodes.map((node) => nodeRow(node, status, output)),
   );
   const { remotes = [] } = status;
-  return [...lines, "", ...table, ...(remotes.length === 0 ? [] : ["", ...(await remoteTable(remotes, output))])];
+  return [...lines, "", ...table, ...(remotes.length === 0 ? [] : ["", ...(await remoteTable(status, output))])];
 }
 
-function remoteTable(remotes: readonly RemoteStatusJson[], output: Output): Promise<readonly string[]> {
+function remoteTable(status: ClusterStatusJson, output: Output): Promise<readonly string[]> {
   const { remoteStatus: labels, locale } = output.texts;
-  const rows = remotes.map((remote) => {
+  const rows = (status.remotes ?? []).map((remote) => {
     const { name, state, draining, files, bytes, backlog, damaged, lastBackupAt, lastError } = remote;
     const colour = isFailing(remote) ? "red" : state === "up" && !draining ? "green" : "yellow";
-    const pending = backlog.files === 0 ? "0" : `${backlog.files} (${sizeText(backlog.bytes, locale)})`;
+    const pending = backlog.files === 0 ? "0" : `${backlog.files} (${statusSizeText(backlog.bytes, status, locale)})`;
     return [
       name,
       output.styled(colour, remoteStateText(remote, labels)),
       files,
-      sizeText(bytes, locale),
+      usedText([{ bytes, replicas: { present: files } }], status, locale),
       damaged === 0 ? pending : `${pending}, ${output.styled("red", labels.damaged(damaged))}`,
       lastBackupAt === null ? "-" : timeText(lastBackupAt),
       lastError === null ? "-" : `${timeText(lastError.at)}: ${lastError.message ?? lastError.code}`,
@@ -83,11 +83,16 @@ function quorumText({ nodes, failureCost }: ClusterStatusJson, output: Output): 
   return up === needed && voters.length > 1 ? output.styled("yellow", text) : text;
 }
 
-function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, output: Output): string {
+function replicasText(status: ClusterStatusJson, output: Output): string {
+  const { replicas, files, formerVersions: versions } = status;
   const { cluster, locale } = output.texts;
-  const text = cluster.replicas(files.total, replicas.present, replicas.wanted);
+  // The versions come before the other counts, because those include them.
+  const stored =
+    versions === undefined || versions.count === 0
+      ? cluster.files(files.total)
+      : `${cluster.files(files.total)} ${cluster.andVersions(versions.count, statusSizeText(versions.bytes, status, locale))}`;
   const { short, colocated = 0 } = files;
-  const parts = [text];
+  const parts = [stored, cluster.replicas(replicas.present, replicas.wanted)];
   if (short > colocated) parts.push(output.styled("yellow", cluster.short(short - colocated)));
   if (colocated > 0) parts.push(output.styled("yellow", cluster.colocated(colocated)));
   if (files.atRisk > 0) parts.push(output.styled("red", cluster.atRisk(files.atRisk)));
@@ -95,9 +100,6 @@ function replicasText({ replicas, files, formerVersions }: ClusterStatusJson, ou
   if (unreachable > 0) parts.push(output.styled("red", cluster.unreadable(unreachable)));
   if (files.lost > 0) parts.push(output.styled("red", cluster.lost(files.lost)));
   if (!files.isExact) parts.push(output.styled("yellow", cluster.counting));
-  // The replica counts include the replicas of noncurrent versions.
-  if (formerVersions !== undefined && formerVersions.count > 0)
-    parts.push(cluster.noncurrentVersions(formerVersions.count, sizeText(formerVersions.bytes, locale)));
   return parts.join(", ");
 }
 
@@ -113,7 +115,8 @@ function certificateText(nodes: readonly ClusterNodeJson[], output: Output): str
   return remainingMs > expiryWarningMs ? text : output.styled(remainingMs > 0 ? "yellow" : "red", text);
 }
 
-function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): (string | number)[] {
+function nodeRow(node: ClusterNodeJson, status: ClusterStatusJson, output: Output): (string | number)[] {
+  const { leader } = status;
   const { conditions, roles, locale } = output.texts;
   const { id, role, membership, zone, machine = "-", condition, progress, replicas, bytes, freeBytes, api } = node;
   const roleText =
@@ -124,7 +127,6 @@ function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): 
         : role === "storage"
           ? roles.storage
           : roles.learner;
-  const size = (count: number | null) => (count === null ? "-" : sizeText(count, locale));
   const colour = condition === "up" ? "green" : condition === "draining" || condition === "leaving" ? "yellow" : "red";
   return [
     id,
@@ -134,8 +136,8 @@ function nodeRow(node: ClusterNodeJson, leader: string | null, output: Output): 
     output.styled(colour, conditions[condition]),
     id === leader ? 0 : (progress?.lag ?? "-"),
     replicas.present,
-    size(bytes),
-    size(freeBytes),
+    bytes === null ? "-" : usedText([node], status, locale),
+    freeBytes === null ? "-" : statusSizeText(freeBytes, status, locale),
     formatAddress(api),
   ];
 }

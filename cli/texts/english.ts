@@ -247,7 +247,7 @@ export const english = {
   listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",
   cluster: {
-    withLeader: (name: string, leader: string, term: number) => `${name}: ${leader} is the leader, term ${term}`,
+    withLeader: (name: string, leader: string) => `${name}: ${leader} is the leader`,
     leaderless: (name: string) => `${name}: no leader`,
     quorum: (up: number, voters: number, spare: number) =>
       `${up} of ${voters} voters up; ${spare === 0 ? "no more may fail" : `${spare} more may fail`}`,
@@ -259,10 +259,10 @@ export const english = {
     colocated: (count: number) => `${count} with replicas on the same machine`,
     noQuorum: (up: number, voters: number, needed: number) =>
       `${up} of ${voters} voters up, but ${needed} are needed: no file can be deposited or retrieved`,
-    replicas: (files: number, present: number, wanted: number) =>
-      `${files === 1 ? "1 file" : `${files} files`}, ${present} of ${wanted} replicas present`,
-    noncurrentVersions: (count: number, size: string) =>
-      `${count === 1 ? "1 noncurrent version" : `${count} noncurrent versions`} (${size})`,
+    files: (count: number) => (count === 1 ? "1 file" : `${count} files`),
+    replicas: (present: number, wanted: number) => `${present} of ${wanted} replicas present`,
+    andVersions: (count: number, size: string) =>
+      `and ${count === 1 ? "1 noncurrent version" : `${count} noncurrent versions`} (${size})`,
     short: (count: number) => `${count} under-replicated`,
     atRisk: (count: number) => `${count} at risk with one replica left`,
     unreadable: (count: number) => `${count} currently unreadable`,

@@ -250,7 +250,7 @@ export const portuguese: Texts = {
   listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",
   cluster: {
-    withLeader: (name, leader, term) => `${name}: ${leader} é o líder, mandato ${term}`,
+    withLeader: (name, leader) => `${name}: ${leader} é o líder`,
     leaderless: (name) => `${name}: sem líder`,
     quorum: (up, voters, spare) =>
       `${up} de ${voters} votantes ativos; ${spare === 0 ? "nenhum outro pode falhar" : `mais ${spare} ${spare === 1 ? "pode" : "podem"} falhar`}`,
@@ -262,10 +262,9 @@ export const portuguese: Texts = {
     colocated: (count) => `${count} com réplicas na mesma máquina`,
     noQuorum: (up, voters, needed) =>
       `${up} de ${voters} votantes ativos, mas são necessários ${needed}: nenhum arquivo pode ser depositado ou recuperado`,
-    replicas: (files, present, wanted) =>
-      `${files === 1 ? "1 arquivo" : `${files} arquivos`}, ${present} de ${wanted} réplicas presentes`,
-    noncurrentVersions: (count, size) =>
-      `${count === 1 ? "1 versão não atual" : `${count} versões não atuais`} (${size})`,
+    files: (count) => (count === 1 ? "1 arquivo" : `${count} arquivos`),
+    replicas: (present, wanted) => `${present} de ${wanted} réplicas presentes`,
+    andVersions: (count, size) => `e ${count === 1 ? "1 versão não atual" : `${count} versões não atuais`} (${size})`,
     short: (count) => `${count} com réplicas faltando`,
     atRisk: (count) => `${count} em risco, com apenas uma réplica`,
     unreadable: (count) => `${count} sem acesso no momento`,

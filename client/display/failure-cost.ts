@@ -1,7 +1,8 @@
 /** Says in one line what the loss of one disk or one machine would cost, for the console and the command line. */
 
 import type { DomainCostJson, FailureCostJson } from "../failure-cost-wire.ts";
-import type { ClusterNodeJson } from "../wire.ts";
+import type { ClusterStatusJson } from "../wire.ts";
+import { statusSizeText } from "./sizes.ts";
 
 const en = {
   counting: "The files are still being counted, so the cost of losing a disk or machine is not known yet.",
@@ -11,6 +12,7 @@ const en = {
   disk: (node: string) => `losing the disk of ${node}`,
   remote: (name: string) => `losing the remote ${name}`,
   files: (count: number) => (count === 1 ? "1 file" : `${count.toLocaleString("en")} files`),
+  versions: (count: number) => (count === 1 ? "1 file version" : `${count.toLocaleString("en")} file versions`),
   loses: (files: string) => `would lose ${files}`,
   stops: "would stop the cluster",
   losesAndStops: (files: string) => `would lose ${files} and stop the cluster`,
@@ -25,6 +27,7 @@ const pt: FailureCostLabels = {
   disk: (node) => `a perda do disco de ${node}`,
   remote: (name) => `a perda do remoto ${name}`,
   files: (count) => (count === 1 ? "1 arquivo" : `${count.toLocaleString("pt")} arquivos`),
+  versions: (count) => (count === 1 ? "1 versão de arquivo" : `${count.toLocaleString("pt")} versões de arquivos`),
   loses: (files) => `custaria ${files}`,
   stops: "pararia o cluster",
   losesAndStops: (files) => `custaria ${files} e pararia o cluster`,
@@ -35,17 +38,19 @@ export const failureCostLabels = { en, pt };
 /** Names the worst machine, then a machine that stops the cluster if the worst does not, the worst disk and remote. */
 export function failureCostText(
   { costsNothing, isExact, machines, disks, remotes = [] }: FailureCostJson,
-  nodes: readonly Pick<ClusterNodeJson, "machine">[],
+  status: Pick<ClusterStatusJson, "nodes" | "formerVersions" | "sizesRounded">,
   labels: FailureCostLabels,
-  sizeText: (bytes: number) => string,
+  locale: string,
 ): string {
   const [worst] = machines;
   const [remote] = remotes;
   if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
+  // The counts include noncurrent versions, and may then exceed the number of files.
+  const countText = (status.formerVersions?.count ?? 0) > 0 ? labels.versions : labels.files;
   const effectOf = ({ files, bytes, stopsCluster }: DomainCostJson) => {
     if (files === 0) return labels.stops;
     // A client sees rounded sizes, in which small ones are zero.
-    const lost = bytes === 0 ? labels.files(files) : `${labels.files(files)} (${sizeText(bytes)})`;
+    const lost = bytes === 0 ? countText(files) : `${countText(files)} (${statusSizeText(bytes, status, locale)})`;
     return stopsCluster ? labels.losesAndStops(lost) : labels.loses(lost);
   };
   const named = new Set([worst, machines.find(({ stopsCluster }) => stopsCluster) ?? worst]);
@@ -53,7 +58,7 @@ export function failureCostText(
     machine ? `${labels.machine(machine.name)} ${effectOf(machine)}` : [],
   );
   const [disk] = disks;
-  if (worst !== undefined && nodes.filter(({ machine }) => machine === worst.name).length > 1)
+  if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1)
     clauses.push(disk === undefined ? labels.noDisk : `${labels.disk(disk.name)} ${effectOf(disk)}`);
   if (remote !== undefined) clauses.push(`${labels.remote(remote.name)} ${effectOf(remote)}`);
   const sentence = clauses.join("; ");

@@ -52,7 +52,7 @@ function describeEvent(event: ClusterEvent, { events: strings }: Text): string {
     case "disconnected":
       return strings.disconnected;
     case "leader":
-      return event.leader === null ? strings.noLeader : strings.leader(event.leader, event.term);
+      return event.leader === null ? strings.noLeader : strings.leader(event.leader);
     case "node":
       return strings[event.state](event.id);
     case "member":

@@ -1,89 +1,106 @@
-/** One row of the node table: the node's state, disk usage, replicas, log lag, log sync latency and scrub progress. */
+/** One row of the node table: the node's state, disk usage, replicas and the age of its oldest verification. */
 
 import type { ComponentChildren } from "preact";
-import type { ClusterNodeJson } from "../../client/index.ts";
-import { ago, bytes, count, milliseconds, percent } from "../format.ts";
+import { statusSizeText, usedText } from "../../client/display/sizes.ts";
+import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
+import { ago, atMostSince, count } from "../format.ts";
 import { localNode } from "../state/cluster.ts";
+import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { isSingleServer } from "./health.ts";
 import { NodeActions } from "./node-actions.tsx";
+
+/** Under load, a healthy follower is always a few entries behind. */
+const notableLagEntries = 1000;
 
 interface NodeRowProps {
   readonly node: ClusterNodeJson;
-  readonly isLeader: boolean;
+  readonly status: ClusterStatusJson;
 }
 
-export function NodeRow({ node, isLeader }: NodeRowProps) {
+export function NodeRow({ node, status }: NodeRowProps) {
   const { nodes: strings } = text.value;
-  const { id, role, zone, machine, condition, membership, state, api, url, version } = node;
+  const { id, role, condition, membership, state, api, url, progress } = node;
+  const isLeader = id === status.leader;
   const isCatchingUp = role === "voter" && membership === "learner";
-  const details = [strings.roles[role], strings.zone(zone)];
-  if (machine !== undefined) details.push(strings.machine(machine));
-  if (localNode.value?.id === id) details.push(strings.thisNode);
-  if (version !== null) details.push(version);
+  const lag = progress?.lag ?? 0;
   return (
     <tr class={`node ${state} ${condition}`} data-node={id}>
       <th scope="row" title={url ?? `${api.host}:${api.port}`}>
         <strong>{id}</strong>
-        {isLeader && <span class="badge">{strings.leader}</span>}
-        <small>{details.join(", ")}</small>
+        {isLeader && status.nodes.length > 1 && <span class="badge">{strings.leader}</span>}
+        <small>{detailsOf(node, status).join(", ")}</small>
       </th>
       <td class="node-condition">
         <span>{isCatchingUp ? strings.learner : text.value.conditions[condition]}</span>
         {state !== "up" && node.lastSeen !== null && <small>{strings.lastSeen(ago(node.lastSeen))}</small>}
+        {state === "up" && lag >= notableLagEntries && <small>{strings.behind(lag)}</small>}
       </td>
-      {node.raft === null ? <td colSpan={5}>{strings.noStatus}</td> : <NodeStats node={node} isLeader={isLeader} />}
+      {node.raft === null ? <td colSpan={3}>{strings.noStatus}</td> : <NodeStats node={node} status={status} />}
       {operator.value !== undefined && (
-        <td class="node-actions">
-          <NodeActions node={node} isLeader={isLeader} />
-        </td>
+        <td class="node-actions">{status.nodes.length > 1 && <NodeActions node={node} isLeader={isLeader} />}</td>
       )}
     </tr>
   );
 }
 
-/** The node's last reported status. Lag, latency and scrub progress are shown only while the node is up. */
-function NodeStats({ node, isLeader }: NodeRowProps) {
+/** The node's release, and the settings in which the nodes differ. */
+function detailsOf(node: ClusterNodeJson, { nodes }: ClusterStatusJson): readonly string[] {
   const { nodes: strings } = text.value;
-  const { replicas, progress, raft, scrub, state } = node;
+  const { id, role, zone, machine, version } = node;
+  const differs = (setting: "role" | "zone" | "machine") => nodes.some((other) => other[setting] !== node[setting]);
+  return [
+    differs("role") && strings.roles[role],
+    differs("zone") && strings.zone(zone),
+    differs("machine") && machine !== undefined && strings.machine(machine),
+    nodes.length > 1 && localNode.value?.id === id && strings.thisNode,
+    version !== null && `deposito ${version}`,
+  ].filter((detail) => detail !== false);
+}
+
+/**
+ * The node's last reported status. A replica is verified when it is written and again by each scrub round, so the start
+ * of the oldest round that counts bounds the age of every check. The round's progress says nothing about that.
+ */
+function NodeStats({ node, status }: NodeRowProps) {
+  const { nodes: strings } = text.value;
+  const { replicas, scrub, state } = node;
   const { present, missing, doomed } = replicas;
   const changes = [
     ...(missing > 0 ? [strings.toCreate(missing)] : []),
     ...(doomed > 0 ? [strings.toDelete(doomed)] : []),
   ];
-  const lag = progress?.lag ?? 0;
-  const isUp = state === "up";
   return (
     <>
-      <Disk node={node} />
-      <Cell name={strings.replicas} note={changes.join(", ")}>
-        {count(present)}
-      </Cell>
-      <Cell name={strings.behind}>
-        {isUp && (isLeader ? strings.leads : lag === 0 ? strings.upToDate : strings.entries(lag))}
-      </Cell>
-      <Cell name={strings.sync} note={isUp && raft !== null && strings.longest(milliseconds(raft.syncs.longestMs))}>
-        {isUp && raft !== null && milliseconds(raft.syncs.meanMs)}
-      </Cell>
-      <Cell name={strings.verified} note={isUp && scrub !== null && strings.since(ago(scrub.uncheckedSince))}>
-        {isUp && scrub !== null && percent(scrub.done)}
+      <Disk node={node} status={status} />
+      {!isSingleServer(status) && (
+        <Cell name={strings.replicas} note={changes.join(", ")}>
+          {count(present)}
+        </Cell>
+      )}
+      <Cell name={strings.verified}>
+        {state === "up" && scrub !== null && present > 0 ? strings.within(atMostSince(scrub.uncheckedSince)) : "–"}
       </Cell>
     </>
   );
 }
 
-function Disk({ node }: { readonly node: ClusterNodeJson }) {
+function Disk({ node, status }: NodeRowProps) {
   const { nodes: strings } = text.value;
   const used = node.bytes ?? 0;
   const free = node.freeBytes ?? 0;
+  const usedLabel = strings.stored(usedText([node], status, locale.value));
   const isFull = node.takesBytes === false;
   return (
     <td class={isFull ? "disk full" : "disk"}>
       <span class="disk-words">
-        <span>{strings.stored(bytes(used))}</span>
-        <span class="dim">{isFull ? <em>{strings.full}</em> : strings.free(bytes(free))}</span>
+        <span>{usedLabel}</span>
+        <span class="dim">
+          {isFull ? <em>{strings.full}</em> : strings.free(statusSizeText(free, status, locale.value))}
+        </span>
       </span>
-      <meter min={0} max={Math.max(used + free, 1)} value={used} aria-label={strings.stored(bytes(used))} />
+      <meter min={0} max={Math.max(used + free, 1)} value={used} aria-label={usedLabel} />
     </td>
   );
 }
@@ -91,7 +108,7 @@ function Disk({ node }: { readonly node: ClusterNodeJson }) {
 interface CellProps {
   /** The column title. Narrow screens have no table header and show it in the cell. */
   readonly name: string;
-  readonly note?: ComponentChildren;
+  readonly note?: string;
   readonly children: ComponentChildren;
 }
 
@@ -99,7 +116,7 @@ export function Cell({ name, note, children }: CellProps) {
   return (
     <td data-name={name}>
       {children}
-      {note !== undefined && note !== false && note !== "" && <small>{note}</small>}
+      {note !== undefined && note !== "" && <small>{note}</small>}
     </td>
   );
 }

@@ -7,6 +7,7 @@ import { fieldValue } from "../components/form-fields.ts";
 import { refreshCluster } from "../state/cluster.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
+import { isSingleServer } from "./health.ts";
 import { NodeRow } from "./node-row.tsx";
 
 export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
@@ -28,16 +29,14 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
             <th scope="col">{strings.node}</th>
             <th scope="col">{strings.condition}</th>
             <th scope="col">{strings.disk}</th>
-            <th scope="col">{strings.replicas}</th>
-            <th scope="col">{strings.behind}</th>
-            <th scope="col">{strings.sync}</th>
+            {!isSingleServer(status) && <th scope="col">{strings.replicas}</th>}
             <th scope="col">{strings.verified}</th>
             {operator.value !== undefined && <td />}
           </tr>
         </thead>
         <tbody>
           {status.nodes.map((node) => (
-            <NodeRow key={node.id} node={node} isLeader={node.id === status.leader} />
+            <NodeRow key={node.id} node={node} status={status} />
           ))}
         </tbody>
       </table>

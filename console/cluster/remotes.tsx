@@ -1,12 +1,15 @@
 /** The table of remotes on the Cluster page. It is absent if the cluster has none. */
 
 import { isFailing, remoteStateText } from "../../client/display/remote-status.ts";
+import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterStatusJson, RemoteStatusJson } from "../../client/index.ts";
-import { ago, bytes, count } from "../format.ts";
+import { ago, count } from "../format.ts";
+import { locale } from "../state/preferences.ts";
 import { text } from "../text/text.ts";
 import { Cell } from "./node-row.tsx";
 
-export function Remotes({ status: { remotes = [] } }: { readonly status: ClusterStatusJson }) {
+export function Remotes({ status }: { readonly status: ClusterStatusJson }) {
+  const { remotes = [] } = status;
   const { title, columns } = text.value.remoteStatus;
   if (remotes.length === 0) return null;
   return (
@@ -26,7 +29,7 @@ export function Remotes({ status: { remotes = [] } }: { readonly status: Cluster
         </thead>
         <tbody>
           {remotes.map((remote) => (
-            <RemoteRow key={remote.name} remote={remote} />
+            <RemoteRow key={remote.name} remote={remote} status={status} />
           ))}
         </tbody>
       </table>
@@ -34,13 +37,13 @@ export function Remotes({ status: { remotes = [] } }: { readonly status: Cluster
   );
 }
 
-function RemoteRow({ remote }: { readonly remote: RemoteStatusJson }) {
+function RemoteRow({ remote, status }: { readonly remote: RemoteStatusJson; readonly status: ClusterStatusJson }) {
   const labels = text.value.remoteStatus;
   const { columns } = labels;
   const { name, state, draining, backlog, damaged, lastBackupAt, lastError } = remote;
   const condition = isFailing(remote) ? "down" : draining ? "draining" : state;
   const pending = [
-    ...(backlog.bytes > 0 ? [bytes(backlog.bytes)] : []),
+    ...(backlog.files > 0 ? [statusSizeText(backlog.bytes, status, locale.value)] : []),
     ...(damaged > 0 ? [labels.damaged(damaged)] : []),
   ];
   return (
@@ -52,7 +55,9 @@ function RemoteRow({ remote }: { readonly remote: RemoteStatusJson }) {
         <span>{remoteStateText(remote, labels)}</span>
       </td>
       <Cell name={columns.files}>{count(remote.files)}</Cell>
-      <Cell name={columns.stored}>{bytes(remote.bytes)}</Cell>
+      <Cell name={columns.stored}>
+        {usedText([{ bytes: remote.bytes, replicas: { present: remote.files } }], status, locale.value)}
+      </Cell>
       <Cell name={columns.backlog} note={pending.join(", ")}>
         {count(backlog.files)}
       </Cell>

@@ -1,9 +1,9 @@
 /**
- * The traffic charts on the Cluster page: deposit and retrieval rates of the last 15 minutes, and current latencies.
+ * The traffic charts on the Cluster page: deposits and retrievals of the last 15 minutes, and their latest latency.
  */
 
 import { useEffect } from "preact/hooks";
-import { clockTime, milliseconds, rate } from "../format.ts";
+import { clockTime, milliseconds } from "../format.ts";
 import { followTraffic, type Sample, samples } from "../state/traffic.ts";
 import { text } from "../text/text.ts";
 
@@ -12,12 +12,12 @@ type Kind = "deposits" | "retrievals";
 export function Traffic() {
   useEffect(followTraffic, []);
   const { traffic: strings } = text.value;
-  const newest = samples.value.at(-1);
+  const [oldest] = samples.value;
   return (
     <section class="traffic" aria-labelledby="traffic-title">
       <div class="section-head">
         <h2 id="traffic-title">{strings.title}</h2>
-        {newest !== undefined && <time class="dim">{clockTime(newest.at)}</time>}
+        {oldest !== undefined && <span class="dim">{strings.since(clockTime(oldest.at))}</span>}
       </div>
       <RateChart kind="deposits" />
       <RateChart kind="retrievals" />
@@ -28,17 +28,21 @@ export function Traffic() {
 /** An area chart of requests per second. */
 function RateChart({ kind }: { readonly kind: Kind }) {
   const { traffic: strings } = text.value;
-  const { perSecond = 0, medianMs = null, p99Ms = null } = samples.value.at(-1)?.[kind] ?? {};
-  const peak = Math.max(...samples.value.map((sample) => sample[kind].perSecond), 0);
-  const latencies =
-    medianMs === null || p99Ms === null
-      ? [strings.idle]
-      : [strings.median(milliseconds(medianMs)), strings.p99(milliseconds(p99Ms))];
+  const rates = samples.value.map((sample) => sample[kind]);
+  const total = rates.reduce((sum, { count = 0 }) => sum + count, 0);
+  const peak = Math.max(...rates.map(({ perSecond }) => perSecond), 0);
+  const medianMs = rates.findLast((rate) => rate.medianMs !== null)?.medianMs ?? null;
+  const figures = [
+    peak === 0 ? strings.idle : strings.total(total),
+    // A single request in a sample is a fraction of a request per second, which tells nothing.
+    ...(peak >= 2 ? [strings.peak(Math.round(peak))] : []),
+    ...(medianMs === null ? [] : [strings.latency(milliseconds(medianMs))]),
+  ];
   return (
     <div class="strip">
       <div class="strip-head">
         <h3>{strings[kind]}</h3>
-        {[strings.perSecond(rate(perSecond)), strings.peak(rate(peak)), ...latencies].map((value) => (
+        {figures.map((value) => (
           <p key={value}>{value}</p>
         ))}
       </div>

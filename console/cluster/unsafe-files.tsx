@@ -115,7 +115,7 @@ function FileTable({ title, files, error }: FileTableProps) {
         </thead>
         <tbody>
           {files.slice(0, isExpanded ? maxShown : initialRows).map((file) => (
-            <tr key={file.blob} data-state={file.state}>
+            <tr key={file.blob} class="unsafe-file" data-state={file.state}>
               <th scope="row">
                 {file.name === undefined ? (
                   <>

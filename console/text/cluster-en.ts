@@ -1,6 +1,6 @@
 /** The English UI strings of the Cluster page. */
 
-import { bytes, count } from "../format.ts";
+import { count } from "../format.ts";
 
 export const clusterEn = {
   health: {
@@ -20,14 +20,16 @@ export const clusterEn = {
     down: (nodes: string, howMany: number) => (howMany === 1 ? `${nodes} is down.` : `${nodes} are down.`),
     noLeader: "The cluster has no leader. Uploads and downloads are unavailable.",
     noLeaderDetail: "Electing a leader requires a majority of voters. Start the nodes that are down.",
-    leads: (node: string, term: number) => `Leader: ${node} (term ${count(term)})`,
-    nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes up`,
-    upgradePending: (nodes: string) => `Upgrade in progress: waiting for ${nodes} to be upgraded`,
-    counting: "Counting files",
+    storedOnce: (files: number) =>
+      files === 1 ? "1 file is stored, with one replica." : `${count(files)} files are stored, with one replica each.`,
+    includesVersions: "These counts include earlier versions.",
+    nodesUp: (up: number, total: number) => `${count(up)} of ${count(total)} nodes are up.`,
+    upgradePending: (nodes: string) => `Upgrade in progress: waiting for ${nodes} to be upgraded.`,
+    counting: "Counting files.",
     colocated: (files: number) =>
       `${files === 1 ? "1 file has" : `${count(files)} files have`} replicas on the same machine.`,
     unplaced: (replicas: number) =>
-      `No node available for ${count(replicas)} ${replicas === 1 ? "replica" : "replicas"}`,
+      `No node available for ${count(replicas)} ${replicas === 1 ? "replica" : "replicas"}.`,
   },
   unsafe: {
     title: "Files that need attention",
@@ -43,10 +45,9 @@ export const clusterEn = {
     files: "Files",
     replicas: "Replicas",
     ofWanted: (wanted: number) => `of ${count(wanted)}`,
-    short: "Under-replicated",
-    atRisk: "At risk",
-    stored: "Used",
-    free: (free: number) => `${bytes(free)} free`,
+    versions: "Earlier versions",
+    replicasWithVersions: "Replicas of files and versions",
+    stored: "Disk space used",
   },
   nodes: {
     title: "Nodes",
@@ -65,14 +66,9 @@ export const clusterEn = {
     replicas: "Replicas",
     toCreate: (replicas: number) => `${count(replicas)} to create`,
     toDelete: (replicas: number) => `${count(replicas)} to delete`,
-    behind: "Log lag",
-    entries: (entries: number) => (entries === 1 ? "1 entry" : `${count(entries)} entries`),
-    upToDate: "none",
-    leads: "n/a",
-    sync: "Log sync",
-    longest: (time: string) => `max ${time}`,
-    verified: "Verified",
-    since: (when: string) => `oldest check ${when}`,
+    behind: (entries: number) => `${count(entries)} log entries behind`,
+    verified: "All data verified",
+    within: (time: string) => `less than ${time} ago`,
     lastSeen: (when: string) => `last seen ${when}`,
     noStatus: "No status reported yet.",
     actionsLabel: (node: string) => `Actions for ${node}`,
@@ -105,16 +101,16 @@ export const clusterEn = {
     title: "Traffic",
     deposits: "Uploads",
     retrievals: "Downloads",
-    perSecond: (rate: string) => `${rate} req/s`,
-    peak: (rate: string) => `peak ${rate}`,
-    median: (time: string) => `median ${time}`,
-    p99: (time: string) => `p99 ${time}`,
-    idle: "no requests",
+    since: (time: string) => `since ${time}`,
+    total: (files: number) => `${count(files)} in total`,
+    peak: (perSecond: number) => `up to ${count(perSecond)} a second`,
+    latency: (median: string) => `median ${median}`,
+    idle: "none",
   },
   events: {
     title: "Events",
     none: "Cluster events will appear here.",
-    leader: (node: string, term: number) => `${node} is the leader (term ${count(term)})`,
+    leader: (node: string) => `${node} is the leader`,
     noLeader: "The cluster has no leader",
     up: (node: string) => `${node} is up`,
     down: (node: string) => `${node} is down`,

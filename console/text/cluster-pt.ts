@@ -1,6 +1,6 @@
 /** The Brazilian Portuguese UI strings of the Cluster page. Translates `cluster-en.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { count } from "../format.ts";
 import type { clusterEn } from "./cluster-en.ts";
 
 export const clusterPt: typeof clusterEn = {
@@ -26,13 +26,17 @@ export const clusterPt: typeof clusterEn = {
     down: (nodes, howMany) => (howMany === 1 ? `${nodes} está fora do ar.` : `${nodes} estão fora do ar.`),
     noLeader: "O cluster está sem líder. Uploads e downloads estão indisponíveis.",
     noLeaderDetail: "A eleição de um líder exige a maioria dos votantes. Inicie os nós que estão fora do ar.",
-    leads: (node, term) => `Líder: ${node} (mandato ${count(term)})`,
-    nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar`,
-    upgradePending: (nodes) => `Atualização em andamento: falta atualizar ${nodes}`,
-    counting: "Contando os arquivos",
+    storedOnce: (files) =>
+      files === 1
+        ? "1 arquivo está armazenado, com uma réplica."
+        : `${count(files)} arquivos estão armazenados, com uma réplica cada.`,
+    includesVersions: "Estes números incluem versões anteriores.",
+    nodesUp: (up, all) => `${count(up)} de ${count(all)} nós no ar.`,
+    upgradePending: (nodes) => `Atualização em andamento: falta atualizar ${nodes}.`,
+    counting: "Contando os arquivos.",
     colocated: (files) =>
       `${files === 1 ? "1 arquivo tem" : `${count(files)} arquivos têm`} réplicas na mesma máquina.`,
-    unplaced: (replicas) => `Nenhum nó disponível para ${count(replicas)} ${replicas === 1 ? "réplica" : "réplicas"}`,
+    unplaced: (replicas) => `Nenhum nó disponível para ${count(replicas)} ${replicas === 1 ? "réplica" : "réplicas"}.`,
   },
   unsafe: {
     title: "Arquivos que precisam de atenção",
@@ -48,10 +52,9 @@ export const clusterPt: typeof clusterEn = {
     files: "Arquivos",
     replicas: "Réplicas",
     ofWanted: (wanted) => `de ${count(wanted)}`,
-    short: "Com réplicas faltando",
-    atRisk: "Em risco",
-    stored: "Em uso",
-    free: (free) => `${bytes(free)} livres`,
+    versions: "Versões anteriores",
+    replicasWithVersions: "Réplicas de arquivos e versões",
+    stored: "Espaço em uso",
   },
   nodes: {
     title: "Nós",
@@ -70,14 +73,9 @@ export const clusterPt: typeof clusterEn = {
     replicas: "Réplicas",
     toCreate: (replicas) => `${count(replicas)} a criar`,
     toDelete: (replicas) => `${count(replicas)} a excluir`,
-    behind: "Atraso do log",
-    entries: (entries) => (entries === 1 ? "1 entrada" : `${count(entries)} entradas`),
-    upToDate: "nenhum",
-    leads: "n/a",
-    sync: "Gravação do log",
-    longest: (time) => `máx. ${time}`,
-    verified: "Verificado",
-    since: (when) => `verificação mais antiga ${when}`,
+    behind: (entries) => `${count(entries)} entradas do log atrasadas`,
+    verified: "Todos os dados verificados",
+    within: (time) => `há menos de ${time}`,
     lastSeen: (when) => `último contato ${when}`,
     noStatus: "Nenhum status informado ainda.",
     actionsLabel: (node) => `Ações para ${node}`,
@@ -110,16 +108,16 @@ export const clusterPt: typeof clusterEn = {
     title: "Tráfego",
     deposits: "Uploads",
     retrievals: "Downloads",
-    perSecond: (rate) => `${rate} req/s`,
-    peak: (rate) => `pico ${rate}`,
-    median: (time) => `mediana ${time}`,
-    p99: (time) => `p99 ${time}`,
-    idle: "sem requisições",
+    since: (time) => `desde ${time}`,
+    total: (files) => `${count(files)} no total`,
+    peak: (perSecond) => `até ${count(perSecond)} por segundo`,
+    latency: (median) => `mediana ${median}`,
+    idle: "nenhum",
   },
   events: {
     title: "Eventos",
     none: "Os eventos do cluster aparecerão aqui.",
-    leader: (node, term) => `${node} é o líder (mandato ${count(term)})`,
+    leader: (node) => `${node} é o líder`,
     noLeader: "O cluster está sem líder",
     up: (node) => `${node} está no ar`,
     down: (node) => `${node} está fora do ar`,

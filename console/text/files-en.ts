@@ -44,7 +44,7 @@ export const filesEn = {
     version: "Version",
     placement: "Replicas",
     remedies: {
-      wait: "Missing replicas are being created.",
+      wait: "The cluster will restore the missing replicas by itself.",
       "add-node": "Not enough nodes can accept replicas. Add a node, free up space, or lower the replica count.",
       "return-node":
         "The nodes with the other replicas are down. Those replicas will be available when the nodes are back.",

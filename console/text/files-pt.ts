@@ -43,7 +43,7 @@ export const filesPt: FilesText = {
     version: "Versão",
     placement: "Réplicas",
     remedies: {
-      wait: "As réplicas que faltam estão sendo criadas.",
+      wait: "O cluster vai restaurar sozinho as réplicas que faltam.",
       "add-node":
         "Não há nós suficientes para receber réplicas. Adicione um nó, libere espaço ou reduza o número de réplicas.",
       "return-node": "Os nós com as outras réplicas estão fora do ar. Elas ficarão disponíveis quando os nós voltarem.",

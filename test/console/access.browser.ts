@@ -1,11 +1,11 @@
-/** Browser tests of the console's Access page (keys and clients) and of the "what if" panel. */
+/** Browser tests of the console's Access page (keys and clients). */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
-test('Console: a client creates and removes a key, an operator removes a client, and "what if" shows affected files', async (t) => {
+test("Console: a client creates and removes a key, and an operator removes a client", async (t) => {
   const cluster = await startCluster(t, { nodes: 1 });
   const client = await cluster.registerClient();
   await client.deposit("n1", "photos/one.jpg", "one", { replicas: 1 });
@@ -14,15 +14,6 @@ test('Console: a client creates and removes a key, an operator removes a client,
   const { page } = visitor;
   const { clientId } = client.credentials;
   await visitor.signInAsClient(client.credentials);
-  await visitor.goTo("Cluster");
-  await t.test("the what-if panel lists the files that depend on a node", async () => {
-    await page.getByText("What if nodes go offline?").click();
-    await page.getByRole("checkbox", { name: "n1" }).check();
-    await page.getByText("1 file would be unreachable").waitFor();
-    await page.getByRole("link", { name: "photos/one.jpg" }).waitFor();
-    await page.getByText(/^Losing the machine localhost would lose .* and stop the cluster/).waitFor();
-    await visitor.assertAccessible();
-  });
   await page.getByRole("link", { name: "Access" }).click();
 
   await t.test("a new key's secret is shown once, and the key works until it is removed", async () => {

@@ -16,6 +16,7 @@ const maxSamples = 450;
 
 /** Request rate and latency across all nodes. The latencies are undefined if there were no requests. */
 export interface RequestRate {
+  readonly count: number;
   readonly perSecond: number;
   readonly medianMs: number | undefined;
   readonly p99Ms: number | undefined;
@@ -26,6 +27,9 @@ export interface TrafficSample {
   readonly deposits: RequestRate;
   readonly retrievals: RequestRate;
 }
+
+/** The nodes' reports at one time. `starting`: the node is up, but has not served a request yet. */
+type Reports = ReadonlyMap<NodeId, TrafficReport | "starting">;
 
 interface TrafficHistoryOptions {
   readonly replication: Pick<Replication, "members">;
@@ -40,7 +44,7 @@ interface TrafficHistoryOptions {
 export class TrafficHistory {
   readonly #options: TrafficHistoryOptions;
   readonly #samples: TrafficSample[] = [];
-  #previous: ReadonlyMap<NodeId, TrafficReport> = new Map();
+  #previous: Reports = new Map();
 
   constructor(options: TrafficHistoryOptions) {
     this.#options = options;
@@ -48,6 +52,7 @@ export class TrafficHistory {
 
   /** Starts periodic sampling and returns a function that stops it. */
   start(): () => void {
+    this.#previous = this.#reports();
     return repeatEvery(this.#options.clock, sampleEveryMs, () => this.#sample());
   }
 
@@ -62,8 +67,11 @@ export class TrafficHistory {
     const deposits = new RateSum();
     const retrievals = new RateSum();
     for (const [node, report] of now) {
-      const before = this.#previous.get(node);
-      // A node's first report since it started has no baseline to compare with.
+      if (report === "starting") continue;
+      const previous = this.#previous.get(node);
+      const before =
+        previous === "starting" ? { atMs: report.atMs - sampleEveryMs, deposits: [], retrievals: [] } : previous;
+      // Without a baseline, it is unknown when the node's requests happened.
       if (before === undefined || !isLater(report, before)) continue;
       const seconds = (report.atMs - before.atMs) / 1000;
       deposits.add(before.deposits, report.deposits, seconds);
@@ -74,12 +82,13 @@ export class TrafficHistory {
     if (this.#samples.length > maxSamples) this.#samples.shift();
   }
 
-  #reports(): ReadonlyMap<NodeId, TrafficReport> {
+  #reports(): Reports {
     const { replication, gossip } = this.#options;
-    const reports = new Map<NodeId, TrafficReport>();
+    const reports = new Map<NodeId, TrafficReport | "starting">();
     for (const { id } of replication.members()) {
-      const door = gossip.of(id)?.status.door;
-      if (door !== undefined) reports.set(id, door);
+      const heard = gossip.of(id);
+      if (heard?.status.door !== undefined) reports.set(id, heard.status.door);
+      else if (heard?.alive === true) reports.set(id, "starting");
     }
     return reports;
   }
@@ -111,6 +120,7 @@ class RateSum {
 
   rate(): RequestRate {
     return {
+      count: this.#histogram.reduce((sum, count) => sum + count, 0),
       perSecond: this.#perSecond,
       medianMs: latencyAt(this.#histogram, 0.5),
       p99Ms: latencyAt(this.#histogram, 0.99),

@@ -25,5 +25,5 @@ test("Status: shows noncurrent versions, and notes a recount only while it is in
   assert.equal(await textOf(true), "1 file, 1 of 2 replicas present");
   assert.match((await textOf(false)) ?? "", /, files are still being counted/);
   const withVersions = await textOf(true, { formerVersions: { count: 3, bytes: 2048 } });
-  assert.equal(withVersions, "1 file, 1 of 2 replicas present, 3 noncurrent versions (2.0 KiB)");
+  assert.equal(withVersions, "1 file and 3 noncurrent versions (2.0 KiB), 1 of 2 replicas present");
 });

@@ -142,7 +142,8 @@ test("Cluster status: noncurrent versions are counted separately from files in t
   const [status, account] = [await read("/v1/cluster"), await read("/v1/clients/me")];
   assert.equal((status.files as { readonly total: number }).total, 1);
   assert.deepEqual([account.files, account.bytes], [1, 5]);
-  for (const { formerVersions } of [status, account]) assert.deepEqual(formerVersions, { count: 2, bytes: 130 });
+  assert.deepEqual(account.formerVersions, { count: 2, bytes: 130 });
+  assert.deepEqual(status.formerVersions, { count: 2, bytes: 0 }, "the sum over all clients is rounded");
   const text = await metrics.metrics();
   assert.match(text, /^deposito_cluster_files\{state="total"\} 1$/m);
   assert.match(text, /^deposito_cluster_files\{state="former"\} 2$/m);

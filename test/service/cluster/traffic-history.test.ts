@@ -51,13 +51,27 @@ describe("traffic", () => {
     tally("n2").recordRetrieval(1);
     clock.advance(sampleEveryMs);
     const [first, second] = history.after(undefined);
-    assert.deepEqual(first?.deposits, { perSecond: 0, medianMs: undefined, p99Ms: undefined });
+    assert.deepEqual(first?.deposits, { count: 0, perSecond: 0, medianMs: undefined, p99Ms: undefined });
     assert.equal(second?.at, clock.wallMs());
-    assert.equal(second?.deposits.perSecond, 50);
+    assert.deepEqual([second?.deposits.count, second?.deposits.perSecond], [100, 50]);
     assert.equal(second?.retrievals.perSecond, 0.5);
     assert.ok((second?.deposits.medianMs ?? 0) > 3 && (second?.deposits.medianMs ?? 0) < 6);
     clock.advance(sampleEveryMs);
     assert.equal(history.after(undefined)[2]?.deposits.perSecond, 0);
+  });
+
+  test("requests before the first sample count, and so do those of a node that has just begun to serve", () => {
+    const { clock, history, tallies, tally } = twoNodes();
+    tally("n1").recordDeposit(1);
+    tallies.delete(nodes[1] as NodeId);
+    clock.advance(sampleEveryMs);
+    tallies.set(nodes[1] as NodeId, new RequestLatencies(clock));
+    tally("n2").recordDeposit(1);
+    clock.advance(sampleEveryMs);
+    assert.deepEqual(
+      history.after(undefined).map(({ deposits }) => deposits.perSecond),
+      [0.5, 0.5],
+    );
   });
 
   test("a restarted node's reset counters do not cause a negative rate", () => {

@@ -7,8 +7,8 @@ import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
 import type { BatchContext, ItemResult, SmallDeposit } from "../../../service/batch/types.ts";
 import { contextForFile } from "../../../service/batch/unbatched.ts";
-import type { Service } from "../../../service/service.ts";
 import type { DepositResult } from "../../../service/types.ts";
+import type { ApiOptions } from "../../options.ts";
 import { parseOrRefuse, type Refused, runValidItems } from "./item-refusals.ts";
 import { type ArchiveDefaults, type ArchivedFile, fileNameOfEntry, parseArchiveEntry } from "./parse-archive-entry.ts";
 import { TarEntryBody, toArchiveError } from "./tar-entry-body.ts";
@@ -43,6 +43,8 @@ export interface EntryResult {
   readonly result: ItemResult<DepositResult>;
 }
 
+type ReceiverOptions = Pick<ApiOptions, "service" | "clock" | "latencies">;
+
 /** Consecutive files of the archive that are deposited together. */
 interface InFlightBatch {
   readonly names: ReadonlySet<string>;
@@ -56,7 +58,7 @@ interface InFlightBatch {
  *       └─────► a larger file, streamed ──► deposit ──────┴──► results, in archive order
  */
 export class ArchiveReceiver {
-  readonly #service: Pick<Service, "deposit" | "depositBatch">;
+  readonly #options: ReceiverOptions;
   readonly #context: BatchContext;
   readonly #defaults: ArchiveDefaults;
   readonly #chunks: AsyncIterator<Uint8Array>;
@@ -78,12 +80,12 @@ export class ArchiveReceiver {
   #hasFatalError = false;
 
   constructor(
-    service: Pick<Service, "deposit" | "depositBatch">,
+    options: ReceiverOptions,
     context: BatchContext,
     { hasKey, ...defaults }: ArchiveDefaults & { readonly hasKey: boolean },
     body: AsyncIterable<Uint8Array>,
   ) {
-    this.#service = service;
+    this.#options = options;
     this.#context = context;
     this.#defaults = defaults;
     this.#transientFailures = hasKey ? new Map() : undefined;
@@ -147,9 +149,13 @@ export class ArchiveReceiver {
   }
 
   async #depositBatch(batch: ReadonlyMap<string, SmallDeposit | Refused>): Promise<readonly EntryResult[]> {
-    const deposit = (files: readonly SmallDeposit[]) => this.#service.depositBatch(this.#context, files);
+    const { service, clock, latencies } = this.#options;
+    const deposit = (files: readonly SmallDeposit[]) => service.depositBatch(this.#context, files);
     const names = batch.keys();
+    const startMs = clock.monotonicMs();
     const results = await runValidItems([...batch.values()], deposit);
+    const elapsedMs = clock.monotonicMs() - startMs;
+    for (const result of results) if ("value" in result) latencies.recordDeposit(elapsedMs);
     return results.map((result) => ({ name: names.next().value ?? "", result }));
   }
 
@@ -157,7 +163,9 @@ export class ArchiveReceiver {
   async #streamFile(name: string, file: ArchivedFile, sizeBytes: number): Promise<void> {
     if (this.#streamedNames.size < maxTrackedNames) this.#streamedNames.add(name);
     const body = new TarEntryBody(this.#reader);
-    const deposited = this.#service.deposit({
+    const { service, clock, latencies } = this.#options;
+    let startMs = clock.monotonicMs();
+    const deposited = service.deposit({
       ...contextForFile(this.#context, "deposit", file),
       ...file,
       body,
@@ -166,7 +174,10 @@ export class ArchiveReceiver {
       sendContinue: () => undefined,
     });
     const results = deposited.then(
-      (value) => [{ name, result: { value } }],
+      (value) => {
+        latencies.recordDeposit(clock.monotonicMs() - startMs);
+        return [{ name, result: { value } }];
+      },
       (error: unknown) => {
         if (!(error instanceof DepositoError)) throw error;
         return [{ name, result: { refusal: error } }];
@@ -174,6 +185,7 @@ export class ArchiveReceiver {
     );
     this.#track(new Set([name]), results);
     await Promise.race([body.finished, results]);
+    startMs = clock.monotonicMs(); // the latency excludes the wait for the client's bytes
   }
 
   #track(names: ReadonlySet<string>, received: Promise<readonly EntryResult[]>): void {

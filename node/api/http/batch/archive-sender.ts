@@ -38,6 +38,8 @@ export interface ArchiveResponse {
 interface PrefetchedFile {
   readonly retrieval: Retrieval;
   readonly content: Uint8Array | undefined;
+  /** How long it took to fetch the record and the content. */
+  readonly readMs: number;
 }
 
 /**
@@ -101,14 +103,14 @@ export class ArchiveSender {
   }
 
   async #read(name: FileName): Promise<PrefetchedFile | undefined> {
+    const { service, clock } = this.#options;
+    const startMs = clock.monotonicMs();
     for (let attempt = 0; ; attempt++) {
       try {
-        const retrieval = await this.#options.service.retrieve(this.#grant, name);
+        const retrieval = await service.retrieve(this.#grant, name);
         const { sizeBytes } = retrieval.record.blob;
-        return {
-          retrieval,
-          content: sizeBytes <= maxSmallFileBytes ? await this.#readAll(retrieval, sizeBytes) : undefined,
-        };
+        const content = sizeBytes <= maxSmallFileBytes ? await this.#readAll(retrieval, sizeBytes) : undefined;
+        return { retrieval, content, readMs: clock.monotonicMs() - startMs };
       } catch (error) {
         if (hasCode(error, "file-not-found")) return undefined; // deleted since it was listed
         // The file may have been replaced since its record was read.
@@ -132,7 +134,8 @@ export class ArchiveSender {
     return content;
   }
 
-  async #sendFile({ retrieval, content }: PrefetchedFile): Promise<void> {
+  async #sendFile({ retrieval, content, readMs }: PrefetchedFile): Promise<void> {
+    this.#options.latencies.recordRetrieval(readMs);
     const { writer } = this.#archive;
     const info = this.#entryInfoOf(retrieval);
     await this.#push(writer.startEntry(info, content));

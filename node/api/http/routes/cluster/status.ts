@@ -91,6 +91,7 @@ function clusterStatusJson(
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
     files: { total: currentFileTotals(totals).files, short, colocated, atRisk, unreadable, lost, isExact },
     failureCost: failureCostJson(failureCost, nameOf),
+    sizesRounded: false,
     ...(remotes.length > 0 && { remotes: remotes.map((remote) => remoteJson(remote, grant === undefined)) }),
     trouble: trouble ?? null,
   };
@@ -135,11 +136,13 @@ function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string)
 
 /** Rounds all byte counts, because exact values would reveal the size of other clients' deposits. */
 function roundForClients(status: ClusterStatusJson): ClusterStatusJson {
-  const { nodes, failureCost: cost } = status;
+  const { nodes, formerVersions: versions, failureCost: cost } = status;
   const round = (domain: DomainCost) => ({ ...domain, bytes: approximateBytes(domain.bytes) });
   return {
     ...status,
+    sizesRounded: true,
     nodes: nodes.map(roundNode),
+    formerVersions: versions && { ...versions, bytes: approximateBytes(versions.bytes) },
     failureCost: cost && {
       ...cost,
       machines: cost.machines.map(round),
@@ -257,9 +260,15 @@ export function clusterTrafficRoute({ traffic }: ApiOptions, largeRequests: Requ
   };
 }
 
-function rateJson({ perSecond, medianMs, p99Ms }: RequestRate): ClusterTrafficJson["samples"][number]["deposits"] {
+function rateJson({
+  count,
+  perSecond,
+  medianMs,
+  p99Ms,
+}: RequestRate): ClusterTrafficJson["samples"][number]["deposits"] {
   const rounded = (value: number) => Number(value.toPrecision(3));
   return {
+    count,
     perSecond: rounded(perSecond),
     medianMs: medianMs === undefined ? null : rounded(medianMs),
     p99Ms: p99Ms === undefined ? null : rounded(p99Ms),

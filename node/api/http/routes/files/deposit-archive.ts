@@ -65,7 +65,7 @@ async function receive(
     largeRequests.acquire(grant.clientId, response, receiverMemoryBytes + extraBytes),
   );
   const receiver = new ArchiveReceiver(
-    options.service,
+    options,
     context,
     { ...defaults, hasKey: idempotencyKeyOf(request) !== undefined },
     archive,

@@ -179,8 +179,8 @@ describe("/v1/cluster", async () => {
   });
 
   test("GET /v1/cluster/traffic returns the recent traffic samples, or only those after a given time", async () => {
-    const idle = { perSecond: 0, medianMs: undefined, p99Ms: undefined };
-    const busy = { perSecond: 12.3456, medianMs: 1.98765, p99Ms: 40 };
+    const idle = { count: 0, perSecond: 0, medianMs: undefined, p99Ms: undefined };
+    const busy = { count: 25, perSecond: 12.3456, medianMs: 1.98765, p99Ms: 40 };
     const firstAt = Date.UTC(2026, 2, 1);
     api.traffic = [
       { at: firstAt, deposits: idle, retrievals: idle },
@@ -191,8 +191,8 @@ describe("/v1/cluster", async () => {
     assert.deepEqual([everyMs, samples.length], [2000, 2]);
     assert.deepEqual(samples[1], {
       at: "2026-03-01T00:00:02.000Z",
-      deposits: { perSecond: 12.3, medianMs: 1.99, p99Ms: 40 },
-      retrievals: { perSecond: 0, medianMs: null, p99Ms: null },
+      deposits: { count: 25, perSecond: 12.3, medianMs: 1.99, p99Ms: 40 },
+      retrievals: { count: 0, perSecond: 0, medianMs: null, p99Ms: null },
     });
     const later = await http.get(`/v1/cluster/traffic?after=${samples[0]?.at}`).set(operator);
     assert.deepEqual(later.body.samples, [samples[1]]);

@@ -97,6 +97,22 @@ test("Machines: a single node's loss costs everything", async (t) => {
   );
 });
 
+test("Status: a client's view of a new server has no term, no false zero, and no versions counted as files", async (t) => {
+  const { cluster, status } = await start(t, a);
+  const { id, service } = cluster.node(0);
+  await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
+  for (const sizeBytes of [100, 30, 5]) await cluster.deposit(0, "file", someBytes(sizeBytes));
+  cluster.freeBytes.set(id, 987_654_321_012);
+  cluster.statusOverrides.set(id, { bytes: 135 });
+  const output = new Output({ texts: english, isJson: false, isQuiet: false });
+  const lines = await describeCluster(await status("client"), output);
+  assert.match(lines[0] ?? "", /: n1 is the leader$/);
+  assert.equal(lines[2], "1 file and 2 noncurrent versions (< 1 MiB), 3 of 3 replicas present");
+  assert.match(lines[3] ?? "", / would lose 3 file versions and stop the cluster\.$/);
+  assert.match(lines.at(-1) ?? "", / < 1 MiB +~910 GiB /);
+  assert.match((await describeCluster(await status(), output)).at(-1) ?? "", / 135 B +920 GiB /);
+});
+
 test("Machines: a failure costs nothing only while every file has a readable replica elsewhere and the voters survive", async (t) => {
   const { cluster, status, lines } = await start(t, a, b, c);
   await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });

@@ -1,0 +1,76 @@
+/** Turns the cluster's status into the sentences at the top of the Cluster page. */
+
+import { failureCostText } from "../../client/display/failure-cost.ts";
+import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
+import { isFailing } from "../../client/display/remote-status.ts";
+import type { ClusterStatusJson } from "../../client/index.ts";
+import { list } from "../format.ts";
+import { locale } from "../state/preferences.ts";
+import type { Text } from "../text/en.ts";
+
+/** `busy`: nothing is wrong, but replication is in progress. */
+export type Tone = "good" | "busy" | "warn" | "bad";
+
+export interface Health {
+  readonly tone: Tone;
+  /** The most severe finding. */
+  readonly headline: string;
+  /** The other findings, most severe first, followed by general status. */
+  readonly details: readonly string[];
+}
+
+/** Summarizes the cluster status in sentences, most severe first. */
+export function healthOf(status: ClusterStatusJson, text: Text): Health {
+  const { health: strings, remoteStatus } = text;
+  const { leader, nodes, files, formerVersions, replicas, failureCost, trouble, remotes = [] } = status;
+  const { short, colocated = 0 } = files;
+  const findings: (readonly [Tone, string])[] = [];
+  if (leader === null) findings.push(["bad", strings.noLeader]);
+  if (trouble !== null) findings.push(["bad", trouble]);
+  const unreachable = files.unreadable - files.lost;
+  if (files.lost > 0) findings.push(["bad", strings.lost(files.lost)]);
+  if (unreachable > 0) findings.push(["bad", strings.unreadable(unreachable)]);
+  if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
+  const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
+  if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);
+  for (const { name, state } of remotes.filter(isFailing))
+    findings.push(["warn", remoteStatus.failing(name, remoteStatus.states[state])]);
+  // After its likely cause, and only if it adds to the findings above, whose files are under-replicated too.
+  if (short > colocated + files.atRisk + files.unreadable) findings.push(["warn", strings.short(short - colocated)]);
+  if (colocated > 0) findings.push(["warn", strings.colocated(colocated)]);
+  if (replicas.missing > 0) findings.push(["busy", strings.replicating(replicas.missing)]);
+  const backlog = remotes.reduce((sum, remote) => sum + remote.backlog.files, 0);
+  if (backlog > 0) findings.push(["busy", remoteStatus.uploading(backlog)]);
+  if (findings.length === 0) findings.push(["good", allIsWell(status, text)]);
+  const [[tone, headline] = ["good", ""] as const, ...others] = findings;
+  const older = outdatedNodes(status);
+  const up = nodes.filter(({ state }) => state === "up").length;
+  return {
+    tone,
+    headline,
+    details: [
+      ...others.map(([, finding]) => finding),
+      ...(short > 0 && (formerVersions?.count ?? 0) > 0 ? [strings.includesVersions] : []),
+      ...(replicas.unplaced > 0 ? [strings.unplaced(replicas.unplaced)] : []),
+      ...(failureCost === undefined || replicas.wanted === 0
+        ? []
+        : [failureCostText(failureCost, status, text.failureCost, locale.value)]),
+      ...(leader === null ? [strings.noLeaderDetail] : []),
+      ...(nodes.length > 1 ? [strings.nodesUp(up, nodes.length)] : []),
+      ...(older.length > 0 ? [strings.upgradePending(list(older))] : []),
+      ...(files.isExact ? [] : [strings.counting]),
+    ],
+  };
+}
+
+/** With one replica of each file, "fully replicated" would promise a spare copy that does not exist. */
+function allIsWell({ files, formerVersions, replicas }: ClusterStatusJson, { health }: Text): string {
+  if (files.total === 0) return health.empty;
+  const hasSpares = replicas.wanted > files.total + (formerVersions?.count ?? 0);
+  return hasSpares ? health.fullyReplicated(files.total) : health.storedOnce(files.total);
+}
+
+/** Whether one node holds everything, so that leadership and the placement of replicas are of no interest. */
+export function isSingleServer({ nodes, remotes = [] }: ClusterStatusJson): boolean {
+  return nodes.length === 1 && remotes.length === 0;
+}

@@ -1,0 +1,63 @@
+/** Browser tests of the figures on the Cluster page, as a new user of one node and of three nodes reads them. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { DepositoClient } from "../../client/index.ts";
+import { startCluster } from "../support/cluster.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+const totalsOf = ({ page }: ConsoleUser) => page.getByRole("region", { name: "Totals" }).locator("dl > div");
+
+test("Console: a single server's page labels versions, shows no false zero, and leaves out replication", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  await client.rules.set({ folder: "", keepVersionsDays: 1 });
+  for (const content of ["one", "two", "three"]) await client.put("notes.txt", content);
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  await user.signInAsClient(credentials);
+  await page.keyboard.press("1");
+
+  await page.getByRole("heading", { name: "1 file is stored, with one replica." }).waitFor();
+  await page.getByText(/would lose 3 file versions and stop the cluster/).waitFor();
+  assert.deepEqual(await totalsOf(user).allTextContents(), [
+    "Files1 ",
+    "Earlier versions2 < 1 MiB",
+    "Disk space used< 1 MiB ",
+  ]);
+  await page.getByRole("row", { name: /< 1 MiB used ~.* free .*less than \d+ minutes? ago$/ }).waitFor();
+  await page.getByText("3 in total").waitFor();
+  assert.doesNotMatch(await page.getByRole("main").innerText(), /term|leader|voter|zone|What if|%/);
+
+  await Array.fromAsync(client.putMany(Array.from({ length: 40 }, (_, at) => ({ name: `batch/${at}`, source: "x" }))));
+  await page.getByText("43 in total").waitFor();
+  await user.assertAccessible();
+  user.assertNoErrors();
+});
+
+test("Console: the page of three nodes shows the leader, the replicas, and what a node's failure would cost", async (t) => {
+  const browser = await openBrowser(t);
+  const cluster = await startCluster(t, { nodes: 3 });
+  await cluster.waitConnected();
+  const { api } = cluster.node("n1");
+  const credentials = await DepositoClient.register({ endpoints: [api] });
+  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  await client.put("everywhere.txt", "three", { replicas: 3 });
+  const { placement } = await client.put("photos/one.jpg", "one", { replicas: 1 });
+  await cluster.waitFullyReplicated();
+
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  await user.signInAsClient(credentials);
+  await page.keyboard.press("1");
+  await page.getByRole("heading", { name: "All 2 files are fully replicated." }).waitFor();
+  await page.getByRole("rowheader").getByText("leader", { exact: true }).waitFor();
+  assert.deepEqual(await totalsOf(user).allTextContents(), ["Files2 ", "Replicas4 ", "Disk space used< 3 MiB "]);
+
+  await page.getByText("What if nodes go offline?").press("Enter");
+  await page.getByRole("checkbox", { name: placement[0]?.node ?? "" }).press("Space");
+  await page.getByText("1 file would be unreachable").waitFor();
+  await page.getByRole("link", { name: "photos/one.jpg" }).waitFor();
+  await user.assertAccessible();
+  user.assertNoErrors();
+});
