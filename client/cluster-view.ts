@@ -1,11 +1,12 @@
 /**
- * The base class of `DepositoClient` and `OperatorClient`: read-only calls for cluster status, traffic, file health and
- * events.
+ * The base class of `DepositoClient` and `OperatorClient`: the calls for sessions, cluster status, traffic, file health
+ * and events.
  */
 
 import type { Abortable, Connection } from "./connection/connection.ts";
 import { clusterStatus, traffic, unsafeFilePage, whatIf } from "./connection/response-checks.ts";
 import { type ClusterEvent, followCluster } from "./operations/cluster-events.ts";
+import type { SessionJson, SessionRequest } from "./session-wire.ts";
 import type { WhatIfJson } from "./what-if-wire.ts";
 import type { ClusterStatusJson, ClusterTrafficJson, UnsafeFileJson, UnsafeFilePage } from "./wire.ts";
 
@@ -15,6 +16,17 @@ export class ClusterView {
 
   constructor(connection: Connection) {
     this.connection = connection;
+  }
+
+  /**
+   * Returns a token that takes the place of this object's `secret` or `adminToken` until it expires, after at most 12
+   * hours. A token cannot open another session or replace the secret.
+   */
+  openSession(request: SessionRequest = {}, options: Abortable = {}): Promise<SessionJson> {
+    return this.connection.requestJson<SessionJson>(
+      { method: "POST", path: "/v1/sessions", json: request, ...options },
+      { token: "string", expiresAt: "string" },
+    );
   }
 
   /** The state of the nodes, and how many replicas are wanted, present and missing. */

@@ -6,6 +6,7 @@
 import { basic, bearer, rangeHeader } from "./base/headers.ts";
 import { encodeName } from "./base/names.ts";
 import { runtimeModule } from "./base/runtime-module.ts";
+import { isSessionToken } from "./base/session-token.ts";
 import type { Source } from "./base/source.ts";
 import {
   BatchChanges,
@@ -43,7 +44,7 @@ import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { Rules } from "./operations/rules.ts";
-import { shareLink } from "./operations/share-link.ts";
+import { requestLink, shareLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
@@ -266,6 +267,7 @@ export class DepositoClient extends ClusterView {
     if (s3 === undefined || s3 === null)
       throw new TypeError("the node does not serve S3: its configuration has no S3 address");
     const { clientId, secret } = this.#options;
+    if (isSessionToken(secret)) return await requestLink(this.connection, name, { seconds, signal });
     const now = new Date();
     const endsAt = await this.#keyExpiry(signal);
     const remainingSeconds =

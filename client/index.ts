@@ -61,6 +61,7 @@ export type {
   RemoteRemoval,
 } from "./remotes-wire.ts";
 export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts";
+export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
 export type { FileVersion, HistoryEvent } from "./versions-wire.ts";

@@ -6,6 +6,7 @@
  * They are closed in reverse order.
  */
 
+import { SessionTokens } from "./api/http/session-tokens.ts";
 import { AuditLog } from "./api/observability/audit-log.ts";
 import { HttpMetrics } from "./api/observability/http-metrics.ts";
 import { createAdmissionControl, defaultApiLimits } from "./api/options.ts";
@@ -434,6 +435,7 @@ async function openApis(
       level: () => readLevel(replicated.catalog),
       random,
     }),
+    sessions: new SessionTokens({ ...config, clusterId: replicated.roster().clusterId, random }),
     replication: replicated,
     endpoints: () => replicated.members().map((member) => endpointOf(member, nodeConfig.id, gossip)),
     backup: () => backups.read(),

@@ -2,7 +2,10 @@
 
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
+import { encodeName } from "../base/names.ts";
 import { hexOf } from "../base/sha256.ts";
+import type { Abortable, Connection } from "../connection/connection.ts";
+import type { LinkJson } from "../session-wire.ts";
 
 export interface SharedFile {
   /** The URL of a node's S3 endpoint. */
@@ -42,6 +45,28 @@ export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFi
   const text = ["AWS4-HMAC-SHA256", signedAt, scope, hexOf(sha256(bytesOf(request)))].join("\n");
   const key = [date, "us-east-1", "s3", "aws4_request"].reduce(sign, bytesOf(`AWS4${secret}`));
   return `${url.origin}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
+}
+
+/** Has a node sign the link, because S3 accepts no signature that is made with a session token. */
+export async function requestLink(
+  connection: Connection,
+  name: string,
+  { seconds, signal }: Abortable & { readonly seconds: number },
+): Promise<string> {
+  const request = {
+    method: "POST",
+    path: `/v1/links/${encodeName(name)}`,
+    json: { expiresInSeconds: seconds },
+    signal,
+  };
+  return (await connection.requestJson<LinkJson>(request, { url: "string" })).url;
+}
+
+/** When a link expires, in milliseconds since the epoch. That is earlier than requested if its key expires first. */
+export function linkExpiryMs(link: string): number {
+  const query = new URL(link).searchParams;
+  const signedAt = String(query.get("X-Amz-Date")).replace(/^(....)(..)(..T..)(..)/, "$1-$2-$3:$4:");
+  return Date.parse(signedAt) + 1000 * Number(query.get("X-Amz-Expires"));
 }
 
 /** Percent-encodes all but letters, digits and `-._~`, as signatures require. */

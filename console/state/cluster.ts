@@ -6,7 +6,7 @@
 import { computed, effect, signal } from "@preact/signals";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
 import { clearEvents, connectedTo, followEvents } from "./events.ts";
-import { endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
+import { acceptsSessions, endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
 /**
  * `lost`: no node responds, so the displayed status is stale. `refused`: a node responds, but is not serving yet or
@@ -84,7 +84,10 @@ async function fetchStatus(): Promise<void> {
     cluster.value = status;
     connection.value = "live";
     const others = status.nodes.filter(({ id }) => localNode.value !== undefined && id !== localNode.value.id);
-    const origins = [location.origin, ...others.map(originOf)];
+    const origins = [
+      location.origin,
+      ...others.filter(({ level }) => acceptsSessions(level ?? status.level)).map(originOf),
+    ];
     if (origins.join() !== endpoints.value.join()) endpoints.value = origins;
   } catch (error) {
     if (statusClient.value !== requester) return;

@@ -1,9 +1,10 @@
 /**
  * The console's session: the user's credentials, sign-in and sign-out, and the API clients built from the credentials.
- * Secrets stay in this tab, in memory and in sessionStorage, so that they survive a reload.
+ * Signing in exchanges the secret for a session token that expires. Only the token is kept, in localStorage, where all
+ * tabs of this origin find it (decision 13).
  */
 
-import { computed, effect, signal } from "@preact/signals";
+import { batch, computed, signal } from "@preact/signals";
 import {
   type ClientAccount,
   DepositoClient,
@@ -17,6 +18,7 @@ export interface ClientCredentials {
   readonly secret: string;
 }
 
+/** The credentials for requests. They hold session tokens in place of the secret and the admin token. */
 export interface Session {
   readonly client?: ClientCredentials;
   /** Whether `client` is the root key, which also signs in as operator. */
@@ -24,20 +26,37 @@ export interface Session {
   readonly adminToken?: string;
 }
 
+/** The session in localStorage. Signing out removes it. */
+interface StoredSession {
+  readonly client?: { readonly id: string; readonly token: string; readonly isRoot: boolean };
+  readonly operatorToken?: string;
+  /** Tells the other tabs why the session ended, so that they keep their queued uploads. */
+  readonly hasExpired?: boolean;
+}
+
 const storageKey = "deposito.session";
 /** The node that served the page, followed by the other nodes of the cluster as fallbacks. */
 export const endpoints = signal<readonly string[]>([location.origin]);
+
+/** Whether a node that supports this level can be a fallback. An older one would refuse the token, and so sign out. */
+export function acceptsSessions(level: number): boolean {
+  return level >= 4;
+}
 
 /** A short retry limit, for requests that the user waits for and can repeat. */
 const retry = { timeoutMs: 3000 };
 /** For polling, which repeats anyway: each node is tried once. */
 const noRetry = { timeoutMs: 1 };
 
-export const session = signal<Session>(JSON.parse(sessionStorage.getItem(storageKey) ?? "{}") as Session);
-/** Whether the last session ended because its credentials became invalid. */
+/** The stored text that `session` reflects. */
+let loadedText = localStorage.getItem(storageKey);
+export const session = signal<Session>(sessionOf(parse(loadedText)));
+/** Whether the last session ended because it expired or its credentials became invalid. */
 export const hasExpired = signal(false);
 
-effect(() => sessionStorage.setItem(storageKey, JSON.stringify(session.value)));
+addEventListener("storage", load);
+// A page misses storage events while it is in the back-forward cache.
+addEventListener("pageshow", load);
 
 /** The id of the signed-in client. Unlike `client`, it does not change with the secret or an operator's sign-in. */
 export const owner = computed(() => session.value.client?.clientId);
@@ -79,21 +98,25 @@ export const account = signal<ClientAccount | undefined>(undefined);
 
 /** @throws {DepositoProblem} `unauthenticated` */
 export async function signInClient(credentials: ClientCredentials): Promise<void> {
-  account.value = await new DepositoClient({ endpoints: endpoints.value, ...credentials, retry }).account();
-  hasExpired.value = false;
-  session.value = { ...session.value, client: credentials, isRoot: account.value.root === true };
+  const api = new DepositoClient({ endpoints: endpoints.value, ...credentials, retry });
+  const signedIn = await api.account();
+  const { token } = await api.openSession();
+  batch(() => {
+    addRole({ client: { id: credentials.clientId, token, isRoot: signedIn.root === true } });
+    account.value = signedIn;
+  });
 }
 
 /** @throws {DepositoProblem} `unauthenticated` */
 export async function signInOperator(adminToken: string): Promise<void> {
-  await new OperatorClient({ endpoints: endpoints.value, adminToken, retry }).cluster();
-  hasExpired.value = false;
-  session.value = { ...session.value, adminToken };
+  const { token } = await new OperatorClient({ endpoints: endpoints.value, adminToken, retry }).openSession();
+  addRole({ operatorToken: token });
 }
 
+/** Signs out all tabs. */
 export function signOut(): void {
-  account.value = undefined;
-  session.value = {};
+  localStorage.removeItem(storageKey);
+  load();
 }
 
 export async function refreshAccount(): Promise<void> {
@@ -108,10 +131,49 @@ export async function refreshAccount(): Promise<void> {
  */
 export function signOutIfUnauthenticated(error: unknown): void {
   if (!isUnauthenticated(error)) return;
-  hasExpired.value = true; // set first, so that effects of the sign-out can see the reason
-  signOut();
+  // If another tab has signed in or out meanwhile, the error is about a session that has already ended.
+  if (localStorage.getItem(storageKey) === loadedText) save({ hasExpired: true });
+  else load();
 }
 
 export function isUnauthenticated(error: unknown): boolean {
   return error instanceof DepositoProblem && error.slug === "unauthenticated";
+}
+
+function addRole(role: StoredSession): void {
+  save({ ...parse(localStorage.getItem(storageKey)), ...role, hasExpired: false });
+}
+
+function save(stored: StoredSession): void {
+  localStorage.setItem(storageKey, JSON.stringify(stored));
+  load();
+}
+
+/** Applies the stored session, whichever tab has changed it. */
+function load(): void {
+  const text = localStorage.getItem(storageKey);
+  if (text === loadedText) return;
+  loadedText = text;
+  const stored = parse(text);
+  batch(() => {
+    if (stored.client?.token !== session.peek().client?.secret) account.value = undefined;
+    hasExpired.value = stored.hasExpired === true;
+    session.value = sessionOf(stored);
+  });
+}
+
+/** Another program may have used this origin before, and left anything under the key. */
+function parse(text: string | null): StoredSession {
+  try {
+    return { ...(JSON.parse(text ?? "{}") as StoredSession) };
+  } catch {
+    return {};
+  }
+}
+
+function sessionOf({ client: key, operatorToken }: StoredSession): Session {
+  return {
+    ...(key?.token !== undefined && { client: { clientId: key.id, secret: key.token }, isRoot: key.isRoot }),
+    ...(operatorToken !== undefined && { adminToken: operatorToken }),
+  };
 }

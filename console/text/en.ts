@@ -63,7 +63,8 @@ export const en = {
     wrongClient: "Incorrect client ID or secret.",
     wrongToken: "Incorrect admin token.",
     closedRegistration: "Only operators can create clients on this cluster. Sign in as an operator, or ask one.",
-    storage: "Your credentials are kept only until you close this tab, and are sent only to this cluster's nodes.",
+    storage:
+      "You stay signed in, in all tabs of this browser, for 12 hours or until you sign out. Your secret is not stored.",
   },
   session: {
     anonymous: "Client",
@@ -74,7 +75,7 @@ export const en = {
     signOutDetail: "Unfinished uploads will be cancelled.",
     addClient: "Also sign in as a client",
     addOperator: "Also sign in as an operator",
-    expired: "You were signed out because your credentials are no longer valid.",
+    expired: "You were signed out because your session expired or your credentials are no longer valid.",
   },
 
   ...clusterEn,

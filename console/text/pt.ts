@@ -62,7 +62,8 @@ export const pt: Text = {
     wrongToken: "Token de administrador incorreto.",
     closedRegistration:
       "Somente operadores podem criar clientes neste cluster. Entre como operador ou peça a um deles.",
-    storage: "Suas credenciais são mantidas só até você fechar esta aba e são enviadas apenas aos nós deste cluster.",
+    storage:
+      "Sua sessão vale em todas as abas deste navegador, por 12 horas ou até você sair. Seu segredo não é armazenado.",
   },
   session: {
     anonymous: "Cliente",
@@ -73,7 +74,7 @@ export const pt: Text = {
     signOutDetail: "Os uploads não concluídos serão cancelados.",
     addClient: "Entrar também como cliente",
     addOperator: "Entrar também como operador",
-    expired: "Sua sessão foi encerrada porque as credenciais não são mais válidas.",
+    expired: "Sua sessão foi encerrada porque expirou ou porque as credenciais não são mais válidas.",
   },
 
   ...clusterPt,

@@ -22,6 +22,7 @@ import type { Service } from "../service/service.ts";
 import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { RequestQueue } from "./admission/request-queue.ts";
+import type { SessionTokens } from "./http/session-tokens.ts";
 import type { AuditLog } from "./observability/audit-log.ts";
 import type { HttpMetrics } from "./observability/http-metrics.ts";
 import type { ShareLinks } from "./server/share-links.ts";
@@ -56,6 +57,8 @@ export interface ApiOptions {
   readonly audit?: AuditLog | undefined;
   /** Seals pagination cursors. If omitted, only this node can open the cursors that it has sealed. */
   readonly cursors?: SealedCursors | undefined;
+  /** Issues session tokens. If omitted, only this node accepts the tokens that it has issued. */
+  readonly sessions?: SessionTokens | undefined;
   /** Shared between the HTTP API and S3. If omitted, the server creates its own. */
   readonly admission?: AdmissionControl | undefined;
   readonly logger: Logger;

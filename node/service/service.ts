@@ -25,7 +25,7 @@ import type { WhatIf, WhatIfRequest } from "./health/what-if.ts";
 import type { ListPage, ListRequest, UsagePage } from "./read/list-types.ts";
 import type { RemoteOperations } from "./remotes/types.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
-import type { Credentials, Grant } from "./request/grant.ts";
+import type { Grant, Proof } from "./request/grant.ts";
 import type { MembershipContext } from "./request/propose-once.ts";
 import type {
   ClusterEvent,
@@ -67,9 +67,9 @@ export interface Service extends KeyOperations, BatchOperations {
     context?: RegisterClientContext,
   ): Promise<{ readonly client: ClientRecord; readonly secret: string }>;
   /** @throws `unauthenticated`, for an unknown client and a wrong secret alike; `too-many-requests`, see `guesses`. */
-  authenticate(credentials: Credentials, sender?: Sender): Promise<Grant>;
+  authenticate(credentials: Proof, sender?: Sender): Promise<Grant>;
   /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
-  authenticateOptimistically(credentials: Credentials, sender?: Sender): Promise<OptimisticGrant>;
+  authenticateOptimistically(credentials: Proof, sender?: Sender): Promise<OptimisticGrant>;
   /** Limits the guesses at chosen secrets. The two methods above apply it; whoever uses `signer` must do so too. */
   readonly guesses: Pick<GuessLimit, "gate">;
   /** Whether the secret behind the grant is still valid, according to this node's catalog. */

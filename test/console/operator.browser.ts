@@ -82,7 +82,7 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
       await fetch("/v1/clients/me/secret", { method: "POST", headers: { authorization } });
     }, other.credentials);
     await guest.page.getByRole("alert").getByText("You were signed out").waitFor();
-    assert.equal(await guest.page.evaluate(() => sessionStorage.getItem("deposito.session")), "{}");
+    assert.equal(await guest.page.evaluate(() => localStorage.getItem("deposito.session")), '{"hasExpired":true}');
   });
 
   await t.test("a permanently lost node is removed, accepting data loss", async () => {

@@ -4,6 +4,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { linkExpiryMs } from "../../../client/operations/share-link.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { CopyButton } from "../../components/copy-button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -19,10 +20,8 @@ type Duration = keyof typeof durations;
 export function ShareDialog({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
   const [duration, setDuration] = useState<Duration>("week");
   const { data, error } = useQuery(duration, async (signal) => {
-    const seconds = durations[duration];
-    const expiresAt = Date.now() + 1000 * seconds;
-    const url = await client.peek()?.share(name, { seconds, signal });
-    return url === undefined ? undefined : { url, expiresAt };
+    const url = await client.peek()?.share(name, { seconds: durations[duration], signal });
+    return url === undefined ? undefined : { url, expiresAt: linkExpiryMs(url) };
   });
   const { share: strings, close } = text.value;
   return (

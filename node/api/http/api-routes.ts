@@ -13,6 +13,7 @@ import type { Route } from "./route.ts";
 import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
 import { keyRoutes } from "./routes/clients/keys.ts";
 import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
+import { sessionRoute } from "./routes/clients/sessions.ts";
 import { backupRoute } from "./routes/cluster/backup.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
 import { inviteRoute } from "./routes/cluster/invitations.ts";
@@ -32,6 +33,7 @@ import { batchChangesRoute } from "./routes/files/batch-changes.ts";
 import { copyRoute } from "./routes/files/copy.ts";
 import { depositRoute } from "./routes/files/deposit.ts";
 import { depositArchiveRoute } from "./routes/files/deposit-archive.ts";
+import { linkRoute } from "./routes/files/links.ts";
 import { publicationRoutes } from "./routes/files/publications.ts";
 import { editRoute, listRoute, recordRoute } from "./routes/files/records.ts";
 import { removeRoute } from "./routes/files/remove.ts";
@@ -54,7 +56,7 @@ const tagOfFile = ({ blob }: FileRecord) => fileTag(blob.sha256);
 interface RoutesOptions {
   readonly streams: EventStreams;
   readonly largeRequests: RequestQueue;
-  readonly authenticator: Pick<Authenticator, "authenticate">;
+  readonly authenticator: Pick<Authenticator, "authenticate" | "openSession">;
 }
 
 /** Returns all routes. They are matched in this order, so the busiest come first. */
@@ -85,6 +87,8 @@ export function apiRoutes(
     ...clientsRoutes(options),
     rotateSecretRoute(options),
     ...keyRoutes(options),
+    sessionRoute(options, authenticator),
+    linkRoute(options),
     ...publicationRoutes(options),
     resetSecretRoute(options),
     ...rulesRoutes(options),

@@ -1,16 +1,17 @@
 /**
  * Authenticates HTTP API requests: clients with HTTP Basic (RFC 7617), and operators with a Bearer token (RFC 6750) or
- * with the root key in Basic.
+ * with the root key in Basic. A session token can take the place of the secret or of the Bearer token.
  */
 
 import { createHash, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Request, Response } from "express";
+import { isSessionToken } from "../../../client/base/session-token.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { invariant } from "../../base/invariant.ts";
 import { deriveRotatedCredentials } from "../../service/access/derived-credentials.ts";
 import type { Sender } from "../../service/access/guess-limit.ts";
-import type { Credentials, Grant } from "../../service/request/grant.ts";
+import type { Credentials, Grant, Proof } from "../../service/request/grant.ts";
 import type { Service } from "../../service/service.ts";
 import type { OptimisticGrant } from "../../service/types.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
@@ -20,6 +21,13 @@ import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
 import type { ApiOptions } from "../options.ts";
 import { isForgeable } from "./cors-policy.ts";
 import type { AuthRule } from "./route.ts";
+import {
+  invalidSession,
+  localSessionTokens,
+  type Session,
+  type SessionOwner,
+  type SessionTokens,
+} from "./session-tokens.ts";
 
 /** The sender of a request. It is identified only if the route's `AuthRule` requires that. */
 export type Caller =
@@ -53,6 +61,10 @@ export class Authenticator {
   readonly #service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
   readonly #failures: AttemptLimit;
+  readonly #sessions: SessionTokens;
+  readonly #clock: ApiOptions["clock"];
+  /** The responses that are aborted when their session expires. A long request is authenticated more than once. */
+  readonly #expiring = new WeakSet<Response>();
   /** Caches the parsed credentials of each connection, since most connections send the same ones with every request. */
   readonly #lastByConnection = new WeakMap<Socket, { readonly field: string; readonly authorization: Authorization }>();
 
@@ -61,10 +73,13 @@ export class Authenticator {
     config: { adminToken, otherAdminToken = adminToken },
     limits: { failedAuthenticationsPerMinute: perMinute },
     clock,
-  }: Pick<ApiOptions, "config" | "limits" | "clock"> & {
+    sessions = localSessionTokens(),
+  }: Pick<ApiOptions, "config" | "limits" | "clock" | "sessions"> & {
     readonly service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   }) {
     this.#service = service;
+    this.#sessions = sessions;
+    this.#clock = clock;
     this.#adminTokenHashes = [adminToken, otherAdminToken].map(sha256);
     this.#failures = new AttemptLimit({ description: "failed authentications", perMinute, clock });
   }
@@ -79,7 +94,7 @@ export class Authenticator {
     if (rule === "none") return { type: "anyone" };
     try {
       const authorization = this.#authorizationOf(request);
-      const caller = await this.#identify(request, authorization, rule, replacesSecret);
+      const caller = await this.#identify({ request, response }, authorization, rule, replacesSecret);
       if (rule !== "either" && caller.type !== rule) throw wrongCallerType(rule, caller);
       return caller;
     } catch (error) {
@@ -95,10 +110,11 @@ export class Authenticator {
     try {
       const authorization = this.#authorizationOf(request);
       if (authorization.type === "bearer") {
-        this.#verifyOperator(authorization.token);
+        await this.#verifyOperator(authorization.token, response);
         throw wrongCallerType("client", { type: "operator" });
       }
-      const { grant, confirm } = await this.#service.authenticateOptimistically(authorization, senderOf(request));
+      const proof = await this.#proofOf(authorization, response);
+      const { grant, confirm } = await this.#service.authenticateOptimistically(proof, senderOf(request));
       const handleFailure = async (error: unknown) => {
         throw await this.#handleFailure(error, request, response, "client");
       };
@@ -108,21 +124,41 @@ export class Authenticator {
     }
   }
 
+  /**
+   * Returns a session token for the sender of an authenticated request. `grant` is undefined for the admin token.
+   * @throws {DepositoError} `forbidden`: the request has a session token, which could otherwise be renewed for ever.
+   */
+  async openSession(request: Request, grant: Grant | undefined, expiresAtMs: number): Promise<string> {
+    const authorization = this.#authorizationOf(request);
+    const secret = authorization.type === "basic" ? authorization.secret : authorization.token;
+    if (isSessionToken(secret))
+      throw new DepositoError("forbidden", "a session cannot open another: send the secret or the admin token");
+    if (authorization.type === "bearer")
+      return await this.#sessions.issue(
+        { type: "operator" },
+        { fingerprint: sha256(secret).toString("hex"), expiresAtMs },
+      );
+    const fingerprint = grant?.provenBy;
+    invariant(fingerprint !== undefined, () => "a client was authenticated without a secret");
+    return await this.#sessions.issue({ type: "client", id: authorization.clientId }, { fingerprint, expiresAtMs });
+  }
+
   async #identify(
-    request: Request,
+    { request, response }: { readonly request: Request; readonly response: Response },
     authorization: Authorization,
     rule: AuthRule,
     replacesSecret: boolean,
   ): Promise<Caller> {
     if (authorization.type === "bearer") {
-      this.#verifyOperator(authorization.token);
+      await this.#verifyOperator(authorization.token, response);
       return { type: "operator" };
     }
+    const proof = await this.#proofOf(authorization, response);
     const sender = senderOf(request);
     const grant =
       rule === "either"
-        ? await this.#authenticateObserver(authorization, sender)
-        : await this.#authenticateClient(authorization, sender, replacesSecret ? idempotencyKeyOf(request) : undefined);
+        ? await this.#authenticateObserver(proof, sender)
+        : await this.#authenticateClient(proof, sender, replacesSecret ? idempotencyKeyOf(request) : undefined);
     if (rule === "client" || !grant.isRoot) return { type: "client", grant };
     // `corsOrigins` trusts a page with files, which is no reason to let it use a stored root key for the cluster.
     if (isForgeable(request))
@@ -134,8 +170,8 @@ export class Authenticator {
    * For the routes that only report on the cluster. Operators need those most when there is no quorum, so the root key
    * is then checked against this node's catalog alone.
    */
-  async #authenticateObserver(credentials: Credentials, sender: Sender): Promise<Grant> {
-    const { grant, confirm } = await this.#service.authenticateOptimistically(credentials, sender);
+  async #authenticateObserver(proof: Proof, sender: Sender): Promise<Grant> {
+    const { grant, confirm } = await this.#service.authenticateOptimistically(proof, sender);
     try {
       await confirm();
     } catch (error) {
@@ -145,11 +181,12 @@ export class Authenticator {
   }
 
   /** `key` is the idempotency key of a request whose earlier attempt may already have replaced the secret. */
-  async #authenticateClient(credentials: Credentials, sender: Sender, key: string | undefined): Promise<Grant> {
+  async #authenticateClient(proof: Proof, sender: Sender, key: string | undefined): Promise<Grant> {
     try {
-      return await this.#service.authenticate(credentials, sender);
+      return await this.#service.authenticate(proof, sender);
     } catch (error) {
-      const next = hasCode(error, "unauthenticated") ? deriveRotatedCredentials(key, credentials) : undefined;
+      const mayBeRetry = hasCode(error, "unauthenticated") && "secret" in proof;
+      const next = mayBeRetry ? deriveRotatedCredentials(key, proof) : undefined;
       if (next === undefined) throw error;
       return await this.#service.authenticate(next, sender);
     }
@@ -182,17 +219,43 @@ export class Authenticator {
     return authorization;
   }
 
-  #verifyOperator(token: string): void {
-    const hash = sha256(token);
-    if (this.#adminTokenHashes.some((known) => timingSafeEqual(hash, known))) return;
-    throw new DepositoError("unauthenticated", "the Bearer token is not the admin token");
+  async #verifyOperator(token: string, response: Response): Promise<void> {
+    const isAdminToken = (hash: Buffer) => this.#adminTokenHashes.some((known) => timingSafeEqual(hash, known));
+    if (isAdminToken(sha256(token))) return;
+    if (!isSessionToken(token)) throw new DepositoError("unauthenticated", "the Bearer token is not the admin token");
+    const { fingerprint } = await this.#resumeSession({ type: "operator" }, token, response);
+    if (!isAdminToken(Buffer.from(fingerprint, "hex"))) throw invalidSession();
+  }
+
+  async #proofOf(credentials: Credentials, response: Response): Promise<Proof> {
+    const { clientId, secret } = credentials;
+    if (!isSessionToken(secret)) return credentials;
+    const { fingerprint } = await this.#resumeSession({ type: "client", id: clientId }, secret, response);
+    return { clientId, fingerprint };
+  }
+
+  /** Opens a token, and aborts the response when the session expires: an event stream would never end otherwise. */
+  async #resumeSession(owner: SessionOwner, token: string, response: Response): Promise<Session> {
+    const nowMs = this.#clock.wallMs();
+    const session = await this.#sessions.open(owner, token, nowMs);
+    if (!response.destroyed && !this.#expiring.has(response)) {
+      this.#expiring.add(response);
+      const cancel = this.#clock.after(session.expiresAtMs - nowMs, () => response.destroy());
+      response.once("close", cancel);
+    }
+    return session;
   }
 }
 
-/** Returns the client credentials of an already authenticated request. */
+/**
+ * Returns the client's id and secret from an already authenticated request.
+ * @throws {DepositoError} `forbidden`: the request has a session token instead.
+ */
 export function credentialsOf({ headers }: Request): Credentials {
   const authorization = parseAuthorization(headers.authorization ?? "");
   invariant(authorization.type === "basic", () => "a client was authenticated with a token");
+  if (isSessionToken(authorization.secret))
+    throw new DepositoError("forbidden", "a session token is not enough for this request: send the secret itself");
   return authorization;
 }
 

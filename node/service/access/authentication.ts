@@ -11,10 +11,11 @@ import type { RandomSource } from "../../base/random-source.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
+import { secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { type Credentials, Grant, hashSecret, readSecretRow, type SecretRow } from "../request/grant.ts";
+import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import type { OptimisticGrant, RequestContext, SetSecretOptions } from "../types.ts";
 import type { ChosenSecrets } from "./chosen-secrets.ts";
@@ -78,7 +79,7 @@ export async function registerClient(
  * @throws {DepositoError} `unauthenticated`, with the same message for an unknown client and a wrong secret;
  * `too-many-requests`
  */
-export async function authenticate(options: AuthOptions, credentials: Credentials, sender?: Sender): Promise<Grant> {
+export async function authenticate(options: AuthOptions, credentials: Proof, sender?: Sender): Promise<Grant> {
   await options.barrier.pass();
   const grant = await verify(options, readRow(options, credentials), credentials, sender);
   if (grant === undefined) throw unauthenticated();
@@ -91,7 +92,7 @@ export async function authenticate(options: AuthOptions, credentials: Credential
  */
 export async function authenticateOptimistically(
   options: AuthOptions,
-  credentials: Credentials,
+  credentials: Proof,
   sender?: Sender,
 ): Promise<OptimisticGrant> {
   const { replication, barrier, clock } = options;
@@ -113,7 +114,7 @@ export async function authenticateOptimistically(
   return { grant: confirmed, confirm: async () => undefined };
 }
 
-function readRow({ replication, clock }: AuthOptions, { clientId }: Credentials): SecretRow | undefined {
+function readRow({ replication, clock }: AuthOptions, { clientId }: Proof): SecretRow | undefined {
   return readSecretRow(replication.catalog, clientId, clock.wallMs());
 }
 
@@ -121,9 +122,12 @@ function readRow({ replication, clock }: AuthOptions, { clientId }: Credentials)
 async function verify(
   { chosenSecrets, guesses, signers }: AuthOptions,
   row: SecretRow | undefined,
-  credentials: Credentials,
+  credentials: Proof,
   sender: Sender | undefined,
 ): Promise<Grant | undefined> {
+  // A session token is no guess, so strangers who use up a key's guesses do not lock out its sessions.
+  if ("fingerprint" in credentials)
+    return row && secretFingerprint(row.secretHash) === credentials.fingerprint ? Grant.ofVerified(row) : undefined;
   const gate = sender && guesses.gate(credentials.clientId, row?.key, sender);
   let grant: Grant | undefined;
   if (row?.key?.isSecretChosen)

@@ -207,3 +207,12 @@ export interface Credentials {
   readonly clientId: string;
   readonly secret: string;
 }
+
+/** An id, and the fingerprint of its secret from a session token that has been verified. */
+export interface SessionProof {
+  readonly clientId: string;
+  readonly fingerprint: string;
+}
+
+/** What shows that a request may act under an id. */
+export type Proof = Credentials | SessionProof;

@@ -33,6 +33,8 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/keys", "client"],
   ["post", "/v1/keys", "client"],
   ["delete", "/v1/keys/{id}", "client"],
+  ["post", "/v1/sessions", "either"],
+  ["post", "/v1/links/{name}", "client"],
   ["get", "/v1/public-folders", "client"],
   ["put", "/v1/public-folders/{name}", "client"],
   ["delete", "/v1/public-folders/{name}", "client"],

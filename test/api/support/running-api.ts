@@ -8,6 +8,7 @@ import supertest from "supertest";
 import { createApi } from "../../../node/api/http/api.ts";
 import type { PageFiles } from "../../../node/api/http/pages/page-files.ts";
 import type { Route } from "../../../node/api/http/route.ts";
+import type { SessionTokens } from "../../../node/api/http/session-tokens.ts";
 import type { AuditLog } from "../../../node/api/observability/audit-log.ts";
 import { type ApiConfig, type ApiLimits, defaultApiLimits } from "../../../node/api/options.ts";
 import type { Clock } from "../../../node/base/clock.ts";
@@ -32,6 +33,8 @@ export const otherAdminToken = "another admin token: for tests";
 
 /** Overrides for the default settings. */
 export interface ApiSettings {
+  readonly adminToken?: string;
+  readonly sessions?: SessionTokens;
   readonly registration?: ApiConfig["registration"];
   readonly metrics?: ApiConfig["metrics"];
   readonly corsOrigins?: readonly string[];
@@ -141,6 +144,7 @@ export async function startApi(settings: ApiSettings = {}): Promise<RunningApi> 
     metrics: createMetrics(),
     logger: settings.logger ?? silentLogger,
     audit: settings.audit,
+    sessions: settings.sessions,
     clock,
     onFatal: (error) => fatal.push(error),
     limits: { ...defaultApiLimits, ...settings.limits },
@@ -253,7 +257,7 @@ function scriptedService({ service: real, replication }: InProcessNode): Scripte
 
 function configOf(settings: ApiSettings): ApiConfig {
   return {
-    adminToken,
+    adminToken: settings.adminToken ?? adminToken,
     otherAdminToken,
     metrics: settings.metrics ?? "open",
     registration: settings.registration ?? "open",

@@ -61,7 +61,6 @@ export class FakePage {
       location: { ...addressParts(port), hash: "#/files/" },
       document: page.document,
       localStorage: storage(),
-      sessionStorage: storage(),
       addEventListener: windowEvents.addEventListener.bind(windowEvents),
       removeEventListener: windowEvents.removeEventListener.bind(windowEvents),
     };
@@ -91,6 +90,7 @@ export class FakePage {
     const key = `${clientId} ${name}`;
     const handlers: Record<string, Handler> = {
       "GET /v1/clients/me": () => reply(response, { clientId, label: clientId, files: 0, bytes: 0, replicaBytes: 0 }),
+      "POST /v1/sessions": () => reply(response, { token: secret, expiresAt: "2100-01-01T00:00:00.000Z" }, 201),
       "GET /v1/cluster": () => reply(response, { cluster: "c", nodes: [] }),
       "GET /v1/cluster/events": () => {
         this.streams.add(response);
@@ -257,5 +257,6 @@ function storage() {
   return {
     getItem: (name: string) => items.get(name) ?? null,
     setItem: (name: string, value: string) => void items.set(name, value),
+    removeItem: (name: string) => void items.delete(name),
   };
 }

@@ -300,6 +300,8 @@ const clients = [
   route("POST /v1/clients/{id}/secret", clientParams, operator),
   route("GET /v1/clients/me"),
   route("POST /v1/clients/me/secret"),
+  route("POST /v1/sessions", () => withJson({ expiresInSeconds: 60 })),
+  route("POST /v1/links/{name}", (account) => withJson({ expiresInSeconds: 60 }, fileParams(account))),
   route("GET /v1/keys"),
   route("POST /v1/keys", ({ bucket }) =>
     withJson({ label: "a label", can: "read", folder: `${bucket}/`, endsAt: future }),

@@ -58,12 +58,12 @@ export function openApiDocument(routes: readonly Route[]): Document {
   registry.registerComponent("securitySchemes", "client", {
     type: "http",
     scheme: "basic",
-    description: "clientId:secret",
+    description: "clientId:secret, or a session token in place of the secret",
   });
   registry.registerComponent("securitySchemes", "operator", {
     type: "http",
     scheme: "bearer",
-    description: "The admin token",
+    description: "The admin token, or a session token that it requested",
   });
   registry.registerComponent("securitySchemes", "root", {
     type: "http",

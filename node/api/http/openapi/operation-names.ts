@@ -33,6 +33,8 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/keys": "listKeys",
   "post /v1/keys": "makeKey",
   "delete /v1/keys/{id}": "removeKey",
+  "post /v1/sessions": "openSession",
+  "post /v1/links/{name}": "createLink",
   "get /v1/rules": "listRules",
   "patch /v1/rules": "changeRules",
   "get /v1/versions": "listVersions",

@@ -1,0 +1,42 @@
+/** The requests and responses of `POST /v1/sessions` and `POST /v1/links/{name}`. */
+
+import { z } from "zod";
+
+const maxSessionSeconds = 12 * 3600;
+/** The limit of a presigned S3 URL. */
+const maxLinkSeconds = 7 * 86_400;
+
+/** The body, which may be omitted. */
+export const sessionRequest = z
+  .strictObject({
+    expiresInSeconds: z
+      .int()
+      .min(1)
+      .max(maxSessionSeconds)
+      .default(maxSessionSeconds)
+      .meta({ description: "How long the token is valid" }),
+  })
+  .meta({ id: "SessionRequest" });
+export type SessionRequest = z.input<typeof sessionRequest>;
+
+export const session = z
+  .object({
+    token: z.string().meta({ description: "Send it in place of the secret or the admin token that requested it" }),
+    expiresAt: z.iso.datetime().meta({ description: "Never later than the expiry of the access key" }),
+  })
+  .meta({ id: "Session" });
+export type SessionJson = z.infer<typeof session>;
+
+export const linkRequest = z
+  .strictObject({
+    expiresInSeconds: z.int().min(1).max(maxLinkSeconds).meta({ description: "How long the link is valid" }),
+  })
+  .meta({ id: "LinkRequest" });
+
+export const link = z
+  .object({
+    url: z.string().meta({ description: "A presigned S3 URL, with which anyone can retrieve the file" }),
+    expiresAt: z.iso.datetime().meta({ description: "Never later than the expiry of the access key" }),
+  })
+  .meta({ id: "Link" });
+export type LinkJson = z.infer<typeof link>;

@@ -1,0 +1,63 @@
+/**
+ * `POST /v1/links/{name}`: signs a share link for callers that cannot do so themselves, such as one with a session
+ * token. The link is signed with the secret behind the caller's credentials, so it outlasts the session.
+ */
+
+import { shareLink } from "../../../../../client/operations/share-link.ts";
+import { type LinkJson, link, linkRequest } from "../../../../../client/session-wire.ts";
+import { DepositoError, hasCode } from "../../../../base/errors.ts";
+import { unauthenticated } from "../../../../service/access/authentication.ts";
+import type { Grant } from "../../../../service/request/grant.ts";
+import { fileNameOf } from "../../../exchange.ts";
+import { isoTime } from "../../../iso-time.ts";
+import type { ApiOptions } from "../../../options.ts";
+import { sendJson } from "../../../response.ts";
+import { jsonBody, readJson } from "../../json-body.ts";
+import { fileNameParameter, jsonResponse } from "../../openapi/common-schemas.ts";
+import type { Route } from "../../route.ts";
+import { s3Url, shareUrl } from "../../s3-url.ts";
+
+export function linkRoute(options: ApiOptions): Route {
+  const { service, config, clock } = options;
+  return {
+    method: "post",
+    path: "/v1/links/{name}",
+    auth: "client",
+    doc: {
+      summary: "Create a link with which anyone can retrieve a file until the link expires. Needs a node with S3",
+      request: { params: fileNameParameter, body: jsonBody(linkRequest) },
+      responses: { 201: jsonResponse("The link", link) },
+      problems: ["invalid-name", "file-not-found"],
+    },
+    async handle(exchange, grant) {
+      const { request, response } = exchange;
+      const name = fileNameOf(exchange, "/v1/links/");
+      const { expiresInSeconds } = await readJson(exchange, linkRequest, config.limits);
+      await service.record(grant, name);
+      const s3 = shareUrl(options, request) ?? s3Url(options, request.headers.host);
+      if (s3 === null)
+        throw new DepositoError("forbidden", "links need S3, which this node does not serve: give it an S3 address");
+      if (!URL.canParse(s3)) throw new DepositoError("invalid-request", "the Host header is not a valid host");
+      const secret = await secretOf(service, grant);
+      // A signature carries its time in whole seconds.
+      const nowMs = 1000 * Math.floor(clock.wallMs() / 1000);
+      const keySeconds = Math.floor(((grant.key?.endsAt ?? Number.POSITIVE_INFINITY) - nowMs) / 1000);
+      const seconds = Math.max(1, Math.min(expiresInSeconds, keySeconds));
+      const url = shareLink({ s3, clientId: grant.publicId, secret, name, seconds, now: new Date(nowMs) });
+      const json: LinkJson = { url, expiresAt: isoTime(nowMs + 1000 * seconds) };
+      response.setHeader("Cache-Control", "no-store");
+      sendJson(exchange, 201, json);
+    },
+  };
+}
+
+/** @throws {DepositoError} `forbidden`: the cluster has no readable copy of the secret; `unauthenticated` */
+async function secretOf(service: ApiOptions["service"], grant: Grant): Promise<string> {
+  const signer = await service.signer(grant.publicId).catch((error: unknown) => {
+    if (!hasCode(error, "unauthenticated")) throw error;
+    throw new DepositoError("forbidden", "this secret is not known to S3 yet: sign in with it again, then retry");
+  });
+  // If the secret was replaced while the body arrived, the caller must not get a link under the new one.
+  if (signer === undefined || signer.grant.provenBy !== grant.provenBy) throw unauthenticated();
+  return signer.secret;
+}
