@@ -45,6 +45,7 @@ export type {
   FolderRevertOptions,
   FolderRevertResult,
   FolderRevertSums,
+  PastOptions,
   PurgeSums,
   Versions,
 } from "./operations/versions.ts";
@@ -64,7 +65,7 @@ export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts"
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
-export type { FileVersion, HistoryEvent } from "./versions-wire.ts";
+export type { FileVersion, HistoryEvent, PastFile, PastPage } from "./versions-wire.ts";
 export type { WhatIfJson } from "./what-if-wire.ts";
 export type {
   AddNodeRequest,

@@ -93,6 +93,52 @@ export const versionsQuery = z.strictObject({
   ...pageQuery,
 });
 
+/** The query of `GET /v1/past`. */
+export const pastQuery = z.strictObject({
+  at: z.iso
+    .datetime({ offset: true })
+    .meta({ description: "The point in time, in RFC 3339", example: "2026-03-01T12:00:00Z" }),
+  prefix: z.string().default("").meta({ description: "Only names that start with this prefix" }),
+  delimiter: z.literal("/").optional().meta({ description: "Groups the files in subfolders into `prefixes`" }),
+  changed: flag("If true, list the names that differ between `at` and the present, instead of the files at `at`"),
+  after: z.string().optional().meta({ description: "The `next` value of the previous page" }),
+  limit: pageQuery.limit,
+});
+
+/** What a name held at a past time, and how that differs from the present. */
+export const pastFile = z
+  .object({
+    name: z.string(),
+    change: z.enum(["unchanged", "added", "changed", "deleted", "moved", "lost", "unknown"]).meta({
+      description:
+        "What has happened since. `lost`: the name had a file whose content is no longer kept. `unknown`: it has a file, and the history is too short to show whether it had one",
+    }),
+    past: fileVersion
+      .pick({ version: true, size: true, sha256: true, contentType: true, since: true })
+      .nullable()
+      .meta({ description: "The version that the name held, which can be read; null if it had none, or it is lost" }),
+    current: z
+      .object({ size: nonNegativeInt, since: time })
+      .nullable()
+      .meta({ description: "The file that has this name at present. After a move, that is another file" }),
+    movedTo: z.string().optional().meta({ description: "For `moved`: the file's present name" }),
+  })
+  .meta({ id: "PastFile" });
+export type PastFile = z.infer<typeof pastFile>;
+
+/** The response to `GET /v1/past`. */
+export const pastPage = z
+  .object({
+    files: z.array(pastFile),
+    prefixes: z.array(z.string()).meta({ description: "With `delimiter`: the subfolders that contain a listed name" }),
+    completeSince: time.meta({
+      description: "The history is complete from this time on. If `at` is earlier, files may be missing from the list",
+    }),
+    next: z.string().nullable().meta({ description: "Pass as `after` to get the next page; null on the last page" }),
+  })
+  .meta({ id: "PastPage" });
+export type PastPage = z.infer<typeof pastPage>;
+
 /** The body of `POST /v1/versions/{name}`. */
 export const revertRequest = z.strictObject({ version }).meta({ id: "RevertRequest" });
 

@@ -9,7 +9,7 @@ import { unexpectedResponse } from "../errors.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesPlanJson } from "../rules-wire.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
-import type { FolderReverted, Purged, VersionPage } from "../versions-wire.ts";
+import type { FolderReverted, PastPage, Purged, VersionPage } from "../versions-wire.ts";
 import type { WhatIfJson } from "../what-if-wire.ts";
 import type {
   ClientAccount,
@@ -55,6 +55,7 @@ export const allRules: Shape<AllRules> = { folders: "list" };
 export const folderRules: Shape<FolderRulesJson> = { folder: "string" };
 export const rulesPlan: Shape<RulesPlanJson> = { files: "number" };
 export const versionPage: Shape<VersionPage> = { versions: "list" };
+export const pastPage: Shape<PastPage> = { files: "list", prefixes: "list" };
 export const folderReverted: Shape<FolderReverted> = { reverted: "number" };
 export const purged: Shape<Purged> = { versions: "number" };
 export const traffic: Shape<ClusterTrafficJson> = { samples: "list" };

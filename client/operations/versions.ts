@@ -4,9 +4,9 @@ import { encodeName } from "../base/names.ts";
 import { inBatches } from "../batch/in-batches.ts";
 import { isUnknownRoute } from "../batch/results.ts";
 import type { Abortable, Connection } from "../connection/connection.ts";
-import { folderReverted, purged, record, versionPage } from "../connection/response-checks.ts";
+import { folderReverted, pastPage, purged, record, versionPage } from "../connection/response-checks.ts";
 import { DepositoProblem } from "../errors.ts";
-import type { FileVersion, FolderReverted, HistoryEvent, Purged, VersionPage } from "../versions-wire.ts";
+import type { FileVersion, FolderReverted, HistoryEvent, PastPage, Purged, VersionPage } from "../versions-wire.ts";
 import type { FileRecordJson } from "../wire.ts";
 import { withHealth } from "./legacy-records.ts";
 
@@ -29,6 +29,16 @@ export interface FolderRevertResult extends FolderRevertSums, Pick<FolderReverte
   readonly deletedNames: readonly string[];
   readonly lostNames: readonly string[];
   readonly busyNames: readonly string[];
+}
+
+export interface PastOptions extends Abortable {
+  readonly at: Date;
+  /** List the names that start with this prefix. Default: all. */
+  readonly prefix?: string | undefined;
+  /** Group the files in subfolders into `prefixes`. */
+  readonly delimiter?: "/" | undefined;
+  /** List the names that differ between `at` and the present, instead of the files at `at`. */
+  readonly changed?: boolean | undefined;
 }
 
 export type PurgeSums = Omit<Purged, "next">;
@@ -74,6 +84,18 @@ export class Versions {
     readonly deleted?: boolean | undefined;
   } = {}): AsyncGenerator<FileVersion> {
     return this.#versions("/v1/versions", { prefix, deleted: String(deleted) }, options);
+  }
+
+  /** Yields the pages of a folder's listing at a past time. A page may be empty. Older nodes refuse the request. */
+  async *pastPages({ at, prefix = "", delimiter, changed = false, signal }: PastOptions): AsyncGenerator<PastPage> {
+    const query = { at: at.toISOString(), prefix, changed: String(changed), ...(delimiter && { delimiter }) };
+    for (let after: string | null = ""; after !== null; ) {
+      const parameters = new URLSearchParams({ ...query, limit: "1000", ...(after === "" ? {} : { after }) });
+      const path = `/v1/past?${parameters.toString()}`;
+      const page: PastPage = await this.#connection.requestJson({ method: "GET", path, signal }, pastPage);
+      yield page;
+      after = page.next;
+    }
   }
 
   /** Restores an earlier version of a file. The current content becomes a noncurrent version. */

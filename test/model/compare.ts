@@ -1,9 +1,10 @@
 /** Reads all observable state of a server and compares it with the reference model. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import type { FileVersion, VersionPage } from "../../client/versions-wire.ts";
+import type { FileVersion, PastPage, VersionPage } from "../../client/versions-wire.ts";
 import type { ClientAccount, RecordPage } from "../../client/wire.ts";
 import type { Model } from "./model.ts";
+import { checkPast } from "./past.ts";
 import { idOf, iso, typeOf } from "./requests.ts";
 import type { Response, Server } from "./server.ts";
 import {
@@ -47,6 +48,7 @@ export class Comparison {
   readonly #model: Model;
   /** The state of each part of the model at its last comparison. */
   readonly #compared = new Map<string | number, string>();
+  #pastChecks = 0;
 
   constructor(server: Server, model: Model) {
     this.#server = server;
@@ -97,6 +99,7 @@ export class Comparison {
           entries.filter(({ endedAt }) => endedAt !== undefined),
         ),
       );
+    if (hasHttp && isDue("past", entries)) await this.#past();
     for (const version of model.versions())
       if (isDue(version.serial, version, model.hasPublicAcl(version), model.isCold(version)))
         await this.#version(version);
@@ -231,6 +234,14 @@ export class Comparison {
       return last.ended === "deleted" || shown.some((each) => each.name === name) ? [last] : [];
     });
     assertSame("trash", "name, number", listed(shown), expected(trash));
+  }
+
+  /** Compares with a different earlier snapshot each time. */
+  async #past(): Promise<void> {
+    const snapshot = this.#model.snapshot(this.#pastChecks++ % 7);
+    const path = `past?at=${iso(snapshot.at)}`;
+    const [all, changed] = [await this.#json<PastPage>(path), await this.#json<PastPage>(`${path}&changed=true`)];
+    checkPast(this.#model, snapshot, all, changed);
   }
 
   async #version(version: Version): Promise<void> {

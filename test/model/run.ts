@@ -48,8 +48,8 @@ export async function run(
       await server.maintain();
       const noncurrent = await comparison.noncurrent();
       model.maintain(({ name, number }) => noncurrent.some((each) => each.name === name && each.version === number));
-      await comparison.after(step, noncurrent, done % readAllEvery === 0 || done === steps.length);
       model.takeSnapshot();
+      await comparison.after(step, noncurrent, done % readAllEvery === 0 || done === steps.length);
     }
     return undefined;
   } catch (error) {

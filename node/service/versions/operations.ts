@@ -7,6 +7,7 @@ import type { FileRecord } from "../../catalog/model/types.ts";
 import { retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
 import type { Retrieval } from "../types.ts";
+import { listPast, type PastPage, type PastRequest } from "./list-past.ts";
 import {
   listVersions,
   readVersion,
@@ -29,6 +30,8 @@ import { type S3VersionOperations, s3VersionOperations } from "./s3-operations.t
 
 export interface VersionOperations {
   list(request: VersionsRequest): Promise<VersionsPage>;
+  /** Lists a folder as it was at a past time, or what has changed in it since. */
+  listPast(request: PastRequest): Promise<PastPage>;
   /** Retrieves a version, current or noncurrent. @throws {DepositoError} `file-not-found` */
   retrieve(grant: Grant, ref: VersionRef): Promise<Retrieval>;
   revert(request: RevertRequest): Promise<FileRecord>;
@@ -44,6 +47,7 @@ export function versionOperations(options: RestoreOptions): VersionOperations {
   const source = historySourceOf(options);
   return {
     list: (request) => listVersions(source, request),
+    listPast: (request) => listPast(options, request),
     retrieve: async (grant, ref) => retrievalOf(options, readVersion(source.catalog, grant, ref)),
     revert: (request) => revert(options, request),
     revertFolder: (request) => revertFolder(options, request),

@@ -10,43 +10,30 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import type { FileCommand, Preconditions } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
-import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
-import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
-import { isSameForReaders } from "../../catalog/model/attributes.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { type FileName, originalName } from "../../catalog/model/names.ts";
 import { fileTag } from "../../catalog/model/preconditions.ts";
 import { originOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
-import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
-import type { FileRules } from "../../catalog/tables/rules.ts";
-import { historyRetentionMs } from "../../catalog/versions/history-entries.ts";
-import { type PointInTimeEntry, PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
-import { followMoves } from "../../catalog/versions/read-history.ts";
+import { readFile, readLevel } from "../../catalog/tables/read-rows.ts";
+import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
 import { forbidden, redactQuotaError } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
-import { scanScope } from "../request/scan-scope.ts";
 import type { RequestContext } from "../types.ts";
 import { HistoryReader } from "./history-reader.ts";
 import { historySourceOf } from "./options.ts";
+import { completeSinceOf, namesPerPage, type PastName, PastReader, type PastScope, pastStateOf } from "./past-state.ts";
 import { type RestoreOptions, restoreByCopy, restoreCommand } from "./restore.ts";
 import { checkRevertLoss } from "./revert.ts";
 
-export interface RevertFolderRequest extends Pick<RequestContext, "grant" | "isAborted" | "onAbort"> {
+export interface RevertFolderRequest extends PastScope, Pick<RequestContext, "isAborted" | "onAbort"> {
   /** Set if the request may be retried. Each file is then reverted only once, even if it has changed since. */
   readonly idempotency?: BatchIdempotency | undefined;
-  /** The prefix of the names to revert. */
-  readonly folder: string;
-  /** Reverts only the file whose full name equals `folder`. */
-  readonly isExact?: boolean | undefined;
-  readonly to: WallMs;
   /** Reports the result without changing anything. */
   readonly isDryRun: boolean;
-  /** The last name of the previous page. */
-  readonly after: FileName | undefined;
 }
 
 /** The result for one page of names. Paging keeps each request short and lets an interrupted revert resume. */
@@ -84,7 +71,6 @@ const commandsPerBatch = 256;
 const maxConcurrentCopies = 8;
 /** The most names changed or reported in one page. */
 const resultsPerPage = 1024;
-const namesPerPage = 20_000;
 
 /** @throws {DepositoError} `forbidden`, `not-enough-space`, `upload-aborted`, `no-quorum` */
 export async function revertFolder(options: RestoreOptions, request: RevertFolderRequest): Promise<RevertFolderResult> {
@@ -94,7 +80,7 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
   const executor = new RevertExecutor(options, request);
   const replay = request.isDryRun ? undefined : replayedSteps(options, request);
   let [names, results] = [0, 0];
-  for await (const { name, past } of statesAtTime(options, request)) {
+  for await (const { name, past } of new PastReader(options, request).names()) {
     const planned = await copyIfSourceStays(options, request, planStep(options, request, { name, past, seen }), seen);
     const step = replay?.(name, planned) ?? planned;
     await executor.add(name, step);
@@ -105,53 +91,26 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
   return await executor.finish(undefined);
 }
 
-/** Yields each name after `after` that has a file or a history, in name order, with its state at the target time. */
-async function* statesAtTime(
-  options: RestoreOptions,
-  { grant, folder, isExact, to, after }: RevertFolderRequest,
-): AsyncGenerator<{ readonly name: FileName; readonly past: PointInTimeEntry }> {
-  const allowed = scanScope(options.replication.catalog, grant, folder);
-  if (allowed === undefined) return;
-  const { prefix, catalog } = allowed;
-  const scope = { clientId: grant.clientId, of: { prefix }, after: after && { name: after }, sizeHint: resultsPerPage };
-  const reader = new HistoryReader({ ...historySourceOf(options), catalog }, scope);
-  for (let entry = await reader.next(); entry !== undefined; ) {
-    const { name } = entry;
-    // A name sorts before all longer names that start with it, so no exact match can follow.
-    if (isExact === true && name !== folder) return;
-    const finder = new PointInTimeFinder(to);
-    for (; entry?.name === name; entry = await reader.next()) if (!finder.visit(entry)) reader.skipName(name);
-    yield { name, past: finder.result };
-  }
-}
-
 function planStep(
   options: RestoreOptions,
   { grant, folder, isExact, to }: RevertFolderRequest,
-  { name, past, seen }: { readonly name: FileName; readonly past: PointInTimeEntry; readonly seen: LogIndex },
+  { name, past, seen }: PastName & { readonly seen: LogIndex },
 ): Step {
   const { catalog } = options.replication;
   const { clientId } = grant;
   const nothing = (result: Result): Step => ({ type: "nothing", result });
-  if (past === "lost") return nothing("lost");
-  // Read again, because earlier steps may have moved the versions that the scan returned.
-  const current = readFile(catalog, clientId, name);
-  const source = past === "none" ? undefined : followMoves(catalog, clientId, past, (each) => grant.covers(each));
-  if (past !== "none" && source === undefined) return nothing("lost");
-  if (isSameContent(source, current)) return nothing("unchanged");
-  if (checkRevertLoss(options, grant, name) !== undefined) return nothing("lost");
+  const { type, source, current } = pastStateOf(options, { grant, to }, { name, past });
+  if (type === "same") return nothing("unchanged");
+  if (type !== "differs" || checkRevertLoss(options, grant, name) !== undefined) return nothing("lost");
   const preconditions = ifUnchanged(current);
   if (source === undefined) {
-    const nowMs = options.clock.wallMs();
-    const { evictedUpTo = 0 } = readClient(catalog, clientId) ?? {};
-    if (evictedUpTo > to || nowMs - to >= historyMs(rulesOf(catalog, { clientId, name }))) return nothing("lost");
     const keeps = hasFolderAndVersionRows(readLevel(catalog))
       ? ({ isRevert: true } as const)
       : ({ sparesFormer: true } as const);
     return {
       type: "command",
       result: "removed",
-      command: { type: "remove", clientId, name, preconditions, at: nowMs, ...keeps },
+      command: { type: "remove", clientId, name, preconditions, at: options.clock.wallMs(), ...keeps },
     };
   }
   if (!hasReplica(source)) return nothing("lost");
@@ -185,29 +144,9 @@ async function copyIfSourceStays(
   return planStep(options, request, { name, past: finder.result, seen }).type === "nothing" ? step.copy : step;
 }
 
-/** Compares content rather than blob ids, so that a copy made by an earlier revert equals its source. */
-function isSameContent(one: FileRecord | undefined, other: FileRecord | undefined): boolean {
-  if (one === undefined || other === undefined) return one === other;
-  return (
-    one.blob.sha256 === other.blob.sha256 &&
-    one.contentType === other.contentType &&
-    isSameForReaders(one.attributes, other.attributes)
-  );
-}
-
 function ifUnchanged(current: FileRecord | undefined): Preconditions {
   if (current === undefined) return { ifMatch: undefined, ifNoneMatch: { type: "any" } };
   return { ifMatch: { type: "tags", tags: [fileTag(current.blob.sha256)] }, ifNoneMatch: undefined };
-}
-
-/**
- * How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the
- * undo history.
- */
-function historyMs(rules: FileRules): number {
-  const undoMs = historyRetentionMs(rules, {});
-  const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
-  return isUndoOnly ? undoMs : historyRetentionMs(rules, { s3Version: "own" });
 }
 
 /**
@@ -259,36 +198,9 @@ class RevertExecutor {
     return {
       ...this.#names,
       unchanged: this.#names.unchanged.length,
-      completeSince: await this.#completeSince(),
+      completeSince: await completeSinceOf(this.#options, this.#request),
       next,
     };
-  }
-
-  /**
-   * Returns the time since which the history is complete, given the shortest retention in the folder or any subfolder.
-   */
-  async #completeSince(): Promise<WallMs> {
-    const { replication, clock } = this.#options;
-    const { grant, folder, isExact } = this.#request;
-    const allowed = grant.narrowPrefix(folder);
-    const prefixes = allowed.length === 0 ? [folder] : allowed;
-    const all = await allFolders(replication.catalog, grant.clientId);
-    const below =
-      isExact === true ? [] : all.filter((each) => prefixes.some((prefix) => each.prefix.startsWith(prefix)));
-    const nowMs = clock.wallMs();
-    const client = readClient(replication.catalog, grant.clientId);
-    const ruled = below
-      .filter(({ rules }) => rules?.keepFormerMs !== undefined)
-      .map((each) => historyCompleteSince([each], each.prefix, nowMs));
-    const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
-    const suspended = [...prefixes, ...buckets.map((each) => each.prefix)]
-      .map((name) => rulesOfClient(replication.catalog, client, name))
-      .filter(({ s3Versions }) => s3Versions === "suspended")
-      .map((rules) => nowMs - historyMs(rules));
-    return [...ruled, ...suspended].reduce(
-      (latest, each) => Math.max(latest, each),
-      Math.max(client?.evictedUpTo ?? 0, ...prefixes.map((prefix) => historyCompleteSince(all, prefix, nowMs))),
-    );
   }
 
   async #flush(): Promise<void> {

@@ -44,6 +44,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/v1/versions/{name}", "client"],
   ["post", "/v1/versions/{name}", "client"],
   ["delete", "/v1/versions/{name}", "client"],
+  ["get", "/v1/past", "client"],
   ["post", "/v1/reverts", "client"],
   ["post", "/v1/purges", "client"],
   ["get", "/v1/clients", "operator"],

@@ -263,6 +263,12 @@ const settings = [
     await replaceFile(account);
     return { ...fileParams(account), query: { version: optional(account.version) } };
   }),
+  route("GET /v1/past", async (account) => {
+    const at = new Date().toISOString();
+    await replaceFile(account);
+    const filters = { prefix: optional(`${account.bucket}/`), delimiter: optional("/"), changed: optional("true") };
+    return { query: { at, ...filters, after: optional(`${account.bucket}/a`), limit: optional("10") } };
+  }),
   route("POST /v1/reverts", async (account) => {
     const to = new Date().toISOString();
     await replaceFile(account);

@@ -41,6 +41,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/versions/{name}": "readHistory",
   "post /v1/versions/{name}": "revertFile",
   "delete /v1/versions/{name}": "deleteVersions",
+  "get /v1/past": "listPast",
   "post /v1/reverts": "revertFolder",
   "post /v1/purges": "purgeFolder",
   "get /v1/public-folders": "listPublicFolders",

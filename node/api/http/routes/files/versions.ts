@@ -11,7 +11,11 @@ import {
   folderRevertRequest,
   type HistoryEvent,
   historyQuery,
+  type PastFile,
+  type PastPage,
   type Purged,
+  pastPage,
+  pastQuery,
   purged,
   purgeRequest,
   revertRequest,
@@ -26,6 +30,7 @@ import { recordTag } from "../../../../catalog/model/preconditions.ts";
 import { originOf } from "../../../../catalog/model/record-updates.ts";
 import type { HistoryEvent as StoredEvent } from "../../../../catalog/versions/history-entries.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
+import type { ListedPast } from "../../../../service/versions/list-past.ts";
 import {
   type ListedVersion,
   type VersionRef,
@@ -57,13 +62,14 @@ const removalQuery = z.strictObject({
   version: versionNumber.optional().meta({ type: "integer", description: "Delete only this version" }),
 });
 
-/** `GET /v1/versions`; `GET`, `POST` and `DELETE /v1/versions/{name}`; `POST /v1/reverts`; `POST /v1/purges`. */
+/** `GET /v1/versions`; `GET`, `POST` and `DELETE /v1/versions/{name}`; `GET /v1/past`; `POST /v1/reverts`; `POST /v1/purges`. */
 export function versionRoutes(options: ApiOptions): readonly Route[] {
   return [
     listRoute(options),
     historyRoute(options),
     revertRoute(options),
     removeRoute(options),
+    pastRoute(options),
     revertFolderRoute(options),
     purgeRoute(options),
   ];
@@ -150,6 +156,58 @@ function removeRoute({ service }: ApiOptions): Route {
       await service.versions.remove({ ...batchContextOf(exchange, grant, { one }), name, version: one });
       sendEmpty(exchange, 204);
     },
+  };
+}
+
+function pastRoute({ service }: ApiOptions): Route {
+  return {
+    method: "get",
+    path: "/v1/past",
+    auth: "client",
+    doc: {
+      summary:
+        "List a folder as it was at a given time, or what has changed in it since. A short page may still have a `next`",
+      request: { query: pastQuery },
+      responses: { 200: jsonResponse("One page of names", pastPage) },
+      problems: ["invalid-name"],
+    },
+    async handle(exchange, grant) {
+      const { at, prefix, delimiter, changed, after, limit } = readQuery(exchange, pastQuery);
+      const { files, prefixes, completeSince, next } = await service.versions.listPast({
+        grant,
+        folder: prefix,
+        to: Date.parse(at),
+        groupsFolders: delimiter !== undefined,
+        onlyChanged: changed,
+        after: after === undefined ? undefined : parseFileName(after),
+        limit,
+      });
+      sendCompressedJson(exchange, {
+        files: files.map(pastFileJson),
+        prefixes: [...prefixes],
+        completeSince: isoTime(completeSince),
+        next: next ?? null,
+      } satisfies PastPage);
+    },
+  };
+}
+
+function pastFileJson({ name, change, past, current, movedTo }: ListedPast): PastFile {
+  return {
+    name,
+    change,
+    past:
+      past === undefined
+        ? null
+        : {
+            version: past.version,
+            size: past.record.blob.sizeBytes,
+            sha256: past.record.blob.sha256,
+            contentType: past.record.contentType,
+            since: isoTime(past.since),
+          },
+    current: current === undefined ? null : { size: current.blob.sizeBytes, since: isoTime(originOf(current).at) },
+    ...(movedTo !== undefined && { movedTo }),
   };
 }
 

@@ -1,0 +1,89 @@
+/** Lists a folder as it was at a past time, or the names that have changed in it since, one page per request. */
+
+import type { Version } from "../../base/ids.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import { originOf } from "../../catalog/model/record-updates.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import type { VersionOptions } from "./options.ts";
+import {
+  completeSinceOf,
+  namesPerPage,
+  type PastName,
+  PastReader,
+  type PastScope,
+  type PastState,
+  pastStateOf,
+} from "./past-state.ts";
+
+export interface PastRequest extends Omit<PastScope, "isExact"> {
+  /** Lists a subfolder in place of the names in it. */
+  readonly groupsFolders: boolean;
+  /** Lists the names that differ from the present, instead of those that had a file. */
+  readonly onlyChanged: boolean;
+  readonly limit: number;
+}
+
+export interface ListedPast {
+  readonly name: FileName;
+  readonly change: "unchanged" | "added" | "changed" | "deleted" | "moved" | "lost" | "unknown";
+  /** The version that the name held. `version` is its position in this name's history, even if it has moved. */
+  readonly past: { readonly record: FileRecord; readonly version: Version; readonly since: WallMs } | undefined;
+  readonly current: FileRecord | undefined;
+  readonly movedTo: FileName | undefined;
+}
+
+export interface PastPage {
+  readonly files: readonly ListedPast[];
+  readonly prefixes: readonly string[];
+  readonly completeSince: WallMs;
+  /** The last name that was read, or the last subfolder that was listed. */
+  readonly next: string | undefined;
+}
+
+/** Each page reads a limited number of names, so it may be short or empty and still have a `next` cursor. */
+export async function listPast(options: VersionOptions, request: PastRequest): Promise<PastPage> {
+  const { folder, groupsFolders, onlyChanged, after, limit } = request;
+  const subfolderOf = (name: string) => {
+    const slash = groupsFolders && name.startsWith(folder) ? name.indexOf("/", folder.length) : -1;
+    return slash === -1 ? undefined : name.slice(0, slash + 1);
+  };
+  const reader = new PastReader(options, request);
+  if (after !== undefined && subfolderOf(after) === after) reader.skipPrefix(after);
+  const files: ListedPast[] = [];
+  const prefixes: string[] = [];
+  let [read, next] = [0, undefined as string | undefined];
+  for await (const found of reader.names()) {
+    const state = pastStateOf(options, request, found);
+    const isListed = onlyChanged ? state.type !== "same" : found.past !== "none";
+    const subfolder = subfolderOf(found.name);
+    if (isListed && subfolder === undefined) files.push(toListed(found, state));
+    if (isListed && subfolder !== undefined) {
+      prefixes.push(subfolder);
+      reader.skipPrefix(subfolder);
+    }
+    read += 1;
+    // A file may have its folder's name. As a cursor, that name would skip a subfolder that has not been listed.
+    const mayEnd = isListed || found.name !== subfolder;
+    if (mayEnd && (read >= namesPerPage || files.length + prefixes.length >= limit)) {
+      next = isListed ? (subfolder ?? found.name) : found.name;
+      break;
+    }
+  }
+  return { files, prefixes, completeSince: await completeSinceOf(options, request), next };
+}
+
+function toListed({ name, past }: PastName, state: PastState): ListedPast {
+  const { source, current } = state;
+  const change = changeOf(name, state);
+  const listed = { name, change, current, movedTo: change === "moved" ? source?.name : undefined };
+  if (typeof past === "string" || source === undefined) return { ...listed, past: undefined };
+  const since = past.type === "version" ? originOf(past.record).at : past.since;
+  return { ...listed, past: { record: source, version: past.position, since } };
+}
+
+function changeOf(name: FileName, { type, source, current }: PastState): ListedPast["change"] {
+  if (type !== "differs") return type === "same" ? "unchanged" : type;
+  if (source === undefined) return "added";
+  if (source.ended === undefined && source.name !== name) return "moved";
+  return current === undefined ? "deleted" : "changed";
+}

@@ -1,0 +1,155 @@
+/**
+ * Decides what a name held at a past time, how that differs from the present, and how far back the answer can be
+ * trusted. A folder revert acts on this decision and `list-past.ts` reports it, so the two always agree.
+ */
+
+import { historyCompleteSince } from "../../catalog/folders/history-completeness.ts";
+import { allFolders, rulesOf, rulesOfClient } from "../../catalog/folders/read-folders.ts";
+import { isSameForReaders } from "../../catalog/model/attributes.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
+import { readClient, readFile } from "../../catalog/tables/read-rows.ts";
+import type { FileRules } from "../../catalog/tables/rules.ts";
+import { type HistoryEntry, historyRetentionMs } from "../../catalog/versions/history-entries.ts";
+import { type PointInTimeEntry, PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
+import { followMoves } from "../../catalog/versions/read-history.ts";
+import type { Grant } from "../request/grant.ts";
+import { scanScope } from "../request/scan-scope.ts";
+import { HistoryReader } from "./history-reader.ts";
+import { historySourceOf, type VersionOptions } from "./options.ts";
+
+export interface PastScope {
+  readonly grant: Grant;
+  /** The prefix of the names. */
+  readonly folder: string;
+  /** Only the file whose full name equals `folder`. */
+  readonly isExact?: boolean | undefined;
+  readonly to: WallMs;
+  /** The last name of the previous page. */
+  readonly after: FileName | undefined;
+}
+
+/** The entry of a name's history that was current at the past time. */
+export interface PastName {
+  readonly name: FileName;
+  readonly past: PointInTimeEntry;
+}
+
+export interface PastState {
+  /**
+   * `lost`: the name had a file whose content is gone. `unknown`: it has a file, and the history is too short to show
+   * whether it had one.
+   */
+  readonly type: "same" | "differs" | "lost" | "unknown";
+  /** The version that the name held, wherever it has moved since. */
+  readonly source: FileRecord | undefined;
+  readonly current: FileRecord | undefined;
+}
+
+/** The most names read for one page. */
+export const namesPerPage = 20_000;
+
+/** Reads each name after `after` that has a file or a history, in name order. */
+export class PastReader {
+  readonly #scope: PastScope;
+  /** Undefined if the grant may list none of the names. */
+  readonly #reader: HistoryReader | undefined;
+  /** The first entry of the next name, if it has been read. */
+  #next: HistoryEntry | undefined;
+
+  constructor(options: VersionOptions, scope: PastScope) {
+    const { grant, folder, after } = scope;
+    const allowed = scanScope(options.replication.catalog, grant, folder);
+    this.#scope = scope;
+    this.#reader =
+      allowed &&
+      new HistoryReader(
+        { ...historySourceOf(options), catalog: allowed.catalog },
+        { clientId: grant.clientId, of: { prefix: allowed.prefix }, after: after && { name: after }, sizeHint: 1024 },
+      );
+  }
+
+  async *names(): AsyncGenerator<PastName> {
+    const reader = this.#reader;
+    const { folder, isExact, to } = this.#scope;
+    if (reader === undefined) return;
+    for (let entry = await reader.next(); entry !== undefined; entry = this.#next ?? (await reader.next())) {
+      const { name }: HistoryEntry = entry;
+      // A name sorts before all longer names that start with it, so no exact match can follow.
+      if (isExact === true && name !== folder) return;
+      const finder = new PointInTimeFinder(to);
+      for (; entry?.name === name; entry = await reader.next()) if (!finder.visit(entry)) reader.skipName(name);
+      this.#next = entry;
+      yield { name, past: finder.result };
+    }
+  }
+
+  /** Skips the remaining names that start with `prefix`. */
+  skipPrefix(prefix: string): void {
+    if (this.#next?.name.startsWith(prefix) === true) this.#next = undefined;
+    this.#reader?.skipPrefix(prefix);
+  }
+}
+
+/** Compares a name's past with its current file. It reads both again, because they may have moved since the scan. */
+export function pastStateOf(
+  { replication: { catalog }, clock }: VersionOptions,
+  { grant, to }: Pick<PastScope, "grant" | "to">,
+  { name, past }: PastName,
+): PastState {
+  const { clientId } = grant;
+  const current = readFile(catalog, clientId, name);
+  const source =
+    typeof past === "string" ? undefined : followMoves(catalog, clientId, past, (each) => grant.covers(each));
+  if (past !== "none" && source === undefined) return { type: "lost", source, current };
+  if (isSameContent(source, current)) return { type: "same", source, current };
+  if (source !== undefined) return { type: "differs", source, current };
+  const { evictedUpTo = 0 } = readClient(catalog, clientId) ?? {};
+  const isUnknown = evictedUpTo > to || clock.wallMs() - to >= historyMs(rulesOf(catalog, { clientId, name }));
+  return { type: isUnknown ? "unknown" : "differs", source, current };
+}
+
+/** Returns the time since which the history is complete, given the shortest retention in the folder or any subfolder. */
+export async function completeSinceOf(
+  { replication, clock }: VersionOptions,
+  { grant, folder, isExact }: PastScope,
+): Promise<WallMs> {
+  const allowed = grant.narrowPrefix(folder);
+  const prefixes = allowed.length === 0 ? [folder] : allowed;
+  const all = await allFolders(replication.catalog, grant.clientId);
+  const below = isExact === true ? [] : all.filter((each) => prefixes.some((prefix) => each.prefix.startsWith(prefix)));
+  const nowMs = clock.wallMs();
+  const client = readClient(replication.catalog, grant.clientId);
+  const ruled = below
+    .filter(({ rules }) => rules?.keepFormerMs !== undefined)
+    .map((each) => historyCompleteSince([each], each.prefix, nowMs));
+  const buckets = below.filter(({ rules }) => rules?.s3Versions === "suspended");
+  const suspended = [...prefixes, ...buckets.map((each) => each.prefix)]
+    .map((name) => rulesOfClient(replication.catalog, client, name))
+    .filter(({ s3Versions }) => s3Versions === "suspended")
+    .map((rules) => nowMs - historyMs(rules));
+  return [...ruled, ...suspended].reduce(
+    (latest, each) => Math.max(latest, each),
+    Math.max(client?.evictedUpTo ?? 0, ...prefixes.map((prefix) => historyCompleteSince(all, prefix, nowMs))),
+  );
+}
+
+/** Compares content rather than blob ids, so that a copy made by an earlier revert equals its source. */
+function isSameContent(one: FileRecord | undefined, other: FileRecord | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other;
+  return (
+    one.blob.sha256 === other.blob.sha256 &&
+    one.contentType === other.contentType &&
+    isSameForReaders(one.attributes, other.attributes)
+  );
+}
+
+/**
+ * How far back a name's history is complete. While versioning is suspended, replaced delete markers expire with the
+ * undo history.
+ */
+function historyMs(rules: FileRules): number {
+  const undoMs = historyRetentionMs(rules, {});
+  const isUndoOnly = rules.s3Versions === undefined || (rules.s3Versions === "suspended" && undoMs > 0);
+  return isUndoOnly ? undoMs : historyRetentionMs(rules, { s3Version: "own" });
+}
