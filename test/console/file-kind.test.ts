@@ -11,10 +11,10 @@ test("Console: a file's kind follows its extension, and otherwise its content ty
   assert.equal(kindOf("main.ts", "video/mp2t"), "code");
   assert.equal(kindOf("backup.tar.gz"), "archive");
   assert.equal(kindOf("scans.zip/1", "application/pdf"), "pdf");
-  assert.equal(kindOf("notes", "text/plain; charset=utf-8"), "document");
+  assert.equal(kindOf("notes", "text/plain; charset=utf-8"), "text");
   assert.equal(kindOf("photos.png/"), "folder");
-  assert.equal(kindOf("pdf", untyped), "other");
-  assert.equal(kindOf("a.constructor", untyped), "other");
+  assert.equal(kindOf("pdf", untyped), "file");
+  assert.equal(kindOf("a.constructor", untyped), "file");
 });
 
 test("Console: only pictures that browsers decode to pixels are bitmaps", () => {

@@ -1,61 +1,92 @@
 /**
- * Drag-and-drop upload. Files dropped anywhere on the page are deposited into the current folder, or into the root
- * folder if the Files page is not open.
+ * Receives drops. Every element with a `data-folder` attribute stands for that folder: a row, a tile or a breadcrumb.
+ * Entries that are dropped on one are moved there, and files from the computer are deposited there. Files dropped
+ * anywhere else go to the current folder, or to the root folder if the Files page is not open.
  */
 
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { canMoveTo, moveEntries } from "../../state/files/move.ts";
 import { folder } from "../../state/route.ts";
 import { owner } from "../../state/session.ts";
 import { depositFiles } from "../../state/transfers/deposits.ts";
 import { droppedFiles } from "../../state/transfers/dropped-files.ts";
 import { text } from "../../text/text.ts";
+import { draggedEntries } from "../list/drag-to-move.ts";
+
+interface Drop {
+  readonly type: "move" | "deposit";
+  readonly folder: string;
+  /** The element that stands for the folder. */
+  readonly element: HTMLElement | undefined;
+}
 
 /** Shows the destination during a drag, and an error if the dropped files could not be read. */
 export function DropTarget() {
-  const [isOver, setOver] = useState(false);
+  const [destination, setDestination] = useState<string>();
   const [error, setError] = useState<unknown>();
   useEffect(() => {
-    const hasFiles = ({ dataTransfer }: DragEvent) =>
-      owner.value !== undefined && dataTransfer?.types.includes("Files") === true;
+    let marked: HTMLElement | undefined;
+    const show = (drop: Drop | undefined) => {
+      marked?.removeAttribute("data-drop");
+      marked = drop?.element;
+      marked?.setAttribute("data-drop", "");
+      setDestination(drop?.type === "deposit" ? drop.folder : undefined);
+    };
     const onOver = (event: DragEvent) => {
-      if (!hasFiles(event)) return;
-      event.preventDefault();
-      setOver(true);
+      const drop = dropOf(event);
+      show(drop);
+      if (drop !== undefined) event.preventDefault();
     };
     // `dragleave` also fires between elements. `relatedTarget` is null only when the drag leaves the page.
     const onLeave = (event: DragEvent) => {
-      if (event.relatedTarget === null) setOver(false);
+      if (event.relatedTarget === null) show(undefined);
     };
     const onDrop = (event: DragEvent) => {
-      if (!hasFiles(event) || event.dataTransfer === null) return;
+      const drop = dropOf(event);
+      show(undefined);
+      if (drop === undefined) return;
       event.preventDefault();
-      setOver(false);
       setError(undefined);
-      const initialOwner = owner.value;
-      const targetFolder = folder.value ?? "";
-      droppedFiles(event.dataTransfer)
-        // Reading a large folder takes time, during which another client may have signed in.
-        .then((files) => owner.value === initialOwner && depositFiles(files, targetFolder))
-        .catch(setError);
+      receive(event, drop).catch(setError);
     };
-    document.addEventListener("dragover", onOver);
-    document.addEventListener("dragleave", onLeave);
-    document.addEventListener("drop", onDrop);
-    return () => {
-      document.removeEventListener("dragover", onOver);
-      document.removeEventListener("dragleave", onLeave);
-      document.removeEventListener("drop", onDrop);
-    };
+    const listening = new AbortController();
+    document.addEventListener("dragenter", onOver, { signal: listening.signal });
+    document.addEventListener("dragover", onOver, { signal: listening.signal });
+    document.addEventListener("dragleave", onLeave, { signal: listening.signal });
+    document.addEventListener("drop", onDrop, { signal: listening.signal });
+    return () => listening.abort();
   }, []);
   const { files: strings } = text.value;
   return (
     <>
       <ErrorMessage error={error} />
-      {isOver && (
-        <div class="drop-target">{strings.dropHere(escapeUnprintable(folder.value ?? "") || strings.root)}</div>
+      {destination !== undefined && (
+        <div class="drop-target">
+          <p>{strings.dropHere(escapeUnprintable(destination) || strings.root)}</p>
+        </div>
       )}
     </>
   );
+}
+
+/** Returns what a drop at the event's position would do, or undefined if nothing can be dropped there. */
+function dropOf(event: DragEvent): Drop | undefined {
+  if (owner.value === undefined) return undefined;
+  const element = (event.target instanceof Element && event.target.closest<HTMLElement>("[data-folder]")) || undefined;
+  const target = element?.dataset["folder"];
+  const entries = draggedEntries(event);
+  if (entries !== undefined)
+    return target !== undefined && canMoveTo(entries, target) ? { type: "move", folder: target, element } : undefined;
+  if (event.dataTransfer?.types.includes("Files") !== true) return undefined;
+  return { type: "deposit", folder: target ?? folder.value ?? "", element };
+}
+
+async function receive(event: DragEvent, drop: Drop): Promise<void> {
+  if (drop.type === "move") return await moveEntries(draggedEntries(event) ?? [], drop.folder);
+  const initialOwner = owner.value;
+  const files = await droppedFiles(event.dataTransfer ?? new DataTransfer());
+  // Reading a large folder takes time, during which another client may have signed in.
+  if (owner.value === initialOwner) depositFiles(files, drop.folder);
 }

@@ -1,23 +1,28 @@
 /**
- * Keyboard navigation and selection in the file list, as in a file manager. The keys work when the list has the focus,
- * or when nothing has. They operate on `rows`, because most rows of a long list are not in the DOM.
+ * Keyboard navigation and selection in the list and the grid, as in a file manager. The keys work when an entry has the
+ * focus, or when nothing has. They operate on `rows`, because most entries of a large folder are not in the DOM.
  */
 
+import type { RefObject } from "preact";
+import { useEffect, useLayoutEffect } from "preact/hooks";
 import type { Entry } from "../../state/files/entries.ts";
+import { indexAfterKey, type Paging } from "../../state/files/grid-geometry.ts";
 import { rows } from "../../state/files/listing.ts";
 import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
 import { filesLink, replaceRoute, route } from "../../state/route.ts";
 
-/** Lets the key handler scroll to a row that is not rendered, and compute the size of a page. */
+/** Lets the key handler scroll to an entry that is not rendered, and compute the size of a page. */
 export interface Scrolling {
-  readonly scrollToRow: (index: number) => void;
-  readonly rowsPerPage: () => number;
+  readonly scrollToEntry: (index: number) => void;
+  readonly paging: () => Paging;
 }
 
 /** The name of the entry that was opened with Enter. */
 let openedByKeyboard: string | undefined;
 /** The name of the entry whose row gets the focus once it is rendered. */
 let pendingFocus: string | undefined;
+/** Whether the previous list or grid had the focus when it was unmounted. */
+let hadFocus = false;
 
 /** Returns whether the file was opened with Enter, rather than by moving the cursor over it, and resets that state. */
 export function consumeKeyboardOpen(name: string): boolean {
@@ -27,29 +32,47 @@ export function consumeKeyboardOpen(name: string): boolean {
 }
 
 /** Focuses an entry's row immediately, or as soon as the row is rendered. */
-export function focusRow(entry: Pick<Entry, "name"> | undefined): void {
+function focusRow(entry: Pick<Entry, "name"> | undefined): void {
   pendingFocus = entry?.name;
   applyPendingFocus();
 }
 
-export function applyPendingFocus(): void {
+function applyPendingFocus(): void {
   if (pendingFocus === undefined) return;
   const link = document.querySelector<HTMLElement>(`a.name[href="${CSS.escape(filesLink(pendingFocus))}"]`);
   if (link === null) return;
   pendingFocus = undefined;
-  link.focus();
+  link.focus({ preventScroll: true });
+  link.closest(".entry")?.scrollIntoView({ block: "nearest" });
 }
 
-export function listenForListKeys(scrolling: Scrolling): () => void {
-  const listen = (event: KeyboardEvent) => onKey(event, scrolling);
-  document.addEventListener("keydown", listen);
-  return () => document.removeEventListener("keydown", listen);
+/** Gives the keys to the list or grid in `container`. `scrolling` must stay valid for as long as that is mounted. */
+export function useListKeys(container: RefObject<HTMLElement | null>, scrolling: Scrolling): void {
+  useLayoutEffect(() => {
+    // Keeps the focus on an entry after a folder was opened or the layout was switched with the keyboard.
+    const index = rows.value.findIndex(({ name }) => name === cursor.value);
+    pendingFocus = undefined;
+    if (hadFocus && document.activeElement === document.body) focusRow(rows.value[Math.max(index, 0)]);
+    hadFocus = false;
+    return () => {
+      hadFocus = container.current?.contains(document.activeElement) === true;
+    };
+  }, []);
+  useLayoutEffect(applyPendingFocus);
+  useEffect(() => {
+    // The other layout's scroll position means nothing in this one.
+    const index = rows.value.findIndex(({ name }) => name === cursor.value);
+    if (index !== -1) scrolling.scrollToEntry(index);
+    const listen = (event: KeyboardEvent) => onKey(event, scrolling);
+    document.addEventListener("keydown", listen);
+    return () => document.removeEventListener("keydown", listen);
+  }, []);
 }
 
-function onKey(event: KeyboardEvent, { scrollToRow, rowsPerPage }: Scrolling): void {
+function onKey(event: KeyboardEvent, { scrollToEntry, paging }: Scrolling): void {
   const focused = document.activeElement;
   const isUnfocused = focused === document.body || focused?.id === "content";
-  if (event.altKey || !(isUnfocused || focused?.closest(".file-table"))) return;
+  if (event.altKey || !(isUnfocused || focused?.closest(".entries"))) return;
   const entries = rows.value;
   if (event.ctrlKey || event.metaKey) {
     if (event.key !== "a") return;
@@ -65,21 +88,13 @@ function onKey(event: KeyboardEvent, { scrollToRow, rowsPerPage }: Scrolling): v
     event.preventDefault();
     return setSelection([current], !isEntrySelected(current));
   }
-  const step = {
-    ArrowDown: 1,
-    ArrowUp: -1,
-    PageDown: rowsPerPage(),
-    PageUp: -rowsPerPage(),
-    Home: -entries.length,
-    End: entries.length,
-  }[event.key];
-  if (step === undefined || entries.length === 0) return;
+  const index = indexAfterKey(event.key, currentIndex, entries.length, paging());
+  if (index === undefined) return;
   event.preventDefault();
-  const index = Math.min(Math.max(currentIndex + step, 0), entries.length - 1);
   const next = entries[index] as Entry;
   if (event.shiftKey) selectRangeTo(next);
   else moveCursor(next);
-  scrollToRow(index);
+  scrollToEntry(index);
   focusRow(next);
   // An open details panel follows the cursor.
   if (!event.shiftKey && next.type === "file" && opened !== undefined) replaceRoute(filesLink(next.name));

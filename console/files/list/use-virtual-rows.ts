@@ -53,8 +53,8 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
     afterPx: last === undefined ? 0 : virtualizer.getTotalSize() - (last.end - topPx),
     measure: virtualizer.measureElement,
     scrolling: {
-      scrollToRow: (index: number) => virtualizer.scrollToIndex(index),
-      rowsPerPage: () => Math.max(Math.floor(innerHeight / defaultRowPx) - 3, 1),
+      scrollToEntry: (index: number) => virtualizer.scrollToIndex(index),
+      paging: () => ({ columns: 1, rowsPerPage: Math.max(Math.floor(innerHeight / defaultRowPx) - 3, 1) }),
     },
   };
 }

@@ -6,21 +6,21 @@ export type FileKind =
   | "video"
   | "audio"
   | "pdf"
-  | "document"
-  | "spreadsheet"
-  | "presentation"
+  | "text"
+  | "sheet"
+  | "slides"
   | "archive"
   | "code"
-  | "other";
+  | "file";
 
 const extensionsByKind: readonly (readonly [FileKind, string])[] = [
   ["image", "arw avif bmp cr2 cr3 dng gif heic heif ico jfif jpeg jpg jxl nef png psd svg tif tiff webp"],
   ["video", "avi m4v mkv mov mp4 mpeg mpg webm wmv"],
   ["audio", "aac aiff flac m4a mp3 ogg opus wav wma"],
   ["pdf", "pdf"],
-  ["document", "doc docx epub log md odt pages rtf txt"],
-  ["spreadsheet", "csv numbers ods parquet tsv xls xlsx"],
-  ["presentation", "odp ppt pptx"],
+  ["text", "doc docx epub log md odt pages rtf txt"],
+  ["sheet", "csv numbers ods parquet tsv xls xlsx"],
+  ["slides", "odp ppt pptx"],
   ["archive", "7z bz2 deb dmg gz iso jar rar rpm tar tgz xz zip zst"],
   ["code", "c cpp cs css go h htm html java js json jsx mjs php py rb rs sh sql toml ts tsx xml yaml yml"],
 ];
@@ -33,10 +33,10 @@ const typesByKind: readonly (readonly [FileKind, RegExp])[] = [
   ["video", /^video\//i],
   ["audio", /^audio\//i],
   ["pdf", /^application\/pdf\b/i],
-  ["spreadsheet", /^text\/csv\b/i],
+  ["sheet", /^text\/csv\b/i],
   ["archive", /^application\/(zip|gzip|zstd|x-tar)\b/i],
   ["code", /^(text|application)\/(html|css|javascript|json|xml|yaml)\b/i],
-  ["document", /^text\//i],
+  ["text", /^text\//i],
 ];
 
 /**
@@ -46,7 +46,7 @@ const typesByKind: readonly (readonly [FileKind, RegExp])[] = [
 export function kindOf(name: string, contentType = ""): FileKind {
   if (name.endsWith("/")) return "folder";
   return (
-    kindByExtension.get(extensionOf(name)) ?? typesByKind.find(([, type]) => type.test(contentType))?.[0] ?? "other"
+    kindByExtension.get(extensionOf(name)) ?? typesByKind.find(([, type]) => type.test(contentType))?.[0] ?? "file"
   );
 }
 

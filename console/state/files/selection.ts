@@ -28,6 +28,11 @@ export function isEntrySelected(entry: Entry): boolean {
   return selectedEtags.value.get(entry.name) === etagOf(entry);
 }
 
+/** Returns what a context menu or a drag on this entry acts on: the selection if it includes the entry, else the entry. */
+export function entriesWith(entry: Entry): readonly Entry[] {
+  return isEntrySelected(entry) ? selectedEntries.value : [entry];
+}
+
 function etagOf(entry: Entry): string {
   return entry.type === "file" ? entry.etag : "";
 }

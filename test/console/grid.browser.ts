@@ -1,0 +1,188 @@
+/** Browser tests of the console's grid: thumbnails, the keyboard, the context menu and drag to move. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { crc32, deflateSync } from "node:zlib";
+import type { Locator, Page } from "playwright-core";
+import { cameraPhoto, turnedClockwise } from "./support/camera-photo.ts";
+import { ConsoleUser } from "./support/console-user.ts";
+import { waitForThumbnails } from "./support/scroll-through.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+const markup = "<img src=x onerror=alert(1)>.txt";
+
+test("Console: the grid, the context menu and drag to move", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/");
+  const { page } = visitor;
+  const photo = await cameraPhoto(page, 640, 480);
+  const files = [
+    ...Array.from({ length: 200 }, (_, at) => ({
+      name: `many/${at}.jpg`,
+      source: Buffer.concat([photo, Buffer.from(`${at}`)]),
+    })),
+    { name: "mixed/1 huge.png", source: blankPng(9000) },
+    { name: "mixed/2 broken.jpg", source: Buffer.from("<script>alert(1)</script>") },
+    { name: "mixed/3 upright.jpg", source: turnedClockwise(photo) },
+    { name: "mixed/4 untyped.JPG", source: photo, contentType: "application/octet-stream" },
+    ...["a.txt", "b.pdf", "c.zip", markup, "inner/d.txt"].map((name) => ({
+      name: `work/${name}`,
+      source: Buffer.from(name),
+    })),
+  ];
+  for await (const result of client.putMany(files)) assert.ok(!("error" in result));
+  await visitor.signInAsClient(credentials);
+  const link = (name: string) => page.getByRole("grid").getByRole("link", { name, exact: true });
+  const entry = (name: string) => page.locator(".entry").filter({ has: page.getByRole("link", { name, exact: true }) });
+  const open = (folder: string) => page.evaluate((hash) => location.assign(hash), `#/files/${folder}`);
+  const focusIs = (name: string) => page.waitForFunction((text) => document.activeElement?.textContent === text, name);
+  const namesIn = async (prefix: string) => (await Array.fromAsync(client.list({ prefix }))).map(({ name }) => name);
+
+  await t.test("a folder's file count follows its name, not the node columns", async () => {
+    await entry("many/").getByRole("rowheader", { name: "many/ 200 files" }).waitFor();
+    assert.equal(await entry("many/").locator(".replicas").textContent(), "");
+  });
+
+  await t.test("pictures get upright thumbnails; broken and huge ones keep their icon", async () => {
+    await page.keyboard.press("g");
+    await open("mixed/");
+    await entry("4 untyped.JPG").locator("img").waitFor();
+    assert.deepEqual(await looksOf(entry("3 upright.jpg").locator("img")), { size: [240, 320], top: "red" });
+    for (const name of ["1 huge.png", "2 broken.jpg"]) await entry(name).locator("[data-icon=image]").waitFor();
+    await visitor.assertAccessible();
+  });
+
+  await t.test("only pictures near the viewport are downloaded, and only once", async () => {
+    const fetched: number[] = [];
+    page.on("request", (request) => {
+      const number = /\/v1\/files\/many\/(\d+)\.jpg/.exec(request.url())?.[1];
+      if (number !== undefined) fetched.push(Number(number));
+    });
+    await open("many/");
+    await link("0.jpg").waitFor();
+    await waitForThumbnails(page);
+    await page.keyboard.press("End");
+    await focusIs("199.jpg");
+    await waitForThumbnails(page);
+    await page.keyboard.press("Home");
+    await focusIs("0.jpg");
+    await waitForThumbnails(page);
+    assert.deepEqual(
+      fetched.filter((number) => number === 0 || (number > 70 && number < 130)),
+      [0],
+    );
+  });
+
+  await t.test("the arrow keys move and select in two dimensions", async () => {
+    const columns = await columnsOf(page);
+    await page.keyboard.press("ArrowRight");
+    await page.keyboard.press("ArrowDown");
+    await focusIs(`${columns + 1}.jpg`);
+    await page.keyboard.press("Shift+ArrowDown");
+    await page.keyboard.press("Shift+ArrowLeft");
+    await page.getByText(`${columns} files selected`).waitFor();
+    await page.keyboard.press("Escape");
+  });
+
+  await t.test("a tile keeps the focus and stays in view when the details panel narrows the grid", async () => {
+    await page.keyboard.press("End");
+    await focusIs("199.jpg");
+    const columns = await columnsOf(page);
+    await link("190.jpg").click();
+    while ((await columnsOf(page)) === columns) await page.evaluate(() => new Promise(requestAnimationFrame));
+    await focusIs("190.jpg");
+    const box = await link("190.jpg").boundingBox();
+    assert.ok(box !== null && box.y > 0 && box.y < 800, JSON.stringify(box));
+  });
+
+  await t.test("the context menu acts on one entry, or on the selection that includes it", async () => {
+    await open("work/");
+    for (const name of ["a.txt", "b.pdf"]) await entry(name).click({ modifiers: ["ControlOrMeta"] });
+    await entry(markup).click({ button: "right" });
+    await visitor.assertAccessible();
+    await page.getByRole("menuitem", { name: "Rename" }).click();
+    assert.equal(await page.getByRole("dialog").getByRole("textbox").inputValue(), markup);
+    await page.keyboard.press("Escape");
+    await focusIs(markup);
+    await page.keyboard.press("ArrowRight");
+    await page.keyboard.press("Shift+F10");
+    await page.getByRole("menuitem", { name: "Move" }).waitFor();
+    assert.equal(await page.getByRole("menuitem", { name: "Rename" }).count(), 0, "two files are selected");
+    await page.keyboard.press("Escape");
+    await focusIs("a.txt");
+  });
+
+  await t.test("a selection is dragged onto a folder's tile, and a row onto a breadcrumb", async () => {
+    await entry("a.txt").dragTo(entry("inner"));
+    await page.getByText("2 of 2 moved").waitFor();
+    assert.deepEqual(await namesIn("work/inner/"), ["work/inner/a.txt", "work/inner/b.pdf", "work/inner/d.txt"]);
+    await page.getByRole("button", { name: "Show as list" }).click();
+    await entry("c.zip").dragTo(page.getByRole("link", { name: "All files" }));
+    await page.getByText("1 of 1 moved").waitFor();
+    assert.deepEqual(await namesIn("c"), ["c.zip"]);
+  });
+
+  await t.test("a file from the computer that is dropped on a folder is uploaded there", async () => {
+    const dataTransfer = await page.evaluateHandle(() => {
+      const made = new DataTransfer();
+      made.items.add(new File(["new"], "new.txt"));
+      return made;
+    });
+    await entry("inner/").dispatchEvent("dragover", { dataTransfer });
+    await page.getByText("Drop to upload to work/inner/").waitFor();
+    await entry("inner/").dispatchEvent("drop", { dataTransfer });
+    await page.getByText("1 file uploaded").waitFor();
+    assert.deepEqual(await namesIn("work/inner/n"), ["work/inner/new.txt"]);
+  });
+
+  await t.test("on a phone, a long press opens the menu and not the folder", async () => {
+    const options = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
+    const phone = await ConsoleUser.open(browser, api, options, "/console#/files/");
+    await phone.signInAsClient(credentials);
+    const box = await phone.page.getByRole("link", { name: "work/" }).boundingBox();
+    assert.ok(box !== null);
+    const input = await phone.page.context().newCDPSession(phone.page);
+    await input.send("Input.dispatchTouchEvent", { type: "touchStart", touchPoints: [{ x: box.x + 4, y: box.y + 4 }] });
+    await phone.page.getByRole("menu").waitFor();
+    await input.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
+    await phone.page.getByRole("menuitem", { name: "Rename" }).tap();
+    await phone.page.getByRole("dialog").waitFor();
+    assert.equal(new URL(phone.page.url()).hash, "#/files/");
+    phone.assertNoErrors();
+  });
+
+  visitor.assertNoErrors();
+});
+
+function columnsOf(page: Page): Promise<number> {
+  return page.locator(".file-grid .entry").evaluateAll((tiles) => {
+    return new Set(tiles.map((tile) => tile.getBoundingClientRect().left)).size;
+  });
+}
+
+/** Returns an image's size, and the colour of its top right corner. */
+function looksOf(image: Locator) {
+  return image.evaluate(async (element: HTMLImageElement) => {
+    await element.decode();
+    const { naturalWidth: width, naturalHeight: height } = element;
+    const context = new OffscreenCanvas(width, height).getContext("2d");
+    context?.drawImage(element, 0, 0);
+    const [red = 0, , blue = 0] = context?.getImageData(width - 4, 4, 1, 1).data ?? [];
+    return { size: [width, height], top: red > blue ? "red" : "blue" };
+  });
+}
+
+/** Returns a black square of one bit for each pixel: a small file that takes much memory when it is decoded. */
+function blankPng(sidePx: number): Buffer {
+  const number = (value: number) => Buffer.from(value.toString(16).padStart(8, "0"), "hex");
+  const chunk = (type: string, data: Buffer) => {
+    const body = Buffer.concat([Buffer.from(type), data]);
+    return Buffer.concat([number(data.length), body, number(crc32(body))]);
+  };
+  return Buffer.concat([
+    Buffer.from("89504e470d0a1a0a", "hex"),
+    chunk("IHDR", Buffer.concat([number(sidePx), number(sidePx), Buffer.from([1, 0, 0, 0, 0])])),
+    chunk("IDAT", deflateSync(Buffer.alloc(sidePx * (1 + sidePx / 8)))),
+    chunk("IEND", Buffer.alloc(0)),
+  ]);
+}
