@@ -8,6 +8,7 @@ import { filesLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
+import { LayoutSwitch } from "./list/layout-switch.tsx";
 import { UploadMenu } from "./upload-menu.tsx";
 
 export function Toolbar({ folder }: { readonly folder: string }) {
@@ -23,6 +24,7 @@ export function Toolbar({ folder }: { readonly folder: string }) {
           search.value = value;
         }}
       />
+      <LayoutSwitch />
       <button
         type="button"
         class="button"

@@ -19,7 +19,8 @@ function shortcutGroups(): readonly (readonly [title: string, shortcuts: readonl
       shortcuts.groups.folder,
       [
         [["/"], files.search],
-        [["u"], shortcuts.deposit],
+        [["g"], text.value.grid.switchLayout],
+    [["u"], shortcuts.deposit],
         [["↑", "↓"], shortcuts.move],
         [["Enter"], shortcuts.open],
         [["v"], file.view],

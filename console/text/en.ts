@@ -9,6 +9,7 @@ import { accessEn } from "./access-en.ts";
 import { actionsEn } from "./actions-en.ts";
 import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
+import { gridEn } from "./grid-en.ts";
 import { shellEn } from "./shell-en.ts";
 
 export const en = {
@@ -80,6 +81,7 @@ export const en = {
 
   ...clusterEn,
   ...filesEn,
+  ...gridEn,
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",

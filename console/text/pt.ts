@@ -7,6 +7,7 @@ import { actionsPt } from "./actions-pt.ts";
 import { clusterPt } from "./cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
+import { gridPt } from "./grid-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
 export const pt: Text = {
@@ -79,6 +80,7 @@ export const pt: Text = {
 
   ...clusterPt,
   ...filesPt,
+  ...gridPt,
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",

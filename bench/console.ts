@@ -1,0 +1,285 @@
+/**
+ * `node bench/console.ts`: measures the web console in Chromium against local nodes: scrolling through a grid of photos,
+ * loading and scrolling a long list, and uploading small files beside `deposito put`. Needs Linux's /proc.
+ */
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Browser, Page } from "playwright-core";
+import { DepositoClient, type FileToPut } from "../client/index.ts";
+import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
+import { cameraPhoto } from "../test/console/support/camera-photo.ts";
+import { ConsoleUser, openBrowser } from "../test/console/support/console-user.ts";
+import { type Scrolled, scrollThrough, waitForThumbnails } from "../test/console/support/scroll-through.ts";
+import { bundled } from "../test/support/node-bundle.ts";
+import { peakMemoryBytes } from "../test/support/process-stats.ts";
+import { percentile } from "./load/run.ts";
+import { makeSmallFiles } from "./small-files.ts";
+import { type StartedNodes, startNodes, threeReplicas } from "./systems/deposito.ts";
+import { Processes } from "./systems/processes.ts";
+import { sum } from "./usage.ts";
+
+const usage = `node bench/console.ts [--only grid|list|upload] [OPTIONS]
+
+  --photos COUNT    photos of 12 megapixels in the grid (5000). Each takes about 2 MiB in the temporary folder
+  --stops COUNT     how often the grid stops to wait for its thumbnails (20)
+  --files COUNT     files in the list (100000)
+  --against DIR     also measures the list of another checkout, with its dependencies installed
+  --uploads COUNT   files of 1 to 20 KiB to upload (3000)
+  --rounds COUNT    rounds of the list and the upload, of which the median is shown (3)
+`;
+const option = { type: "string" } as const;
+const { values } = readOptions(usage, {
+  options: {
+    only: option,
+    photos: option,
+    stops: option,
+    files: option,
+    against: option,
+    uploads: option,
+    rounds: option,
+  },
+});
+const countOf = (name: keyof typeof values, fallback: number) =>
+  integerOption(usage, name, values[name], { from: 1 }) ?? fallback;
+const [photos, stops, files] = [countOf("photos", 5000), countOf("stops", 20), countOf("files", 100_000)];
+const [uploads, rounds] = [countOf("uploads", 3000), countOf("rounds", 3)];
+const parts = { grid: measureGrid, list: measureList, upload: measureUpload };
+if (values.only !== undefined && !Object.hasOwn(parts, values.only))
+  exitWithUsage(usage, `--only must be grid, list or upload, not ${values.only}.`);
+
+const root = join(import.meta.dirname, "..");
+const oneNode = { ...threeReplicas, nodeCount: 1, replicas: 1 };
+/** The pause before a measurement, so that background work of the previous step does not count towards it. */
+const pauseMs = 2000;
+const workDir = mkdtempSync(join(tmpdir(), "deposito-console-"));
+const started: Processes[] = [];
+process.on("exit", () => {
+  for (const processes of started) processes.kill();
+  rmSync(workDir, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
+});
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+
+for (const [name, measure] of Object.entries(parts)) {
+  if (values.only !== undefined && values.only !== name) continue;
+  await measure();
+  for (const processes of started) processes.kill();
+}
+process.exit();
+
+/** Scrolls from the first photo to the last at 12,000 pixels a second, and stops at even distances. */
+async function measureGrid(): Promise<void> {
+  const nodes = await start(root, oneNode);
+  const photo = await inConsole(nodes, (page) => cameraPhoto(page, 4000, 3000));
+  // Equal files would share one thumbnail. Decoders ignore what follows the end of a JPEG.
+  await fill(nodes, photos, (at) => ({
+    name: `photos/IMG_${at}.jpg`,
+    source: Buffer.concat([photo, Buffer.from(`${at}`)]),
+  }));
+  await inConsole(nodes, async (page, browser) => {
+    await page.getByRole("button", { name: "Show as grid" }).click();
+    const stopWatching = await watchMemory(browser);
+    await page.evaluate(() => location.assign("#/files/photos/"));
+    await page.locator(`[aria-colcount="${photos}"]`).waitFor();
+    const heightPx = await page.evaluate(() => document.documentElement.scrollHeight);
+    const [legs, waitsMs]: [Scrolled[], number[]] = [[], []];
+    for (let stop = 0; stop < stops; stop++) {
+      waitsMs.push(await timeMs(() => waitForThumbnails(page)));
+      legs.push(await scrollThrough(page, 200, heightPx / stops));
+    }
+    const scrolled = { gaps: legs.flatMap(({ gaps }) => gaps), framesMs: legs.flatMap(({ framesMs }) => framesMs) };
+    const { pageBytes, browserBytes, idleBytes } = stopWatching();
+    printTable(`${photos} photos of ${(photo.length / 2 ** 20).toFixed(1)} MiB`, {
+      "frames with gaps": `${scrolled.gaps.length} of ${scrolled.framesMs.length}`,
+      "frame, p50": milliseconds(quantile(scrolled.framesMs, 0.5)),
+      "frame, p99": milliseconds(quantile(scrolled.framesMs, 0.99)),
+      "all thumbnails of a screen, p50": milliseconds(quantile(waitsMs, 0.5)),
+      "peak memory of the page's process (RSS)": mebibytes(pageBytes),
+      "peak memory of the whole browser (PSS)": mebibytes(browserBytes),
+      "the whole browser before the folder was opened": mebibytes(idleBytes),
+    });
+  });
+}
+
+async function measureList(): Promise<void> {
+  for (const checkout of values.against === undefined ? [root] : [root, resolve(values.against)]) {
+    const nodes = await start(checkout, oneNode);
+    await fill(nodes, files, (at) => ({ name: `list/file-${at}.txt`, source: Buffer.from(`${at}`) }));
+    const results: Record<string, number>[] = [];
+    for (let round = 0; round < rounds; round++) results.push(await inConsole(nodes, listRound));
+    const medians = Object.keys(results[0] ?? {}).map((key) => [
+      key,
+      quantile(
+        results.map((result) => result[key] ?? 0),
+        0.5,
+      ).toFixed(0),
+    ]);
+    printTable(`${files} files, ${checkout === root ? "this checkout" : checkout}`, Object.fromEntries(medians));
+    started.at(-1)?.kill();
+  }
+}
+
+async function listRound(page: Page, browser: Browser): Promise<Record<string, number>> {
+  const until = (selector: string) => page.waitForFunction((wanted) => document.querySelector(wanted), selector);
+  const stopWatching = await watchMemory(browser);
+  const firstMs = await timeMs(async () => {
+    await page.evaluate(() => location.assign("#/files/list/"));
+    await until("a.name.file");
+  });
+  const restMs = await timeMs(() => until(`[aria-rowcount="${files + 1}"]`));
+  const { gaps, framesMs } = await scrollThrough(page, Math.ceil((36 * files) / 500)); // 500 frames
+  const sortMs = await timeMs(async () => {
+    await page.getByRole("button", { name: "Size", exact: true }).click();
+    await until(".size[aria-sort]");
+  });
+  return {
+    "first rows, ms": firstMs,
+    "all rows, ms": firstMs + restMs,
+    "frames with gaps": gaps.length,
+    "frame, p50, ms": quantile(framesMs, 0.5),
+    "frame, p99, ms": quantile(framesMs, 0.99),
+    "sorting by size, ms": sortMs,
+    "peak memory of the page's process, MiB": stopWatching().pageBytes / 2 ** 20,
+  };
+}
+
+/** The console and the command take turns. Each gets new files, and is timed until it reports that it has finished. */
+async function measureUpload(): Promise<void> {
+  const nodes = await start(root, threeReplicas);
+  const { api, clientId, secret } = nodes;
+  const env = {
+    ...process.env,
+    DEPOSITO_ENDPOINTS: api.join(),
+    DEPOSITO_CLIENT_ID: clientId,
+    DEPOSITO_CLIENT_SECRET: secret,
+  };
+  const main = bundled("main");
+  const put = (folder: string) =>
+    execFileSync(process.execPath, [main, "put", folder, "--quiet"], { env, cwd: workDir });
+  const newFolder = async (name: string) => {
+    makeSmallFiles(join(workDir, name), uploads);
+    await delay(pauseMs);
+    return name;
+  };
+  put(await newFolder("warm-up"));
+  const [commandMs, consoleMs]: [number[], number[]] = [[], []];
+  for (let round = 0; round < rounds; round++) {
+    const forCommand = await newFolder(`command-${round}`);
+    commandMs.push(await timeMs(async () => put(forCommand)));
+    const forConsole = await newFolder(`console-${round}`);
+    consoleMs.push(await inConsole(nodes, (page) => uploadMs(page, join(workDir, forConsole))));
+    const stored = await new DepositoClient({ endpoints: api, clientId, secret }).usage({ prefix: `${forConsole}/` });
+    if (stored.files !== uploads) throw new Error(`the console stored ${stored.files} of ${uploads} files`);
+  }
+  printTable(`${uploads} files of 1 to 20 KiB`, {
+    "deposito put": milliseconds(quantile(commandMs, 0.5)),
+    console: milliseconds(quantile(consoleMs, 0.5)),
+    ratio: quantile(
+      consoleMs.map((ms, round) => ms / (commandMs[round] ?? 0)),
+      0.5,
+    ).toFixed(2),
+  });
+}
+
+/** Starts the clock when the picker hands the files to the page. */
+async function uploadMs(page: Page, folder: string): Promise<number> {
+  await page.evaluate(() => addEventListener("change", () => performance.mark("picked"), { capture: true }));
+  await page.locator("input[webkitdirectory]").setInputFiles(folder);
+  const elapsed = await page.waitForFunction(
+    () =>
+      /\d files? uploaded/.test(document.querySelector(".trays")?.textContent ?? "") &&
+      performance.measure("upload", "picked").duration,
+    undefined,
+    { polling: 20 },
+  );
+  return Number(await elapsed.jsonValue());
+}
+
+async function start(checkout: string, shape: typeof threeReplicas): Promise<StartedNodes> {
+  const script = 'await (await import("./scripts/build-console.ts")).buildConsole()';
+  execFileSync(process.execPath, ["--input-type=module", "--eval", script], { cwd: checkout });
+  const processes = new Processes(join(workDir, `nodes-${started.length}`));
+  started.push(processes);
+  return await startNodes(checkout, processes, shape);
+}
+
+async function fill({ api, clientId, secret }: StartedNodes, count: number, fileAt: (at: number) => FileToPut) {
+  const all = function* () {
+    for (let at = 0; at < count; at++) yield fileAt(at);
+  };
+  for await (const result of new DepositoClient({ endpoints: api, clientId, secret }).putMany(all()))
+    if ("error" in result) throw result.error;
+}
+
+/** Signs in with a new browser, so that no measurement inherits the memory or the caches of another. */
+async function inConsole<Result>(
+  nodes: StartedNodes,
+  action: (page: Page, browser: Browser) => Promise<Result>,
+): Promise<Result> {
+  const browser = await openBrowser({ after: () => undefined });
+  try {
+    const user = await ConsoleUser.open(browser, nodes.api[0] ?? "", {}, "/console#/files/");
+    user.page.setDefaultTimeout(600_000);
+    await user.signInAsClient(nodes);
+    await delay(pauseMs);
+    return await action(user.page, browser);
+  } finally {
+    await browser.close();
+  }
+}
+
+/**
+ * Starts watching the browser's memory. RSS counts the code that its processes share once for each of them, so their
+ * total is sampled as PSS. @returns a function that stops watching and returns the peaks.
+ */
+async function watchMemory(browser: Browser) {
+  const { processInfo } = await (await browser.newBrowserCDPSession()).send("SystemInfo.getProcessInfo");
+  const totalBytes = () => sum(processInfo.map(({ id }) => unlessEnded(proportionalBytes, id)));
+  const idleBytes = totalBytes();
+  let browserBytes = idleBytes;
+  const timer = setInterval(() => (browserBytes = Math.max(browserBytes, totalBytes())), 500);
+  return () => {
+    clearInterval(timer);
+    const renderers = processInfo.filter(({ type }) => type === "renderer");
+    const pageBytes = Math.max(...renderers.map(({ id }) => unlessEnded(peakMemoryBytes, id)));
+    return { pageBytes, browserBytes, idleBytes };
+  };
+}
+
+function proportionalBytes(pid: number): number {
+  return 1024 * Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))?.[1]);
+}
+
+/** Chromium ends its idle helper processes. */
+function unlessEnded(read: (pid: number) => number, pid: number): number {
+  try {
+    return read(pid) || 0;
+  } catch {
+    return 0;
+  }
+}
+
+async function timeMs(action: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await action();
+  return performance.now() - startMs;
+}
+
+function quantile(samples: readonly number[], share: number): number {
+  return percentile(Float64Array.from(samples).sort(), share);
+}
+
+function milliseconds(ms: number): string {
+  return `${Math.round(ms)} ms`;
+}
+
+function mebibytes(bytes: number): string {
+  return `${Math.round(bytes / 2 ** 20)} MiB`;
+}
+
+function printTable(title: string, rows: Readonly<Record<string, string>>): void {
+  const lines = [[title, ""], ["---", "---"], ...Object.entries(rows)];
+  process.stdout.write(`${lines.map((cells) => `| ${cells.join(" | ")} |\n`).join("")}\n`);
+}
