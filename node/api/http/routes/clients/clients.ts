@@ -34,6 +34,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { sendCompressedJson, sendJson } from "../../../response.ts";
 import { credentialsOf } from "../../authenticator.ts";
+import { lastUseJson } from "../../json/last-use-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
@@ -138,8 +139,7 @@ function clientIdOf({ target }: Exchange): ClientId {
 }
 
 function entryJson(client: ClientRecord): ClientEntry {
-  const { usedAt, isDisabled = false } = client;
-  return { ...accountJson(client), lastUsedAt: usedAt === undefined ? null : isoTime(usedAt), disabled: isDisabled };
+  return { ...accountJson(client), lastUsedAt: lastUseJson(client), disabled: client.isDisabled ?? false };
 }
 
 /** `GET /v1/clients/me`: the number and size of the client's files. */

@@ -22,6 +22,7 @@ import type { ApiOptions } from "../../../options.ts";
 import { requestContextOf } from "../../../request-context.ts";
 import { percentDecode } from "../../../request-target.ts";
 import { sendCompressedJson, sendEmpty, sendJson } from "../../../response.ts";
+import { lastUseJson } from "../../json/last-use-json.ts";
 import { jsonBody, readJson } from "../../json-body.ts";
 import { idempotencyHeader, jsonResponse, secretIdempotencyHeader } from "../../openapi/common-schemas.ts";
 import type { Route } from "../../route.ts";
@@ -112,7 +113,7 @@ function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "o
 }
 
 function keyJson(key: AccessKey): ClientKey {
-  const { label, can, endsAt, createdAt, usedAt, isRoot } = key;
+  const { label, can, endsAt, createdAt, isRoot } = key;
   const folders = foldersOf(key);
   return {
     keyId: publicIdOf(key),
@@ -124,6 +125,6 @@ function keyJson(key: AccessKey): ClientKey {
     ...(isRoot && { root: true }),
     endsAt: endsAt === undefined ? null : isoTime(endsAt),
     createdAt: isoTime(createdAt),
-    lastUsedAt: usedAt === undefined ? null : isoTime(usedAt),
+    lastUsedAt: lastUseJson(key),
   };
 }

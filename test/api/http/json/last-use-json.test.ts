@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { ClientEntry, ClientKeys, MadeKey } from "../../../../client/wire.ts";
+import { InProcessCluster } from "../../../support/in-process-cluster.ts";
+import { HttpClient, operatorToken } from "../../s3/support/http-client.ts";
+
+test("Last use: neither a client nor a key is reported as used before it was created", async () => {
+  const cluster = await InProcessCluster.start({ nodes: 1 });
+  const api = await HttpClient.open(cluster, 0);
+  const json = async <T>(...request: Parameters<HttpClient["request"]>) =>
+    JSON.parse((await api.request(...request)).text) as T;
+  const hourMs = 3_600_000;
+  cluster.clock.advance(hourMs - (cluster.clock.wallMs() % hourMs) + hourMs / 2);
+  const as = await json<{ clientId: string; secret: string }>("POST", "/v1/clients");
+  const newKey = { as, headers: { "content-type": "application/json" }, body: '{"can":"read"}' };
+  const { keyId, secret } = await json<MadeKey>("POST", "/v1/keys", newKey);
+  const readKey = async () => (await json<ClientKeys>("GET", "/v1/keys", { as: { clientId: keyId, secret } })).keys[0];
+  assert.equal((await readKey())?.lastUsedAt, null);
+  cluster.clock.advance(60_000);
+  await cluster.until(async () => (await readKey())?.lastUsedAt !== null, "the use is recorded");
+  const key = await readKey();
+  const headers = { authorization: `Bearer ${operatorToken}` };
+  const client = await json<ClientEntry>("GET", `/v1/clients/${as.clientId}`, { headers });
+  assert.deepEqual([key?.lastUsedAt, client.lastUsedAt], [key?.createdAt, client.createdAt]);
+});
