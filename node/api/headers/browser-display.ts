@@ -1,9 +1,9 @@
 /**
  * Headers for files that a browser opens directly: the Content-Security-Policy that sandboxes uploaded content, and an
- * ETag that includes the content type.
+ * ETag that includes the content type. Also tells browsers from other programs.
  */
 
-import type { IncomingHttpHeaders } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { FileRecord } from "../../catalog/model/types.ts";
 
 /** An uploaded page must not run with the privileges of this origin. */
@@ -45,6 +45,12 @@ export function isBrowserDisplay(headers: IncomingHttpHeaders): boolean {
   // Mozilla.
   const { "user-agent": userAgent = "", accept = "" } = headers;
   return userAgent.startsWith("Mozilla/") && /\btext\/html\b|\bimage\//.test(accept);
+}
+
+/** Whether a person is opening the URL as a page. False for a page's images and scripts, and for S3 programs. */
+export function isPageRequest({ method, headers }: Pick<IncomingMessage, "method" | "headers">): boolean {
+  const isPlainRead = method === "GET" && headers.authorization === undefined;
+  return isPlainRead && /\btext\/html\b/.test(headers.accept ?? "") && isBrowserDisplay(headers);
 }
 
 /**

@@ -14,6 +14,7 @@ import { ClientAccess } from "../admission/client-access.ts";
 import type { Protocol } from "../admission/request-pipeline.ts";
 import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
+import { isPageRequest } from "../headers/browser-display.ts";
 import { type AdmissionControl, createAdmissionControl } from "../options.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
@@ -21,6 +22,7 @@ import { createApiServer } from "../server/server.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifySigner } from "./auth/verify-signer.ts";
+import { redirectToConsole } from "./console-redirect.ts";
 import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
@@ -28,8 +30,8 @@ import { handleHealthProbe, isHealthProbe, mapAdminApiError, refuseWatch } from 
 import { toHeaders } from "./object/attributes.ts";
 import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { PublicHandler } from "./public/public-handler.ts";
-import { isUnsigned } from "./public/public-query.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
+import { isUnsigned } from "./request/unsigned.ts";
 import { isPreflight, preflightHeaders, setCorsHeaders } from "./response/default-cors.ts";
 import { sendEmpty } from "./response/send.ts";
 import { formatS3ParserError, sendError } from "./response/send-error.ts";
@@ -126,6 +128,10 @@ class S3Protocol implements Protocol {
     if (bucket === "" && isStsCall(exchange)) {
       response.locals.route = "s3 STS";
       return refuseStsCall(exchange);
+    }
+    if (bucket === "" && key === "" && isPublic && isPageRequest(request)) {
+      response.locals.route = "s3 public GET /";
+      return redirectToConsole(this.#options, exchange);
     }
     if (bucket !== "") response.locals.files = () => [{ name: prefixOf(bucket) + key }];
     // The same URL names a different bucket for each client, and yet another for anonymous readers.

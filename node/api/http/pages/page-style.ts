@@ -1,6 +1,6 @@
 /**
- * The stylesheet of the server-rendered pages (`/docs`, `/problems`). It uses the colours of the console
- * (`console/style/base.css`).
+ * The stylesheet of the server-rendered pages (`/docs`, `/problems`, public folders). It uses the colours of the
+ * console (`console/style/base.css`).
  */
 export const pageStyle = `
 :root {
@@ -41,6 +41,17 @@ table { width: 100%; margin-top: 12px; border-collapse: collapse; }
 th, td { padding: 6px 16px 6px 0; border-bottom: 1px solid var(--line); font-weight: 400; text-align: left; vertical-align: top; }
 thead th { padding-block: 2px; border-color: var(--line-strong); color: var(--dim); font-size: 13px; }
 
+.folder h1 { font-size: 22px; line-height: 32px; overflow-wrap: anywhere; text-wrap: wrap; }
+.folder h1 a { color: var(--dim); }
+.folder table { margin-top: 20px; }
+.folder td { padding-block: 8px; }
+.folder td:first-child { width: 100%; overflow-wrap: anywhere; }
+.folder td bdi { white-space: pre-wrap; }
+.folder b { font-weight: 600; }
+.folder tr > :not(:first-child) { color: var(--dim); font-size: 13px; font-variant-numeric: tabular-nums; text-align: right; white-space: nowrap; }
+.folder tr > :last-child { padding-right: 0; }
+.folder nav { display: flex; gap: 24px; margin-top: 20px; }
+
 .docs { display: grid; grid-template-columns: 264px minmax(0, 760px); justify-content: center; gap: 56px; padding: 0 24px; }
 .contents { position: sticky; top: 0; max-height: 100dvh; padding: 40px 0; overflow-y: auto; font-size: 13px; line-height: 20px; }
 .contents a { display: block; padding: 2px 0; color: var(--dim); text-decoration: none; }
@@ -76,6 +87,8 @@ dl { display: grid; grid-template-columns: 40px minmax(0, 1fr); gap: 8px 16px; m
 @media (max-width: 560px) {
   header, .docs, .words { padding-inline: 16px; }
   .entry :is(table, tbody, tr, td) { display: block; }
+  .folder tr > :last-child { display: none; }
+  .folder tr > :nth-child(2) { padding-right: 0; }
   .entry thead { display: none; }
   .entry td { padding: 0; border: 0; }
   .entry tr { padding: 8px 0; border-bottom: 1px solid var(--line); }

@@ -1,6 +1,7 @@
 /** The shared layout and security headers of the server-rendered HTML pages, such as `/docs` and `/problems`. */
 
 import { createHash } from "node:crypto";
+import type { OutgoingHttpHeaders } from "node:http";
 import helmet from "helmet";
 import type { Exchange } from "../../exchange.ts";
 import { sendCompressed } from "../../response.ts";
@@ -13,14 +14,19 @@ export function plainPage(title: string, body: string): string {
 
 /** Wraps the given `<main>` element in the common layout. */
 export function pageLayout(title: string, main: string): string {
+  const header = `<header><a class="brand" href="/docs">${logo}deposito</a><nav aria-label="Pages"><a href="/docs">API</a><a href="/problems">Problems</a><a href="/console">Console</a></nav></header>`;
+  return standalonePage(`${title} · deposito`, `${header}\n${main}`);
+}
+
+/** A page without the links to the HTTP API's other pages, which the S3 port does not have. `body` is HTML. */
+export function standalonePage(title: string, body: string): string {
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>${escapeHtml(title)} · deposito</title>
+<title>${escapeHtml(title)}</title>
 <style>${pageStyle}</style>
-<header><a class="brand" href="/docs">${logo}deposito</a><nav aria-label="Pages"><a href="/docs">API</a><a href="/problems">Problems</a><a href="/console">Console</a></nav></header>
-${main}
+${body}
 </html>
 `;
 }
@@ -47,8 +53,14 @@ const setSecurityHeaders = helmet({
   strictTransportSecurity: false,
 });
 
-export function sendPlainPage(exchange: Exchange, status: number, page: string, cacheControl: string): void {
+export function sendPlainPage(
+  exchange: Exchange,
+  status: number,
+  page: string,
+  cacheControl: string,
+  extraHeaders: OutgoingHttpHeaders = {},
+): void {
   setSecurityHeaders(exchange.request, exchange.response, () => undefined);
-  const headers = { "Content-Type": "text/html; charset=utf-8", "Cache-Control": cacheControl };
+  const headers = { ...extraHeaders, "Content-Type": "text/html; charset=utf-8", "Cache-Control": cacheControl };
   sendCompressed(exchange, { status, headers: { ...exchange.response.getHeaders(), ...headers }, body: page });
 }

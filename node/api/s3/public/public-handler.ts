@@ -1,11 +1,12 @@
 /**
  * Serves unsigned reads of published folders on the S3 port: files, listings, and the index and error pages of
- * websites. A private file is indistinguishable from a missing one.
+ * websites. A browser gets a listing as a page. A private file is indistinguishable from a missing one.
  *
  *   /<public name>/<name in the folder>
  *   <public name>.<domain>/<name in the folder>     (gives the folder its own origin)
  */
 
+import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import { matchesPublicReads, mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
@@ -16,6 +17,8 @@ import { AttemptLimit } from "../../admission/attempt-limit.ts";
 import type { ClientAccess } from "../../admission/client-access.ts";
 import { largeResponseBytes } from "../../admission/request-queue.ts";
 import type { Exchange } from "../../exchange.ts";
+import { isPageRequest } from "../../headers/browser-display.ts";
+import { sendPlainPage } from "../../http/pages/plain-page.ts";
 import type { AdmissionControl } from "../../options.ts";
 import { unsignedPayload } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
@@ -23,11 +26,13 @@ import { type Operation, requireOwner, type S3Exchange, type S3Options } from ".
 import { getLocation, headBucket } from "../operations/bucket/buckets.ts";
 import { applyCorsRules, preflightFromRules } from "../operations/bucket/cors.ts";
 import { isResponseOverride } from "../operations/object/get-object.ts";
-import { listObjects, listObjectsV2 } from "../operations/object/list-objects.ts";
+import { listObjects, listObjectsV2, listPage } from "../operations/object/list-objects.ts";
 import { type Address, parseAddress } from "../request/address.ts";
-import { sendEmpty } from "../response/send.ts";
+import { isUnsigned } from "../request/unsigned.ts";
+import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { isSubresource } from "../router.ts";
-import { isUnsigned, parseS3Parameters, wantsList } from "./public-query.ts";
+import { entriesPerPage, renderFolderPage } from "./folder-page.ts";
+import { parseS3Parameters, wantsList } from "./public-query.ts";
 import { sendPublicFile } from "./send-public-file.ts";
 
 /** The bucket operations that are open to anonymous users, keyed by method and subresource. */
@@ -70,7 +75,8 @@ export class PublicHandler {
     const s3Exchange = this.#toS3Exchange(exchange, { grant, access, query, key });
     if (request.headers.origin !== undefined) applyCorsRules(this.#options, s3Exchange);
     const isList = wantsList(query, mayList(access, query.get("prefix") ?? ""));
-    const isPage = access.indexPage !== undefined && subresource === "" && !isList;
+    const isPage =
+      (access.indexPage !== undefined || showsListing(request, access, "")) && subresource === "" && !isList;
     if (key === "" && !isPage)
       return await this.#list(s3Exchange, access, bucketOperations[`${request.method} ${subresource}`]);
     if (subresource !== "" || (query.get("versionId") ?? "null") !== "null") throw notPublic();
@@ -122,12 +128,34 @@ export class PublicHandler {
 
   async #list(exchange: S3Exchange, access: PublicAccess, operation: Operation | undefined): Promise<void> {
     if (operation === undefined || !mayList(access, exchange.query.get("prefix") ?? "")) throw notPublic();
-    await this.#admission.largeRequests.acquire(access.name, exchange.response, largeResponseBytes);
-    await this.#admission.transfers.next();
+    await this.#admitListing(exchange, access);
     await operation(this.#options, exchange);
   }
 
-  /** Serves a file. For a folder, serves its index page if it has one. */
+  async #admitListing({ response }: Exchange, access: PublicAccess): Promise<void> {
+    await this.#admission.largeRequests.acquire(access.name, response, largeResponseBytes);
+    await this.#admission.transfers.next();
+  }
+
+  /** Sends a folder's listing as a page. Returns false, and sends nothing, if the folder does not exist. */
+  async #serveListing(exchange: S3Exchange, access: PublicAccess, folder: string): Promise<boolean> {
+    await this.#admitListing(exchange, access);
+    const after = new URLSearchParams(exchange.target.query).get("after") || undefined;
+    const scope = { prefix: folder, delimiter: "/", maxKeys: entriesPerPage };
+    const page = await listPage(this.#options, exchange, scope, after && folder + after);
+    const isFirst = after === undefined;
+    if (folder !== "" && isFirst && page.records.length + page.prefixes.length === 0) return false;
+    if (exchange.target.path.endsWith("/")) {
+      // `no-store` keeps a shared cache from serving the page to an S3 client, which expects XML at the same URL.
+      const html = renderFolderPage({ access, folder, page, isFirst });
+      sendPlainPage(exchange, 200, html, "no-store", requestIdHeader(exchange));
+    } else {
+      redirectToFolder(exchange, { "Cache-Control": "no-store" });
+    }
+    return true;
+  }
+
+  /** Serves a file. For a folder, serves its index page if it has one, and otherwise its listing to a browser. */
   async #serveFile(exchange: S3Exchange, access: PublicAccess, hasOwnOrigin: boolean): Promise<void> {
     const { key, target, request } = exchange;
     const { indexPage, errorPage } = access;
@@ -139,11 +167,12 @@ export class PublicHandler {
     const folder = key === "" || key.endsWith("/") ? key : `${key}/`;
     const page = indexPage === undefined ? undefined : await this.#find(exchange, folder + indexPage);
     if (page !== undefined) {
-      if (target.path.endsWith("/") || request.method === "HEAD") return await send(page);
-      // Redirect to add the trailing slash, so that relative links in the page resolve against its folder.
-      const location = `./${target.path.slice(target.path.lastIndexOf("/") + 1)}/`;
-      return sendEmpty(exchange, 302, { Location: target.query === "" ? location : `${location}?${target.query}` });
+      return target.path.endsWith("/") || request.method === "HEAD" ? await send(page) : redirectToFolder(exchange);
     }
+    // A file with the folder's name is only a marker, unless it has content.
+    const hasContent = file !== undefined && file.record.blob.sizeBytes > 0;
+    const isListed = !hasContent && showsListing(request, access, folder);
+    if (isListed && (await this.#serveListing(exchange, access, folder))) return;
     if (file !== undefined) return await send(file);
     const missing = errorPage === undefined ? undefined : await this.#find(exchange, errorPage);
     if (missing !== undefined) return await send(missing, true);
@@ -167,6 +196,17 @@ export class PublicHandler {
       throw error;
     }
   }
+}
+
+function showsListing(request: Exchange["request"], access: PublicAccess, folder: string): boolean {
+  return isPageRequest(request) && mayList(access, folder);
+}
+
+/** Adds the trailing slash, so that relative links in the folder's page resolve against the folder. */
+function redirectToFolder(exchange: Exchange, headers: OutgoingHttpHeaders = {}): void {
+  const { path, query } = exchange.target;
+  const location = `./${path.slice(path.lastIndexOf("/") + 1)}/`;
+  sendEmpty(exchange, 302, { ...headers, Location: query === "" ? location : `${location}?${query}` });
 }
 
 function notPublic(): S3Error {

@@ -1,8 +1,7 @@
 /**
- * Detects unsigned requests and extracts the S3 parameters from their query. The query of a public web page may contain
+ * Extracts the S3 parameters from the query of an unsigned request. The query of a public web page may contain
  * anything (`?location=Lisbon`, repeated names, a bare `%`), so only what an S3 client would send is parsed.
  */
-import type { Exchange } from "../../exchange.ts";
 import { parseQuery } from "../../request-target.ts";
 import { isResponseOverride } from "../operations/object/get-object.ts";
 import { isSubresource } from "../router.ts";
@@ -18,14 +17,6 @@ const valueParameters: ReadonlySet<string> = new Set([
   "partNumber",
   "uploadId",
 ]);
-
-/** Whether a request carries no signature of any kind. */
-export function isUnsigned({ request, target }: Pick<Exchange, "request" | "target">): boolean {
-  if (request.headers.authorization !== undefined) return false;
-  const query = new URLSearchParams(target.query);
-  const hasVersion2 = query.has("Signature") && query.has("AWSAccessKeyId");
-  return !hasVersion2 && !query.has("X-Amz-Algorithm") && !query.has("X-Amz-Signature");
-}
 
 /**
  * Returns only the S3 parameters of a query.

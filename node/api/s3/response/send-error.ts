@@ -5,12 +5,16 @@ import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { InvariantError } from "../../../base/invariant.ts";
 import { addOnlyMessage } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
+import { isPageRequest } from "../../headers/browser-display.ts";
+import { sendPlainPage } from "../../http/pages/plain-page.ts";
 import { send } from "../../response.ts";
 import type { FormatRawError } from "../../server/parser-errors.ts";
 import { S3Error, toS3Error } from "../errors.ts";
 import type { S3Options } from "../exchange.ts";
 import { minioErrorHeaders } from "../minio-compat.ts";
+import { isUnsigned } from "../request/unsigned.ts";
 import { xmlDocumentWithoutNamespace } from "../xml/writer.ts";
+import { renderErrorPage } from "./error-page.ts";
 import { requestIdHeader } from "./send.ts";
 
 const xmlType = "application/xml";
@@ -36,7 +40,10 @@ function failedCondition(error: unknown, headers: IncomingHttpHeaders): string |
   return !wasSent && "if-unmodified-since" in headers ? "If-Unmodified-Since" : header;
 }
 
-/** Responds to any error in S3's format, or closes the connection if the response has already started. */
+/**
+ * Responds to any error in S3's format, or with a page for a person in a browser. Closes the connection if the response
+ * has already started.
+ */
 export function sendError(
   { logger, onFatal }: Pick<S3Options, "logger" | "onFatal">,
   exchange: Exchange,
@@ -61,17 +68,16 @@ export function sendError(
     const fields = { Code: failure.code, Message: failure.message, ...details, Resource: target.path };
     const seconds = (error instanceof DepositoError ? error.retryAfterSeconds : undefined) ?? 1;
     const retry = failure.status === 503 && !response.hasHeader("Retry-After") ? { "Retry-After": `${seconds}` } : {};
-    send(exchange, {
-      status: failure.status,
-      headers: {
-        ...(hasBody ? { "Content-Type": xmlType } : minioErrorHeaders(failure)),
-        ...requestIdHeader(exchange),
-        ...retry,
-      },
-      body: hasBody
-        ? xmlDocumentWithoutNamespace("Error", { ...fields, RequestId: requestId, HostId: requestId })
-        : undefined,
-    });
+    const headers = { ...requestIdHeader(exchange), ...retry };
+    const { status } = failure;
+    if (!hasBody) {
+      send(exchange, { status, headers: { ...minioErrorHeaders(failure), ...headers }, body: undefined });
+    } else if (isPageRequest(request)) {
+      sendPlainPage(exchange, status, renderErrorPage(exchange, failure, !isUnsigned(exchange)), "no-store", headers);
+    } else {
+      const body = xmlDocumentWithoutNamespace("Error", { ...fields, RequestId: requestId, HostId: requestId });
+      send(exchange, { status, headers: { "Content-Type": xmlType, ...headers }, body });
+    }
   }
   if (error instanceof InvariantError || hasCode(error, "storage-failed")) onFatal(error);
 }

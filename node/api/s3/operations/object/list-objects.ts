@@ -77,10 +77,14 @@ export function parseListParams(query: ReadonlyMap<string, string>): ListParams 
   };
 }
 
-async function listPage(
+/** Which keys a page of a listing holds. */
+type ListScope = Pick<ListParams, "prefix" | "delimiter" | "maxKeys">;
+
+/** Reads the page that follows the key `after`. @throws {S3Error} `NoSuchBucket` */
+export async function listPage(
   options: S3Options,
   exchange: S3Exchange,
-  params: ListParams,
+  params: ListScope,
   after: string | undefined,
 ): Promise<ListPage> {
   const { prefix, delimiter, maxKeys } = params;
@@ -110,7 +114,7 @@ async function listPage(
  * If `after` falls under a common prefix, returns that prefix. A common prefix sorts before its keys, so a listing that
  * resumes from one of those keys must skip it.
  */
-function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListParams): string {
+function truncateToCommonPrefix(after: string, { prefix, delimiter }: ListScope): string {
   const index = delimiter === undefined || !after.startsWith(prefix) ? -1 : after.indexOf(delimiter, prefix.length);
   return index === -1 ? after : after.slice(0, index + (delimiter ?? "").length);
 }
