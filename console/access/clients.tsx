@@ -1,4 +1,4 @@
-/** The operator's table of clients (accounts) on the Access page, with actions to disable, enable and remove them. */
+/** The operator's table of clients (accounts) on the Access page: their quotas, and disabling and removing them. */
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
@@ -7,8 +7,11 @@ import { ActionTable } from "../components/action-table.tsx";
 import { useAction, useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { ago, bytes, count } from "../format.ts";
+import { bytes, count } from "../format.ts";
+import { usedQuota } from "../state/access/quota.ts";
 import { text } from "../text/text.ts";
+import { lastUseText } from "./last-use.ts";
+import { QuotaDialog } from "./quota-dialog.tsx";
 
 const maxShown = 500;
 
@@ -17,6 +20,7 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
   const { access: strings, unsafe } = text.value;
   const [changes, setChanges] = useState(0);
   const [toRemove, setToRemove] = useState<ClientEntry>();
+  const [toLimit, setToLimit] = useState<ClientEntry>();
   const [remainingFiles, setRemainingFiles] = useState<number>();
   const { error: actionError, run } = useAction();
   const { data: clients, error } = useQuery(String(changes), async (signal) => {
@@ -45,12 +49,13 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
       {clients !== undefined && (
         <ActionTable
           label={strings.clients}
-          titles={[strings.client, strings.files, strings.size, strings.lastUsed, strings.state]}
+          titles={[strings.client, strings.files, strings.size, strings.quota.title, strings.lastUsed, strings.state]}
         >
           {clients.map((client) => (
             <ClientRow
               key={client.clientId}
               client={client}
+              onEditQuota={() => setToLimit(client)}
               onToggleDisabled={() => void toggleDisabled(client)}
               onRemove={() => setToRemove(client)}
             />
@@ -58,6 +63,17 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
         </ActionTable>
       )}
       {clients?.length === maxShown && <p class="dim">{unsafe.first(maxShown)}</p>}
+      {toLimit !== undefined && (
+        <QuotaDialog
+          client={toLimit}
+          name={nameOf(toLimit)}
+          onClose={() => setToLimit(undefined)}
+          onSave={async (quotaBytes) => {
+            await operator.editClient(toLimit.clientId, { quotaBytes });
+            reload();
+          }}
+        />
+      )}
       {toRemove !== undefined && (
         <Confirm
           title={strings.removeClient(nameOf(toRemove))}
@@ -79,11 +95,12 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
 
 interface ClientRowProps {
   readonly client: ClientEntry;
+  readonly onEditQuota: () => void;
   readonly onToggleDisabled: () => void;
   readonly onRemove: () => void;
 }
 
-function ClientRow({ client, onToggleDisabled, onRemove }: ClientRowProps) {
+function ClientRow({ client, onEditQuota, onToggleDisabled, onRemove }: ClientRowProps) {
   const { access: strings } = text.value;
   const { clientId, label, files, bytes: size, lastUsedAt, disabled } = client;
   return (
@@ -94,9 +111,20 @@ function ClientRow({ client, onToggleDisabled, onRemove }: ClientRowProps) {
       </th>
       <td data-title={strings.files}>{count(files)}</td>
       <td data-title={strings.size}>{bytes(size)}</td>
-      <td data-title={strings.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : strings.unused}</td>
+      <td data-title={strings.quota.title}>
+        <Quota client={client} />
+      </td>
+      <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
       <td>{disabled ? strings.states.disabled : strings.states.active}</td>
       <td class="act">
+        <button
+          type="button"
+          class="button quiet"
+          aria-label={strings.quota.edit(nameOf(client))}
+          onClick={onEditQuota}
+        >
+          {strings.quota.title}
+        </button>
         <button type="button" class="button quiet" onClick={onToggleDisabled}>
           {disabled ? strings.enable : strings.disable}
         </button>
@@ -106,6 +134,14 @@ function ClientRow({ client, onToggleDisabled, onRemove }: ClientRowProps) {
       </td>
     </tr>
   );
+}
+
+function Quota({ client }: { readonly client: ClientEntry }) {
+  const { quota: strings } = text.value.access;
+  const { quotaBytes } = client;
+  if (quotaBytes === null) return <>{strings.none}</>;
+  const usage = strings.used(quotaBytes, usedQuota(client) / quotaBytes);
+  return usedQuota(client) >= quotaBytes ? <em>{usage}</em> : <>{usage}</>;
 }
 
 function nameOf({ label, clientId }: Pick<ClientEntry, "label" | "clientId">): string {

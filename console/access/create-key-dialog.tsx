@@ -7,6 +7,7 @@ import { CopyButton } from "../components/copy-button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
 import { text } from "../text/text.ts";
+import { ProgramSettings } from "./program-settings.tsx";
 
 const dayMs = 86_400_000;
 
@@ -87,6 +88,7 @@ export function NewSecretDialog({ created, onClose }: { readonly created: Create
           <code>{created.secret}</code> <CopyButton value={created.secret} label={strings.secret} />
         </dd>
       </dl>
+      <ProgramSettings created={created} />
       <div class="dialog-actions">
         <button type="button" class="button primary" onClick={onClose}>
           {strings.secretSaved}

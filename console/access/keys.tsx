@@ -8,10 +8,10 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
-import { ago } from "../format.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
+import { lastUseText } from "./last-use.ts";
 
 /** A user who signed in with a restricted key gets no create or remove buttons. */
 export function Keys({ client }: { readonly client: DepositoClient }) {
@@ -98,7 +98,7 @@ function KeyRow({
       <td data-title={strings.can}>{strings.rights[can]}</td>
       <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>
-      <td data-title={strings.lastUsed}>{lastUsedAt ? ago(lastUsedAt) : strings.unused}</td>
+      <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
       <td class="act">
         {onRemove !== undefined && (
           <button type="button" class="button quiet" aria-label={strings.removeKey(nameOf(key))} onClick={onRemove}>

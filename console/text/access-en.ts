@@ -1,6 +1,6 @@
 /** English UI strings for access keys, clients and the "what if" panel. Part of `en.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, percent } from "../format.ts";
 import { publishingEn } from "./publish-en.ts";
 
 export const accessEn = {
@@ -35,6 +35,7 @@ export const accessEn = {
   never: "never",
   lastUsed: "Last used",
   unused: "never",
+  usedRecently: "in the last hour",
 
   create: "Create key",
   createDetail: "The secret is shown only once, in the next step.",
@@ -46,6 +47,12 @@ export const accessEn = {
   keyId: "Access key ID",
   secret: "Secret",
   secretSaved: "I have saved it",
+  programs: {
+    title: "Set up an S3 program",
+    commandsFor: (program: string) => `Commands for ${program}`,
+    help: "Paste these lines into a shell such as bash or zsh. They save the key, and then list its files.",
+    noS3: "This node does not serve S3, so there are no settings for aws, rclone or mc.",
+  },
 
   remove: "Remove",
   removeKey: (name: string) => `Remove key ${name}?`,
@@ -64,5 +71,38 @@ export const accessEn = {
   removeClientDetail: (files: number, size: number) =>
     `This permanently deletes the client, its keys and ${files === 1 ? "1 file" : `${count(files)} files`} (${bytes(size)}).`,
   removing: (remaining: number) => `Files remaining: ${count(remaining)}`,
+
+  quota: {
+    title: "Quota",
+    none: "none",
+    used: (quota: number, fraction: number) => `${bytes(quota)}, ${percent(fraction)} used`,
+    edit: (name: string) => `Quota of ${name}`,
+    detail: (used: number) =>
+      `This client uses ${bytes(used)}. Each file and S3 version counts once, whatever its replica count.`,
+    unit: "Unit",
+    save: "Save",
+    invalid: "Enter a number above 0, such as 500 or 1.5. Leave it empty for no quota.",
+    unlimited: "Without a quota, the client can use all free space.",
+    remaining: (size: number) => `The client can add ${bytes(size)}.`,
+    exceeded: (size: number) =>
+      `The client is ${bytes(size)} over this quota. Its files are kept, but it cannot add more until it frees space.`,
+  },
+
+  invite: {
+    title: "Invite machine",
+    detail: "You get one line to run on the new machine. The machine then joins this cluster and stores replicas.",
+    expiryOptions: { 3600: "In 1 hour", 86400: "In 1 day", 604800: "In 7 days" },
+    create: "Create invitation",
+    created: "Invitation created",
+    paste: (until: string) =>
+      `Run this line on the new machine, with an empty directory in place of /data. It works once, until ${until}.`,
+    command: "Command for the new machine",
+    keepSecret: "Whoever runs it first gets full control of the cluster, so send it like a password.",
+    needsTls:
+      "The cluster serves HTTPS. Put the new machine's public.crt and private.key into the directory of --certs-dir.",
+    mustReach: (addresses: string) => `The new machine must reach ${addresses}, and be reachable on its own peer port.`,
+    localOnly: (addresses: string) =>
+      `The cluster listens only on ${addresses}, so no other machine can join it. To change that, restart its servers on an address of your network.`,
+  },
 };
 export type AccessText = typeof accessEn;

@@ -1,6 +1,6 @@
 /** Brazilian Portuguese UI strings for access keys, clients and the "what if" panel. Translates `access-en.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
 import { publishingPt } from "./publish-pt.ts";
 
@@ -37,6 +37,7 @@ export const accessPt: AccessText = {
   never: "nunca",
   lastUsed: "Último uso",
   unused: "nunca",
+  usedRecently: "na última hora",
 
   create: "Criar chave",
   createDetail: "O segredo é exibido apenas uma vez, na próxima etapa.",
@@ -48,6 +49,12 @@ export const accessPt: AccessText = {
   keyId: "ID da chave de acesso",
   secret: "Segredo",
   secretSaved: "Já salvei",
+  programs: {
+    title: "Configurar um programa S3",
+    commandsFor: (program) => `Comandos para ${program}`,
+    help: "Cole estas linhas em um shell como bash ou zsh. Elas salvam a chave e depois listam seus arquivos.",
+    noS3: "Este nó não oferece S3, então não há configurações para aws, rclone ou mc.",
+  },
 
   remove: "Remover",
   removeKey: (name) => `Remover a chave ${name}?`,
@@ -66,4 +73,37 @@ export const accessPt: AccessText = {
   removeClientDetail: (files, size) =>
     `Isso exclui permanentemente o cliente, suas chaves e ${files === 1 ? "1 arquivo" : `${count(files)} arquivos`} (${bytes(size)}).`,
   removing: (left) => `Arquivos restantes: ${count(left)}`,
+
+  quota: {
+    title: "Cota",
+    none: "nenhuma",
+    used: (quota, fraction) => `${bytes(quota)}, ${percent(fraction)} em uso`,
+    edit: (name) => `Cota de ${name}`,
+    detail: (used) =>
+      `Este cliente usa ${bytes(used)}. Cada arquivo e versão S3 conta uma vez, qualquer que seja o número de réplicas.`,
+    unit: "Unidade",
+    save: "Salvar",
+    invalid: "Informe um número maior que 0, como 500 ou 1,5. Deixe em branco para não ter cota.",
+    unlimited: "Sem cota, o cliente pode usar todo o espaço livre.",
+    remaining: (size) => `O cliente pode adicionar ${bytes(size)}.`,
+    exceeded: (size) =>
+      `O cliente excede esta cota em ${bytes(size)}. Seus arquivos são mantidos, mas ele só poderá adicionar outros depois de liberar espaço.`,
+  },
+
+  invite: {
+    title: "Convidar máquina",
+    detail: "Você recebe uma linha para executar na nova máquina. Ela então entra neste cluster e armazena réplicas.",
+    expiryOptions: { 3600: "Em 1 hora", 86400: "Em 1 dia", 604800: "Em 7 dias" },
+    create: "Criar convite",
+    created: "Convite criado",
+    paste: (until) =>
+      `Execute esta linha na nova máquina, com um diretório vazio no lugar de /data. Ela vale uma vez, até ${until}.`,
+    command: "Comando para a nova máquina",
+    keepSecret: "Quem a executar primeiro ganha controle total do cluster; envie-a como uma senha.",
+    needsTls: "O cluster usa HTTPS. Coloque public.crt e private.key da nova máquina no diretório de --certs-dir.",
+    mustReach: (addresses) =>
+      `A nova máquina precisa alcançar ${addresses} e ser alcançável em sua própria porta de nós.`,
+    localOnly: (addresses) =>
+      `O cluster escuta apenas em ${addresses}, então nenhuma outra máquina pode entrar. Para mudar isso, reinicie os servidores em um endereço da sua rede.`,
+  },
 };

@@ -1,11 +1,11 @@
 /** `deposito invite`: prints the command with which one more machine joins the cluster. */
 
 import type { Command } from "commander";
+import { joinCommand } from "../../../client/display/join-command.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import { timeText } from "../../output/format.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
 
 interface InviteOptions extends CommonOptions {
@@ -39,9 +39,7 @@ export function addInvite(program: Command): void {
       const { findInviter } = await import("../../server/join/find-inviter.ts");
       const inviter = findInviter(session, directory, options);
       const invitation = await inviter.operator.invite({ expiresInSeconds: options.expires }, { signal });
-      const tls = invitation.needsTls ? ["--certs-dir", inviter.certsDir ?? "/etc/deposito/certs"] : [];
-      const words = ["deposito", "server", inviter.directory ?? "/data", ...tls, "--join", invitation.token];
-      const command = words.map(shellQuote).join(" ");
+      const command = joinCommand(invitation, inviter);
       const addresses = invitation.addresses.join(", ");
       output.note(joining.paste(timeText(invitation.expiresAt)));
       output.result({ ...invitation, command }, command);

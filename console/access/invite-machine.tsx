@@ -1,0 +1,76 @@
+/** The operator's button and dialogs that invite a machine: they issue a token, and show the line that uses it. */
+
+import { useState } from "preact/hooks";
+import { joinCommand } from "../../client/display/join-command.ts";
+import type { InvitationJson, OperatorClient } from "../../client/index.ts";
+import { Confirm, Dialog } from "../components/dialog.tsx";
+import { fieldValue } from "../components/form-fields.ts";
+import { dateTime, list } from "../format.ts";
+import { text } from "../text/text.ts";
+import { ShellCommands } from "./shell-commands.tsx";
+
+export function InviteMachine({ operator }: { readonly operator: OperatorClient }) {
+  const { invite: strings, expires } = text.value.access;
+  const [isAsking, setAsking] = useState(false);
+  const [invitation, setInvitation] = useState<InvitationJson>();
+  const invite = async (form: HTMLFormElement) =>
+    setInvitation(await operator.invite({ expiresInSeconds: Number(fieldValue(form, "seconds")) }));
+  return (
+    <>
+      <button type="button" class="button quiet invite" onClick={() => setAsking(true)}>
+        {strings.title}
+      </button>
+      {isAsking && (
+        <Confirm
+          title={strings.title}
+          detail={strings.detail}
+          action={strings.create}
+          onClose={() => setAsking(false)}
+          onConfirm={invite}
+        >
+          <label>
+            <span>{expires}</span>
+            <select name="seconds">
+              {Object.entries(strings.expiryOptions).map(([seconds, label]) => (
+                <option key={seconds} value={seconds}>
+                  {label}
+                </option>
+              ))}
+            </select>
+          </label>
+        </Confirm>
+      )}
+      {invitation !== undefined && !isAsking && (
+        <InvitationDialog invitation={invitation} onClose={() => setInvitation(undefined)} />
+      )}
+    </>
+  );
+}
+
+function InvitationDialog({
+  invitation,
+  onClose,
+}: {
+  readonly invitation: InvitationJson;
+  readonly onClose: () => void;
+}) {
+  const { access, close } = text.value;
+  const { invite: strings } = access;
+  const addresses = list(invitation.addresses);
+  return (
+    <Dialog title={strings.created} onClose={onClose}>
+      <div class="fields">
+        <p>{strings.paste(dateTime(invitation.expiresAt))}</p>
+        <ShellCommands commands={joinCommand(invitation)} label={strings.command} />
+        <p>{strings.keepSecret}</p>
+        {invitation.needsTls && <p>{strings.needsTls}</p>}
+        <p>{invitation.isLocalOnly ? <em>{strings.localOnly(addresses)}</em> : strings.mustReach(addresses)}</p>
+        <div class="dialog-actions">
+          <button type="button" class="button primary" onClick={onClose}>
+            {close}
+          </button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,13 @@
+/** Describes when a client or an access key was last used. */
+
+import { ago } from "../format.ts";
+import { text } from "../text/text.ts";
+
+const hourMs = 3_600_000;
+
+/** Nodes record only the hour of a use, so a count of minutes would be wrong. */
+export function lastUseText(lastUsedAt: string | null): string {
+  const { unused, usedRecently } = text.value.access;
+  if (lastUsedAt === null) return unused;
+  return Date.now() - Date.parse(lastUsedAt) < hourMs ? usedRecently : ago(lastUsedAt);
+}
