@@ -20,6 +20,6 @@ test("Console redirect: it keeps the host name that the browser used, unless the
 
 test("Console redirect: there is none if the console is off, or the browser might reach something else", () => {
   assert.equal(urlFor("localhost:9000", { console: false }), undefined);
-  for (const host of ["localhost:19000", "s3.test", "", undefined]) assert.equal(urlFor(host), undefined, host);
+  for (const host of ["localhost:19000", "s3.test", "", undefined]) assert.equal(urlFor(host), undefined, String(host));
   assert.equal(urlFor("node.test:9000", { apiHost: "127.0.0.1" }), undefined);
 });
