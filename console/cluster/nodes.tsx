@@ -2,6 +2,7 @@
 
 import { useState } from "preact/hooks";
 import type { ClusterStatusJson } from "../../client/index.ts";
+import { InviteMachine } from "../access/invite-machine.tsx";
 import { Confirm } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
 import { refreshCluster } from "../state/cluster.ts";
@@ -17,6 +18,7 @@ export function Nodes({ status }: { readonly status: ClusterStatusJson }) {
     <section aria-labelledby="nodes-title">
       <div class="section-head">
         <h2 id="nodes-title">{strings.title}</h2>
+        {operator.value !== undefined && <InviteMachine operator={operator.value} />}
         {operator.value !== undefined && (
           <button type="button" class="button quiet" onClick={() => setAdding(true)}>
             {strings.add}
