@@ -170,7 +170,7 @@ export function MenuButton({ label, groups, icon, isIconOnly = false, class: cla
       <button
         type="button"
         class={`button ${isIconOnly ? "square" : ""} ${classes}`}
-        title={isIconOnly ? label : undefined}
+        title={icon === undefined ? undefined : label}
         aria-label={label}
         aria-haspopup="menu"
         aria-expanded={button !== undefined}

@@ -29,6 +29,7 @@ export function Toolbar({ folder }: { readonly folder: string }) {
         type="button"
         class="button"
         aria-label={newFolder.label(text.value)}
+        title={newFolder.label(text.value)}
         data-key={newFolder.key}
         onClick={() => newFolder.run([])}
       >

@@ -20,7 +20,8 @@ function shortcutGroups(): readonly (readonly [title: string, shortcuts: readonl
       [
         [["/"], files.search],
         [["g"], text.value.grid.switchLayout],
-    [["u"], shortcuts.deposit],
+        [["n"], text.value.actions.newFolder.title],
+        [["u"], shortcuts.deposit],
         [["↑", "↓"], shortcuts.move],
         [["Enter"], shortcuts.open],
         [["v"], file.view],
