@@ -11,6 +11,7 @@ import "./style/cluster.css";
 import "./style/files.css";
 import "./style/grid.css";
 import "./style/access.css";
+import "./style/rules.css";
 import "./style/actions.css";
 import { render } from "preact";
 import { App } from "./layout/app.tsx";

@@ -22,8 +22,8 @@ export function ruleFor<Kind extends RuleKind>(
   let found: AppliedRule<Kind> | undefined;
   for (const rules of folders) {
     const { folder } = rules;
-    const value = rules[kind];
-    if (value != null && name.startsWith(folder) && folder.length >= (found?.folder.length ?? 0))
+    const value = rules[kind] ?? undefined;
+    if (value !== undefined && name.startsWith(folder) && folder.length >= (found?.folder.length ?? 0))
       found = { value, folder };
   }
   return found;

@@ -3,20 +3,24 @@
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
+import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
 import { publicCoverage } from "../state/files/public-folders.ts";
 import { text } from "../text/text.ts";
 import { DeletedFiles } from "./actions/deleted-files.tsx";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
-type FolderDialog = "publish" | "deleted";
+type FolderDialog = "settings" | "publish" | "deleted";
 
 export function FolderMenu({ folder }: { readonly folder: string }) {
   const [dialog, setDialog] = useState<FolderDialog>();
   const { toolbar: strings, nav, publish } = text.value;
   const close = () => setDialog(undefined);
   const groups: MenuGroups = [
-    [{ label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") }],
+    [
+      { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
+      { label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") },
+    ],
     [{ label: nav.trash, icon: "trash", run: () => setDialog("deleted") }],
     [
       {
@@ -30,6 +34,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
   return (
     <>
       <MenuButton label={strings.folder} icon="folder" groups={groups} />
+      {dialog === "settings" && <SettingsDialog folder={folder} onClose={close} />}
       {dialog === "publish" && <PublishDialog folder={folder} onClose={close} />}
       {dialog === "deleted" && <DeletedFiles folder={folder} onClose={close} />}
     </>

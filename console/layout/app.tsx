@@ -10,6 +10,7 @@ import { DropTarget } from "../files/actions/drop-target.tsx";
 import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
+import { RulesView } from "../rules/rules-view.tsx";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
 import { landingLink } from "../state/pages.ts";
 import { homeLink, replaceRoute, route } from "../state/route.ts";
@@ -56,6 +57,11 @@ export function App() {
         {view === "files" && (
           <ClientOnly title={nav.files}>
             <FilesView />
+          </ClientOnly>
+        )}
+        {view === "rules" && (
+          <ClientOnly title={nav.rules}>
+            <RulesView />
           </ClientOnly>
         )}
         {view === "access" && <AccessView />}

@@ -10,6 +10,7 @@ import { actionsEn } from "./actions-en.ts";
 import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
+import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
 
 export const en = {
@@ -27,6 +28,7 @@ export const en = {
 
   ...shellEn,
   access: accessEn,
+  rules: rulesEn,
   actions: actionsEn,
   connection: {
     connecting: "Connecting",

@@ -8,6 +8,7 @@ import { clusterPt } from "./cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";
+import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
 export const pt: Text = {
@@ -25,6 +26,7 @@ export const pt: Text = {
 
   ...shellPt,
   access: accessPt,
+  rules: rulesPt,
   actions: actionsPt,
   connection: {
     connecting: "Conectando",

@@ -95,7 +95,10 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           throw new DepositoError("invalid-body", "folder: must end with /");
         if (edit.lock !== undefined && (folder === "" || bucketOf(folder) !== folder))
           throw new DepositoError("invalid-body", "lock: applies to a whole bucket, so name a top-level folder");
-        const change = { ...changeOf(edit), remote: remote == null ? remote : service.remotes.resolve(remote) };
+        const change = {
+          ...changeOf(edit),
+          remote: typeof remote === "string" ? service.remotes.resolve(remote) : remote,
+        };
         const fingerprint = JSON.stringify([folder, change]);
         const context = requestContextOf(exchange, grant, {
           name: parseFileName("rules"),

@@ -1,0 +1,99 @@
+/** Puts a folder's settings, and the effects of changing them, into the user's language. */
+
+import { noRemote } from "../../client/base/remote-address.ts";
+import type { RuleEffect } from "../../client/display/folder-rules.ts";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { publicPartOf } from "../../client/display/public-parts.ts";
+import type { FolderRulesJson } from "../../client/index.ts";
+import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
+import { locale } from "../state/preferences.ts";
+import { periodOf } from "../state/rules/draft.ts";
+import { rules } from "../state/rules/rules.ts";
+import type { Caution, SettingKind } from "../state/rules/settings.ts";
+import { text } from "../text/text.ts";
+
+const periodFormats = new Map<string, Intl.NumberFormat>();
+
+/** `30 days`. The formatters are cached, because the Rules page can show thousands of periods. */
+function period(days: number): string {
+  const { amount, unit } = periodOf(days);
+  const key = `${locale.value} ${unit}`;
+  const format =
+    periodFormats.get(key) ?? new Intl.NumberFormat(locale.value, { style: "unit", unit, unitDisplay: "long" });
+  periodFormats.set(key, format);
+  return format.format(amount);
+}
+
+export function folderName(folder: string): string {
+  return folder === "" ? text.value.rules.allFiles : escapeUnprintable(folder);
+}
+
+/** `effective` holds the rules that apply to a folder. */
+export function describeValue(effective: FolderRulesJson, kind: SettingKind): string {
+  const { values } = text.value.rules;
+  const { replicas = rules.value?.defaultReplicas, later, remote = noRemote, lock } = effective;
+  switch (kind) {
+    case "keepVersionsDays":
+    case "deleteAfterDays":
+    case "endUploadsAfterDays": {
+      const days = effective[kind] ?? 0;
+      return days === 0 ? values[kind].off : values[kind].on(period(days));
+    }
+    case "replicas":
+      return replicas === undefined ? values.clusterDefault : values.replicas(replicas);
+    case "later":
+      return later === undefined ? values.later.off : values.later.on(later.replicas, period(later.afterDays));
+    case "remote":
+      return remote === noRemote ? values.remote.off : values.remote.on(remote);
+    case "lock":
+      if (lock?.retention === undefined) return lock === undefined ? values.lock.off : values.lock.onRequest;
+      return values.lock.on(period(Math.ceil(lock.retention.days)), lock.retention.mode);
+  }
+}
+
+/** Says where a setting of `folder` comes from. `source` is the folder that sets it, if any does. */
+export function describeSource(folder: string, source: string | undefined): string {
+  const { sources } = text.value.rules;
+  if (source === undefined) return sources.default;
+  return source === folder ? sources.own : sources.inherited(folderName(source));
+}
+
+export function describePublic(folder: string): string {
+  return text.value.rules.values.public[publicCoverage(folder) ?? "none"];
+}
+
+/** The innermost published folder, this one or a parent, that makes any of `folder` public. */
+export function publicSourceOf(folder: string): string | undefined {
+  return publicFolders.value?.findLast(
+    (each) => folder.startsWith(each.folder) && publicPartOf(each, folder) !== undefined,
+  )?.folder;
+}
+
+export function describeEffect(effect: RuleEffect): string {
+  const { effects } = text.value.rules;
+  switch (effect.type) {
+    case "delete-files":
+    case "delete-versions":
+    case "upload":
+    case "return":
+    case "only-on-remote":
+      return effects[effect.type](effect.count, effect.bytes);
+    case "shorten-versions":
+    case "abort-uploads":
+    case "keep-count":
+      return effects[effect.type](effect.count);
+    case "recount":
+      return effects.recount(effect.count, effect.bytesToCopy, effect.bytesToFree);
+    case "uncounted":
+      return effects.uncounted;
+    case "cold-rule":
+      return effects["cold-rule"](effect.remote);
+  }
+}
+
+export function describeCaution(caution: Caution): string {
+  const { cautions } = text.value.rules;
+  if (caution.type !== "expiry") return cautions[caution.type];
+  const { days, restorableDays } = caution;
+  return cautions.expiry(period(days), restorableDays === 0 ? undefined : period(restorableDays));
+}

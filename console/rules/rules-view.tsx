@@ -1,0 +1,165 @@
+/** The Rules page: a table of every folder that has settings of its own. Each row opens the folder's settings. */
+
+import { useState } from "preact/hooks";
+import { ruleFor } from "../../client/display/folder-rules.ts";
+import type { FolderRulesJson } from "../../client/index.ts";
+import type { AllRules } from "../../client/rules-wire.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useQuery } from "../components/async-hooks.ts";
+import { Dialog } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { FolderPicker } from "../files/actions/folder-picker.tsx";
+import { publicFolders } from "../state/files/public-folders.ts";
+import { filesLink } from "../state/route.ts";
+import { readSettings, rules } from "../state/rules/rules.ts";
+import { effectiveRules, type SettingKind, settingKinds } from "../state/rules/settings.ts";
+import { owner } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
+import { SettingsDialog } from "./settings-dialog.tsx";
+
+/** The other kinds get a column only if some folder sets them. */
+const mainKinds: readonly SettingKind[] = ["keepVersionsDays", "deleteAfterDays", "replicas"];
+
+export function RulesView() {
+  const { error } = useQuery(owner.value ?? "", readSettings);
+  const [isChoosing, setChoosing] = useState(false);
+  const [opened, setOpened] = useState<string>();
+  const { rules: strings, loading } = text.value;
+  const all = rules.value;
+  return (
+    <div class="rules">
+      <div class="toolbar">
+        <h1>{strings.title}</h1>
+        <button type="button" class="button" onClick={() => setChoosing(true)}>
+          {strings.anotherFolder}
+        </button>
+      </div>
+      <p class={all?.canChange === false ? "read-only" : "dim"}>
+        {all?.canChange === false ? strings.readOnly : strings.intro}
+      </p>
+      <ErrorMessage error={error} />
+      {all === undefined && error === undefined && <p class="loading">{loading}</p>}
+      {all !== undefined && <RulesTable all={all} onOpen={setOpened} />}
+      {isChoosing && <ChooseFolderDialog onChoose={setOpened} onClose={() => setChoosing(false)} />}
+      {opened !== undefined && <SettingsDialog folder={opened} onClose={() => setOpened(undefined)} />}
+    </div>
+  );
+}
+
+interface TableProps {
+  readonly all: AllRules;
+  readonly onOpen: (folder: string) => void;
+}
+
+function RulesTable({ all: { folders, canChange }, onOpen }: TableProps) {
+  const strings = text.value.rules;
+  const kinds = settingKinds.filter(
+    (kind) => mainKinds.includes(kind) || folders.some((own) => own[kind] !== undefined),
+  );
+  const published = canChange === false ? undefined : publicFolders.value;
+  const names = new Set(["", ...[...folders, ...(published ?? [])].map(({ folder }) => folder)]);
+  const titles = [strings.folder, ...kinds.map((kind) => strings.kinds[kind].title)];
+  return (
+    <ActionTable label={strings.title} titles={published === undefined ? titles : [...titles, strings.publicAccess]}>
+      {[...names].toSorted(new Intl.Collator().compare).map((folder) => (
+        <tr key={folder}>
+          <th scope="row">
+            {/* The prefix of an S3 lifecycle rule need not be a folder. */}
+            {/^$|\/$/.test(folder) ? <a href={filesLink(folder)}>{folderName(folder)}</a> : `${folderName(folder)}…`}
+          </th>
+          <RuleCells folders={folders} folder={folder} kinds={kinds} />
+          {published !== undefined && (
+            <Cell
+              title={strings.publicAccess}
+              value={describePublic(folder)}
+              folder={folder}
+              source={publicSourceOf(folder)}
+            />
+          )}
+          <td class="act">
+            <button
+              type="button"
+              class="button quiet"
+              aria-label={strings.settingsOf(folderName(folder))}
+              onClick={() => onOpen(folder)}
+            >
+              {strings.settings}
+            </button>
+          </td>
+        </tr>
+      ))}
+    </ActionTable>
+  );
+}
+
+interface CellsProps {
+  readonly folders: readonly FolderRulesJson[];
+  readonly folder: string;
+  readonly kinds: readonly SettingKind[];
+}
+
+function RuleCells({ folders, folder, kinds }: CellsProps) {
+  const enclosing = folders.filter((each) => folder.startsWith(each.folder));
+  const effective = effectiveRules(enclosing, folder);
+  return (
+    <>
+      {kinds.map((kind) => (
+        <Cell
+          key={kind}
+          title={text.value.rules.kinds[kind].title}
+          value={describeValue(effective, kind)}
+          folder={folder}
+          source={ruleFor(enclosing, folder, kind)?.folder}
+        />
+      ))}
+    </>
+  );
+}
+
+interface CellProps {
+  readonly title: string;
+  readonly value: string;
+  readonly folder: string;
+  /** The folder that sets the value. Undefined for a default. */
+  readonly source: string | undefined;
+}
+
+function Cell({ title, value, folder, source }: CellProps) {
+  return (
+    <td data-title={title} class={source === folder ? "own" : "dim"}>
+      {value}
+      {source !== undefined && source !== folder && <small>{describeSource(folder, source)}</small>}
+    </td>
+  );
+}
+
+interface ChooseProps {
+  readonly onChoose: (folder: string) => void;
+  readonly onClose: () => void;
+}
+
+function ChooseFolderDialog({ onChoose, onClose }: ChooseProps) {
+  const [folder, setFolder] = useState("");
+  const { rules: strings, cancel } = text.value;
+  const choose = (event: Event) => {
+    event.preventDefault();
+    onClose();
+    onChoose(folder);
+  };
+  return (
+    <Dialog title={strings.anotherFolder} onClose={onClose}>
+      <form class="fields" onSubmit={choose}>
+        <FolderPicker folder={folder} onChange={setFolder} />
+        <div class="dialog-actions">
+          <button type="button" class="button" onClick={onClose}>
+            {cancel}
+          </button>
+          <button type="submit" class="button primary">
+            {strings.openSettings}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}

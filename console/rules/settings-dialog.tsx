@@ -1,0 +1,191 @@
+/** The panel with all settings of one folder. Each row shows what applies and where it comes from, and opens a form. */
+
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { removalOf, ruleFor } from "../../client/display/folder-rules.ts";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { publicPartOf } from "../../client/display/public-parts.ts";
+import type { AllRules } from "../../client/rules-wire.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { Dialog } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { PublishForm } from "../files/actions/publish-dialog.tsx";
+import { list } from "../format.ts";
+import { publicFolders } from "../state/files/public-folders.ts";
+import { readSettings, rules } from "../state/rules/rules.ts";
+import {
+  effectiveRules,
+  exceptionsIn,
+  isLockable,
+  ownKinds,
+  type SettingKind,
+  settingKinds,
+} from "../state/rules/settings.ts";
+import { client, owner } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { ChangeForm } from "./change-form.tsx";
+import { describePublic, describeSource, describeValue, folderName, publicSourceOf } from "./describe.ts";
+import { SettingEditor } from "./setting-editor.tsx";
+
+const maxExceptionsShown = 3;
+
+interface SettingsProps {
+  /** Empty for all files. It ends with `/`, unless it is the prefix of an S3 lifecycle rule. */
+  readonly folder: string;
+  readonly onClose: () => void;
+}
+
+export function SettingsDialog({ folder, onClose }: SettingsProps) {
+  const { data: remotes, error } = useQuery(owner.value ?? "", async (signal) => {
+    await readSettings(signal);
+    // A node that reports no `canChange` is from before remotes.
+    return rules.peek()?.canChange === undefined ? [] : await client.peek()?.rules.remotes({ signal });
+  });
+  const { rules: strings, loading, close } = text.value;
+  return (
+    <Dialog title={strings.settingsOf(folderName(folder))} onClose={onClose}>
+      <div class="settings">
+        <ErrorMessage error={error} />
+        {remotes === undefined && error === undefined && <p role="status">{loading}</p>}
+        {remotes !== undefined && rules.value !== undefined && (
+          <Settings all={rules.value} folder={folder} remotes={remotes} />
+        )}
+        <div class="dialog-actions">
+          <button type="button" class="button" onClick={onClose}>
+            {close}
+          </button>
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+interface PanelProps {
+  readonly all: AllRules;
+  readonly folder: string;
+  readonly remotes: readonly string[];
+}
+
+function Settings({ all: { folders, canChange }, folder, remotes }: PanelProps) {
+  const [open, setOpen] = useState<string>();
+  const strings = text.value.rules;
+  const effective = effectiveRules(folders, folder);
+  const own = ownKinds(folders, folder);
+  const intro = useRef<HTMLParagraphElement>(null);
+  // A reset removes its own row, which had the focus.
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) intro.current?.focus();
+  }, [own.length]);
+  const sourceOf = (kind: SettingKind) => {
+    const source = ruleFor(folders, folder, kind)?.folder;
+    const isImplied = source === folder && kind !== "lock" && !own.includes(kind);
+    return isImplied ? strings.sources.versioning : describeSource(folder, source);
+  };
+  const disclosure = (id: string) => ({
+    isOpen: open === id,
+    onToggle: (isOpen: boolean) => setOpen(isOpen ? id : undefined),
+  });
+  const obstacleTo = (kind: SettingKind) => {
+    if (kind === "remote" && remotes.length === 0) return strings.noRemotes;
+    return kind === "lock" && !isLockable(folder) ? strings.lockTopLevel : undefined;
+  };
+  // An older node reports no locks, so their absence means nothing.
+  const kinds = settingKinds.filter((kind) => kind !== "lock" || canChange !== undefined);
+  return (
+    <>
+      <p ref={intro} tabIndex={-1} class={canChange === false ? "read-only" : "dim"}>
+        {canChange === false ? strings.readOnly : strings.scope}
+      </p>
+      {kinds.map((kind) => (
+        <Row
+          key={kind}
+          title={strings.kinds[kind].title}
+          value={describeValue(effective, kind)}
+          notes={[sourceOf(kind), describeExceptions(exceptionsIn(folders, folder, kind), folder), obstacleTo(kind)]}
+          action={canChange === false || obstacleTo(kind) !== undefined ? undefined : strings.change}
+          {...disclosure(kind)}
+        >
+          {(close) => <SettingEditor {...{ folders, folder, kind, remotes }} onClose={close} />}
+        </Row>
+      ))}
+      <Row
+        title={strings.publicAccess}
+        value={canChange === false ? strings.values.public.hidden : describePublic(folder)}
+        notes={canChange === false ? [] : publicNotes(folder)}
+        action={canChange === false || !folder.endsWith("/") ? undefined : strings.change}
+        {...disclosure("public")}
+      >
+        {(close) => <PublishForm folder={folder} onClose={close} />}
+      </Row>
+      {canChange !== false && own.length > 0 && (
+        <Row
+          title={strings.ownRules}
+          value={list(own.map((kind) => strings.kinds[kind].title))}
+          notes={[]}
+          action={strings.reset}
+          {...disclosure("reset")}
+        >
+          {(close) => (
+            <ChangeForm folders={folders} edit={removalOf(folders, folder, own)} onClose={close}>
+              <p class="dim">{strings.resetHelp}</p>
+            </ChangeForm>
+          )}
+        </Row>
+      )}
+    </>
+  );
+}
+
+function describeExceptions(inner: readonly string[], folder: string): string | undefined {
+  if (inner.length === 0) return undefined;
+  const { except, others } = text.value.rules;
+  const names = inner.slice(0, maxExceptionsShown).map((name) => escapeUnprintable(name.slice(folder.length)));
+  return except(list(inner.length > names.length ? [...names, others(inner.length - names.length)] : names));
+}
+
+function publicNotes(folder: string): readonly (string | undefined)[] {
+  const published = (publicFolders.value ?? []).filter((each) => publicPartOf(each, folder) !== undefined);
+  const inner = published.map((each) => each.folder).filter((name) => !folder.startsWith(name));
+  return [describeSource(folder, publicSourceOf(folder)), describeExceptions(inner, folder)];
+}
+
+interface RowProps {
+  readonly title: string;
+  readonly value: string;
+  readonly notes: readonly (string | undefined)[];
+  /** The label of the button that opens the form. Undefined if the setting cannot be changed. */
+  readonly action: string | undefined;
+  readonly isOpen: boolean;
+  readonly onToggle: (isOpen: boolean) => void;
+  readonly children: (close: () => void) => ComponentChildren;
+}
+
+function Row({ title, value, notes, action, isOpen, onToggle, children }: RowProps) {
+  const button = useRef<HTMLButtonElement>(null);
+  const close = () => {
+    onToggle(false);
+    button.current?.focus();
+  };
+  return (
+    <section class="setting" aria-label={title}>
+      <h3>{title}</h3>
+      <p aria-live="polite">
+        {value}
+        <small>{notes.filter((note) => note !== undefined).join(" · ")}</small>
+      </p>
+      {action !== undefined && (
+        <button
+          ref={button}
+          type="button"
+          class="button quiet"
+          aria-label={`${action}: ${title}`}
+          aria-expanded={isOpen}
+          onClick={() => onToggle(!isOpen)}
+        >
+          {action}
+        </button>
+      )}
+      {isOpen && <div class="setting-form">{children(close)}</div>}
+    </section>
+  );
+}

@@ -1,0 +1,32 @@
+/** The console's copy of the client's folder rules, and the calls that read and change them. */
+
+import { effect, signal } from "@preact/signals";
+import type { RulesEdit } from "../../../client/index.ts";
+import type { AllRules } from "../../../client/rules-wire.ts";
+import { readPublicFolders } from "../files/public-folders.ts";
+import { client, owner } from "../session.ts";
+
+/** Undefined until the rules are loaded. */
+export const rules = signal<AllRules | undefined>(undefined);
+
+// The next client that signs in must not see the previous client's rules.
+effect(() => {
+  void owner.value;
+  rules.value = undefined;
+});
+
+/** Loads the rules and, if the key may see them, the public folders. */
+export async function readSettings(signal: AbortSignal): Promise<void> {
+  const id = owner.peek();
+  const loaded = await client.peek()?.rules.overview({ signal });
+  if (owner.peek() === id) rules.value = loaded;
+  if (loaded?.canChange !== false) await readPublicFolders(signal);
+}
+
+export async function changeRules(edit: RulesEdit): Promise<void> {
+  const changed = await client.peek()?.rules.set(edit);
+  const before = rules.peek();
+  if (changed === undefined || before === undefined) return;
+  const others = before.folders.filter(({ folder }) => folder !== changed.folder);
+  rules.value = { ...before, folders: Object.keys(changed).length > 1 ? [...others, changed] : others };
+}

@@ -1,0 +1,144 @@
+/** English UI strings for a folder's settings and the Rules page. Part of `en.ts`. */
+
+import { bytes, count } from "../format.ts";
+
+const counted = (amount: number, noun: string) => `${count(amount)} ${noun}${amount === 1 ? "" : "s"}`;
+const copies = (amount: number) => (amount === 1 ? "1 file or version" : `${count(amount)} files and versions`);
+
+export const rulesEn = {
+  title: "Rules",
+  intro: "The settings of all your folders. A folder inherits each setting from its parent, unless it has its own.",
+  folder: "Folder",
+  allFiles: "All files",
+  settings: "Settings",
+  anotherFolder: "Choose a folder",
+  openSettings: "Open settings",
+  settingsOf: (folder: string) => `Settings of ${folder}`,
+  scope: "They apply to this folder and its subfolders.",
+  readOnly:
+    "You are signed in with a key that is limited to a folder, a permission or a period, so you can see these settings but not change them. To change them, sign in with the client's own secret.",
+  change: "Change",
+  apply: "Apply",
+  publicAccess: "Public access",
+  ownRules: "Own rules",
+  reset: "Reset",
+  resetHelp:
+    "Removes these rules, so that the folder inherits them again. The lock and public access stay as they are.",
+  noRemotes: "An operator must add a remote first",
+  lockTopLevel: "Can be set only on a top-level folder",
+  except: (folders: string) => `Set separately in ${folders}`,
+  others: (amount: number) => `${count(amount)} more`,
+  sources: {
+    own: "Set here",
+    inherited: (folder: string) => `Inherited from ${folder}`,
+    default: "Default",
+    versioning: "Default with S3 versioning",
+  },
+
+  kinds: {
+    keepVersionsDays: {
+      title: "History",
+      help: "How long you can restore a file after it was replaced or deleted.",
+      set: "Keep replaced and deleted files for",
+    },
+    deleteAfterDays: {
+      title: "Expiry",
+      help: "Deletes old files automatically. A file's age counts from its last upload or move.",
+      set: "Delete files after",
+    },
+    replicas: {
+      title: "Replicas",
+      help: "How many copies of each file are kept, each in a different place. More copies survive more failures, and take more space.",
+      set: "Keep of each file",
+    },
+    later: {
+      title: "Replicas later",
+      help: "Changes the number of copies when files get old, usually to save space. A file's age counts from its last upload or move.",
+      set: "Change to",
+    },
+    remote: {
+      title: "Remote",
+      help: "Keeps one of each file's replicas, encrypted, in a store outside the cluster.",
+      set: "Keep one replica on",
+    },
+    endUploadsAfterDays: {
+      title: "Unfinished uploads",
+      help: "An S3 program that is interrupted can leave parts of a large upload behind. They take up space until they are discarded.",
+      set: "Discard them after",
+    },
+    lock: {
+      title: "Lock",
+      help: "Protects files against mistakes and ransomware (S3 Object Lock). If a locked file is deleted or replaced, it stays in the history until its lock ends.",
+      set: "Lock each new file for",
+    },
+  },
+  values: {
+    keepVersionsDays: { off: "Not kept", on: (period: string) => `Kept for ${period}` },
+    deleteAfterDays: { off: "Never", on: (period: string) => `Deleted after ${period}` },
+    endUploadsAfterDays: { off: "Never discarded", on: (period: string) => `Discarded after ${period}` },
+    replicas: (replicas: number) => counted(replicas, "replica"),
+    clusterDefault: "The cluster's default",
+    later: {
+      off: "No change",
+      on: (replicas: number, period: string) => `${counted(replicas, "replica")} after ${period}`,
+    },
+    remote: { off: "None", on: (name: string) => `One replica on ${name}` },
+    lock: {
+      off: "Off",
+      onRequest: "On request",
+      on: (period: string, mode: string) => `New files for ${period} (${mode})`,
+    },
+    public: { all: "Public", some: "Partly public", none: "Private", hidden: "Not shown to this key" },
+  },
+  fields: {
+    replicas: "Replica count",
+    after: "after",
+    remote: "Name of the remote",
+    amount: "Period",
+    unit: "Unit",
+    units: { year: "years", day: "days", hour: "hours", minute: "minutes", second: "seconds" },
+    mode: "Who can end a lock early",
+    modes: { governance: "Governance: can be ended early", compliance: "Compliance: nobody can end it" },
+    lockOnRequest: "Lock a file only when an S3 program asks for it",
+    invalid: (max: number) => `Enter a whole number from 1 to ${count(max)}, in digits only.`,
+  },
+
+  checking: "Checking what this would do…",
+  ifApplied: "If you apply this:",
+  consent: "I understand, and want to apply it",
+  effects: {
+    none: (files: number) =>
+      files === 0
+        ? "Nothing changes now: there are no files yet."
+        : `Nothing changes now for ${counted(files, "file")}.`,
+    "delete-files": (files: number, size: number) => `${counted(files, "file")} (${bytes(size)}) will be deleted now.`,
+    "delete-versions": (versions: number, size: number) =>
+      `${counted(versions, "earlier version")} (${bytes(size)}) will be deleted for good. This cannot be undone.`,
+    "shorten-versions": (versions: number) => `${counted(versions, "earlier version")} will be deleted sooner.`,
+    "abort-uploads": (uploads: number) =>
+      `${counted(uploads, "unfinished upload")} will be discarded. This cannot be undone.`,
+    uncounted: "Earlier versions and unfinished uploads may be deleted for good. This node is too old to count them.",
+    recount: (files: number, toCopy: number, toFree: number) =>
+      `The replica count of ${counted(files, "file")} will change: ${bytes(toCopy)} to copy, ${bytes(toFree)} to free.`,
+    "keep-count": (files: number) =>
+      `The replica count of ${counted(files, "file")} will stay, because it was chosen for the file, is locked, or is older than rules.`,
+    upload: (amount: number, size: number) => `${copies(amount)} (${bytes(size)}) will be copied to a remote.`,
+    return: (amount: number, size: number) => `${copies(amount)} (${bytes(size)}) will be taken off a remote.`,
+    "only-on-remote": (amount: number, size: number) =>
+      `${copies(amount)} (${bytes(size)}) will be only on the remote. What the remote loses is gone.`,
+    "cold-rule": (name: string) =>
+      `With 1 replica, a file is only on ${name}, and cannot be read while ${name} is down.`,
+    locksStay: (files: number) => `No lock is added to or taken from the ${counted(files, "file")} already here.`,
+  },
+  cautions: {
+    expiry: (age: string, restorable: string | undefined) =>
+      `From now on, files are deleted without asking after ${age}. ${restorable === undefined ? "This folder keeps no history, so they cannot be restored." : `You can restore them from the trash for ${restorable}.`}`,
+    "no-history": "From now on, a file that is replaced or deleted cannot be restored.",
+    "one-replica": "A file with 1 replica is lost if its disk fails.",
+    "lock-stays":
+      "The lock can never be turned off, only stopped for new files. It also turns on S3 versioning for good: earlier versions count towards your quota, and are kept for 100 years unless this folder sets its own history.",
+    governance: "A locked file cannot be moved or erased. A key that may write can end its lock early, through S3.",
+    compliance: "Until its lock ends, nobody can move or erase a locked file: neither you nor an operator.",
+  },
+};
+export type RulesText = typeof rulesEn;

@@ -1,0 +1,141 @@
+/** Portuguese UI strings for a folder's settings and the Rules page. Part of `pt.ts`. */
+
+import { bytes, count } from "../format.ts";
+import type { RulesText } from "./rules-en.ts";
+
+const counted = (amount: number, one: string, many = `${one}s`) => `${count(amount)} ${amount === 1 ? one : many}`;
+const copies = (amount: number) => counted(amount, "arquivo ou versão", "arquivos e versões");
+const versions = (amount: number) => counted(amount, "versão anterior", "versões anteriores");
+
+export const rulesPt: RulesText = {
+  title: "Regras",
+  intro: "As configurações de todas as suas pastas. Uma pasta herda cada uma da pasta acima, a menos que tenha a sua.",
+  folder: "Pasta",
+  allFiles: "Todos os arquivos",
+  settings: "Configurações",
+  anotherFolder: "Escolher pasta",
+  openSettings: "Abrir configurações",
+  settingsOf: (folder) => `Configurações de ${folder}`,
+  scope: "Valem para esta pasta e suas subpastas.",
+  readOnly:
+    "Você entrou com uma chave limitada a uma pasta, uma permissão ou um período, por isso pode ver estas configurações, mas não alterá-las. Para alterá-las, entre com o segredo do próprio cliente.",
+  change: "Alterar",
+  apply: "Aplicar",
+  publicAccess: "Acesso público",
+  ownRules: "Regras próprias",
+  reset: "Redefinir",
+  resetHelp: "Remove estas regras, e a pasta volta a herdá-las. O bloqueio e o acesso público ficam como estão.",
+  noRemotes: "Um operador precisa adicionar um remoto antes",
+  lockTopLevel: "Só pode ser definido em uma pasta de primeiro nível",
+  except: (folders) => `Definido à parte em ${folders}`,
+  others: (amount) => `mais ${count(amount)}`,
+  sources: {
+    own: "Definido aqui",
+    inherited: (folder) => `Herdado de ${folder}`,
+    default: "Padrão",
+    versioning: "Padrão com o versionamento do S3",
+  },
+
+  kinds: {
+    keepVersionsDays: {
+      title: "Histórico",
+      help: "Por quanto tempo você pode restaurar um arquivo que foi substituído ou excluído.",
+      set: "Manter arquivos substituídos e excluídos por",
+    },
+    deleteAfterDays: {
+      title: "Expiração",
+      help: "Exclui arquivos antigos automaticamente. A idade de um arquivo conta desde que foi enviado ou movido pela última vez.",
+      set: "Excluir arquivos após",
+    },
+    replicas: {
+      title: "Réplicas",
+      help: "Quantas cópias de cada arquivo são mantidas, cada uma em um lugar diferente. Mais cópias resistem a mais falhas e ocupam mais espaço.",
+      set: "Manter de cada arquivo",
+    },
+    later: {
+      title: "Réplicas depois",
+      help: "Muda o número de cópias quando os arquivos envelhecem, em geral para poupar espaço. A idade de um arquivo conta desde que foi enviado ou movido pela última vez.",
+      set: "Mudar para",
+    },
+    remote: {
+      title: "Remoto",
+      help: "Mantém uma das réplicas de cada arquivo, criptografada, em um armazenamento fora do cluster.",
+      set: "Manter uma réplica em",
+    },
+    endUploadsAfterDays: {
+      title: "Envios inacabados",
+      help: "Um programa S3 interrompido pode deixar para trás partes de um envio grande. Elas ocupam espaço até serem descartadas.",
+      set: "Descartá-los após",
+    },
+    lock: {
+      title: "Bloqueio",
+      help: "Protege os arquivos contra enganos e ransomware (S3 Object Lock). Se um arquivo bloqueado for excluído ou substituído, ele fica no histórico até o fim do bloqueio.",
+      set: "Bloquear cada arquivo novo por",
+    },
+  },
+  values: {
+    keepVersionsDays: { off: "Não mantido", on: (period) => `Mantido por ${period}` },
+    deleteAfterDays: { off: "Nunca", on: (period) => `Excluídos após ${period}` },
+    endUploadsAfterDays: { off: "Nunca descartados", on: (period) => `Descartados após ${period}` },
+    replicas: (replicas) => counted(replicas, "réplica"),
+    clusterDefault: "O padrão do cluster",
+    later: { off: "Sem mudança", on: (replicas, period) => `${counted(replicas, "réplica")} após ${period}` },
+    remote: { off: "Nenhum", on: (name) => `Uma réplica em ${name}` },
+    lock: {
+      off: "Desativado",
+      onRequest: "A pedido",
+      on: (period, mode) => `Arquivos novos por ${period} (${mode === "governance" ? "governança" : "conformidade"})`,
+    },
+    public: { all: "Pública", some: "Pública em parte", none: "Privada", hidden: "Não é mostrado a esta chave" },
+  },
+  fields: {
+    replicas: "Número de réplicas",
+    after: "após",
+    remote: "Nome do remoto",
+    amount: "Período",
+    unit: "Unidade",
+    units: { year: "anos", day: "dias", hour: "horas", minute: "minutos", second: "segundos" },
+    mode: "Quem pode encerrar um bloqueio antes do prazo",
+    modes: { governance: "Governança: pode ser encerrado", compliance: "Conformidade: ninguém encerra" },
+    lockOnRequest: "Bloquear um arquivo só quando um programa S3 pedir",
+    invalid: (max) => `Digite um número inteiro de 1 a ${count(max)}, só com algarismos.`,
+  },
+
+  checking: "Verificando o que isto faria…",
+  ifApplied: "Se você aplicar:",
+  consent: "Entendi e quero aplicar",
+  effects: {
+    none: (files) =>
+      files === 0 ? "Nada muda agora: ainda não há arquivos." : `Nada muda agora para ${counted(files, "arquivo")}.`,
+    "delete-files": (files, size) => `Exclui agora ${counted(files, "arquivo")} (${bytes(size)}).`,
+    "delete-versions": (amount, size) =>
+      `Exclui para sempre ${versions(amount)} (${bytes(size)}). Isto não pode ser desfeito.`,
+    "shorten-versions": (amount) => `Antecipa a exclusão de ${versions(amount)}.`,
+    "abort-uploads": (uploads) =>
+      `Descarta ${counted(uploads, "envio inacabado", "envios inacabados")}. Isto não pode ser desfeito.`,
+    uncounted:
+      "Pode excluir para sempre versões anteriores e envios inacabados. Este nó é antigo demais para contá-los.",
+    recount: (files, toCopy, toFree) =>
+      `Muda o número de réplicas de ${counted(files, "arquivo")}: ${bytes(toCopy)} a copiar, ${bytes(toFree)} a liberar.`,
+    "keep-count": (files) =>
+      `Mantém o número de réplicas de ${counted(files, "arquivo")}, porque foi escolhido para o arquivo, está bloqueado ou é anterior às regras.`,
+    upload: (amount, size) => `Copia ${copies(amount)} (${bytes(size)}) para um remoto.`,
+    return: (amount, size) => `Tira ${copies(amount)} (${bytes(size)}) de um remoto.`,
+    "only-on-remote": (amount, size) =>
+      `Deixa ${copies(amount)} (${bytes(size)}) só no remoto. Se ele perder os dados, não há outra cópia.`,
+    "cold-rule": (name) =>
+      `Com 1 réplica, um arquivo fica só em ${name} e não pode ser lido enquanto ${name} estiver fora do ar.`,
+    locksStay: (files) => `Não põe nem tira o bloqueio do que já está aqui (${counted(files, "arquivo")}).`,
+  },
+  cautions: {
+    expiry: (age, restorable) =>
+      `A partir de agora, os arquivos são excluídos sem aviso após ${age}. ${restorable === undefined ? "Esta pasta não mantém histórico, então eles não podem ser restaurados." : `Você pode restaurá-los da lixeira por ${restorable}.`}`,
+    "no-history": "A partir de agora, um arquivo substituído ou excluído não pode ser restaurado.",
+    "one-replica": "Um arquivo com 1 réplica é perdido se o disco dele falhar.",
+    "lock-stays":
+      "O bloqueio nunca pode ser desativado, só interrompido para arquivos novos. Ele também ativa o versionamento do S3 para sempre: as versões anteriores contam na sua cota e são mantidas por 100 anos, a menos que esta pasta defina o próprio histórico.",
+    governance:
+      "Um arquivo bloqueado não pode ser movido nem apagado. Uma chave com permissão de escrita pode encerrar o bloqueio antes, pelo S3.",
+    compliance: "Até o fim do bloqueio, ninguém pode mover nem apagar um arquivo bloqueado: nem você, nem um operador.",
+  },
+};

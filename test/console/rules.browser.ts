@@ -1,0 +1,120 @@
+/** Browser tests of a folder's settings panel and the Rules page. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Locator, Page } from "playwright-core";
+import { ConsoleUser } from "./support/console-user.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+const setting = (page: Page, name: string) => page.getByRole("dialog").getByRole("region", { name, exact: true });
+const shows = (row: Locator, text: string | RegExp) => row.getByText(text).first().waitFor();
+
+test("Console: a folder's settings show what is inherited, and each change shows its dry run first", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t, { withS3: true });
+  await client.rules.set({ folder: "", keepVersionsDays: 7 });
+  for (const content of ["one", "two", "three"]) await client.put("docs/a.txt", content);
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  const { keyboard } = page;
+  await user.signInAsClient(credentials);
+  await page.goto(`${api}/console#/files/docs/`);
+  await page.getByText("a.txt").waitFor();
+  await user.choose("Folder", "Settings");
+
+  const expiry = setting(page, "Expiry");
+  await expiry.getByRole("button", { name: "Change" }).click();
+  await expiry.getByLabel("Period").fill("1.5");
+  await shows(expiry, "Enter a whole number from 1 to 36,500");
+  await expiry.getByLabel("Period").fill("90");
+  await shows(expiry, "Nothing changes now for 1 file.");
+  await shows(expiry, "after 90 days. You can restore them from the trash for 7 days.");
+  await expiry.getByRole("button", { name: "Apply" }).click();
+  await shows(expiry, /Deleted after 90 days\s*Set here/);
+
+  // By keyboard: a change that deletes needs consent.
+  const history = setting(page, "History");
+  await shows(history, /Kept for 7 days\s*Inherited from All files/);
+  await user.assertAccessible();
+  await history.getByRole("button", { name: "Change" }).press("Enter");
+  await history.getByRole("radio").first().waitFor();
+  await keyboard.press("Tab");
+  await keyboard.press("ArrowDown");
+  await shows(history, "2 earlier versions (6 B) will be deleted for good. This cannot be undone.");
+  assert.ok(await history.getByRole("button", { name: "Apply" }).isDisabled());
+  assert.deepEqual((await client.rules.list())[1], { folder: "docs/", deleteAfterDays: 90 });
+  await user.assertAccessible();
+  await history.getByRole("checkbox").press("Space");
+  await history.getByRole("button", { name: "Apply" }).and(page.locator(":enabled")).press("Enter");
+  await shows(history, /Not kept\s*Set here/);
+  await history.locator("button:focus", { hasText: "Change" }).waitFor();
+  assert.deepEqual((await client.rules.list())[1], { folder: "docs/", keepVersionsDays: 0, deleteAfterDays: 90 });
+
+  const own = setting(page, "Own rules");
+  await own.getByRole("button", { name: "Reset" }).click();
+  await own.getByRole("button", { name: "Apply" }).click();
+  await shows(expiry, /Never\s*Default/);
+  await page.getByRole("dialog").locator(":focus").waitFor();
+
+  // Consent to one edit does not carry over to another.
+  const lock = setting(page, "Lock");
+  await lock.getByRole("button", { name: "Change" }).click();
+  await shows(lock, "The lock can never be turned off");
+  await lock.getByRole("checkbox").check();
+  await lock.getByLabel("Who can end a lock early").selectOption("compliance");
+  await shows(lock, "neither you nor an operator");
+  assert.ok(await lock.getByRole("button", { name: "Apply" }).isDisabled());
+  await lock.getByRole("checkbox").check();
+  await lock.getByRole("button", { name: "Apply" }).click();
+  await shows(lock, "New files for 30 days (compliance)");
+  await shows(history, /Kept for 100 years\s*Default with S3 versioning/);
+  assert.ok((await client.put("docs/b.txt", "b")).lockedUntil);
+
+  const access = setting(page, "Public access");
+  await access.getByRole("button", { name: "Change" }).click();
+  await access.locator("[type=submit]").click();
+  await shows(access, /Public\s*Set here/);
+  await user.assertAccessible();
+  user.assertNoErrors();
+});
+
+test("Console: the Rules page lists all settings, and a restricted key sees its own without changing them", async (t) => {
+  const { browser, api, credentials, client } = await startSingleNode(t);
+  await client.rules.set({ folder: "logs/", deleteAfterDays: 30 });
+  await client.rules.set({ folder: "logs/<b>web/", keepVersionsDays: 0.5 });
+  await client.rules.set({ folder: "secret/", replicas: 1 });
+  await client.put("photos/cat.txt", "a cat");
+  const user = await ConsoleUser.open(browser, api);
+  const { page } = user;
+  await user.signInAsClient(credentials);
+  await user.goTo("Rules");
+  const row = page.getByRole("row", { name: "logs/<b>web/" });
+  await shows(row, "Kept for 12 hours");
+  await shows(row, /Deleted after 30 days\s*Inherited from logs\//);
+  await user.assertAccessible();
+
+  await page.getByRole("button", { name: "Choose a folder" }).press("Enter");
+  await page.getByRole("dialog").getByRole("button", { name: "photos" }).press("Enter");
+  await page.getByRole("dialog").getByRole("group", { name: "photos" }).waitFor();
+  await page.getByRole("button", { name: "Open settings" }).press("Enter");
+  const later = setting(page, "Replicas later");
+  await later.getByRole("button", { name: "Change" }).click();
+  await later.getByLabel("Unit").selectOption("year");
+  await later.getByRole("button", { name: "Apply" }).click();
+  await shows(later, "1 replica after 30 years");
+  await page.keyboard.press("Escape");
+  await shows(page.getByRole("row", { name: "photos/" }), "1 replica after 30 years");
+  user.assertNoErrors();
+
+  const { keyId, secret } = await client.addKey({ can: "write", folder: "logs/" });
+  const guest = await ConsoleUser.open(browser, api, { viewport: { width: 390, height: 800 } });
+  await guest.signInAsClient({ clientId: keyId, secret });
+  await guest.page.goto(`${api}/console#/rules`);
+  await guest.page.getByRole("button", { name: "Settings of logs/<b>web/" }).waitFor();
+  assert.equal(await guest.page.getByText("secret/").count(), 0);
+  await guest.assertAccessible();
+  await guest.page.getByRole("button", { name: "Settings of logs/<b>web/" }).click();
+  await shows(setting(guest.page, "Expiry"), "Deleted after 30 days");
+  await shows(guest.page.getByRole("dialog"), "you can see these settings but not change them");
+  assert.deepEqual(await guest.page.getByRole("dialog").getByRole("button").allInnerTexts(), ["Close"]);
+  await guest.assertAccessible();
+});
