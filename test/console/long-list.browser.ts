@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { ConsoleUser } from "./support/console-user.ts";
+import { scrollThrough } from "./support/scroll-through.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
 const files = 20_000;
@@ -25,16 +26,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
   });
 
   await t.test("shows no gaps during fast scrolling", async () => {
-    const gaps = await page.evaluate(async () => {
-      const missing: number[] = [];
-      while (scrollY + innerHeight < document.documentElement.scrollHeight - 1) {
-        scrollBy(0, 31_111);
-        await new Promise((resolve) => requestAnimationFrame(resolve));
-        for (const y of [60, innerHeight / 2, innerHeight - 100])
-          if (document.elementFromPoint(innerWidth / 2, y)?.closest("tbody tr") === null) missing.push(scrollY);
-      }
-      return missing;
-    });
+    const { gaps } = await scrollThrough(page, 31_111);
     assert.deepEqual(gaps, []);
   });
 
@@ -53,6 +45,17 @@ test("Console: a folder with thousands of files and folders", async (t) => {
       await page.getByText(`${(2 * folders + files - 2).toLocaleString("en-GB")} files selected`).waitFor();
     },
   );
+
+  await t.test("the grid opens at the cursor, renders few tiles, and shows no gaps during fast scrolling", async () => {
+    await page.keyboard.press("Escape");
+    await page.keyboard.press("End");
+    await page.waitForFunction((name) => document.activeElement?.textContent === name, `f-${files - 1}.txt`);
+    await page.keyboard.press("g");
+    await page.locator(`[aria-colindex="${files + folders}"] :focus`).waitFor();
+    assert.ok((await page.getByRole("gridcell").count()) < 200);
+    await page.evaluate(() => scrollTo(0, 0));
+    assert.deepEqual((await scrollThrough(page, 31_111)).gaps, []);
+  });
 
   visitor.assertNoErrors();
 });
