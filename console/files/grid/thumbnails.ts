@@ -30,7 +30,7 @@ export function hasThumbnail(entry: Entry): entry is FileEntry {
   return health.state !== "lost" && health.state !== "unreachable" && isBitmap(name, contentType);
 }
 
-/** Pictures are decoded one at a time, because a photo of 12 megapixels takes 46 MiB meanwhile. */
+/** Pictures are decoded one at a time, because a photo of 12 megapixels takes up to 46 MiB meanwhile. */
 let lastDecoding: Promise<unknown> = Promise.resolve();
 
 async function make({ name, etag }: FileEntry, signal: AbortSignal): Promise<Blob | undefined> {
@@ -39,30 +39,66 @@ async function make({ name, etag }: FileEntry, signal: AbortSignal): Promise<Blo
     await retrieval?.stream.cancel();
     throw new Error("the listing is out of date");
   }
-  // A type that browsers neither display nor run, because the blob gets a URL with the console's origin.
-  const file = new Blob([await retrieval.bytes()], { type: "application/octet-stream" });
-  const decoding = lastDecoding.then(() => (signal.aborted ? undefined : shrink(file))).catch(() => undefined);
+  const bytes = await retrieval.bytes();
+  const decoding = lastDecoding.then(() => (signal.aborted ? undefined : shrink(bytes))).catch(() => undefined);
   lastDecoding = decoding;
   return await decoding;
 }
 
+interface Size {
+  readonly width: number;
+  readonly height: number;
+}
+
 /** Returns undefined for a picture with too many pixels. @throws if the browser cannot decode the file. */
-async function shrink(file: Blob): Promise<Blob | undefined> {
+async function shrink(bytes: Uint8Array<ArrayBuffer>): Promise<Blob | undefined> {
+  // A type that browsers neither display nor run, because the blob gets a URL with the console's origin.
+  const file = new Blob([bytes], { type: "application/octet-stream" });
   const size = await sizeOf(file);
   if (size.width * size.height > maxPixels) return undefined;
   const scale = Math.min(sidePx / Math.max(size.width, size.height), 1);
   const width = Math.max(Math.round(size.width * scale), 1);
   const height = Math.max(Math.round(size.height * scale), 1);
-  // By default, this turns the picture as its Exif orientation says.
-  const bitmap = await createImageBitmap(file, { resizeWidth: width, resizeHeight: height, resizeQuality: "medium" });
-  const canvas = new OffscreenCanvas(width, height);
-  canvas.getContext("2d", { willReadFrequently: true })?.drawImage(bitmap, 0, 0, width, height);
-  bitmap.close();
-  return await canvas.convertToBlob({ type: "image/webp", quality: 0.8 });
+  // Both kinds of picture are drawn as their Exif orientation says.
+  const picture = canDecodeReduced(bytes)
+    ? await decodeReduced(bytes, size, scale)
+    : await createImageBitmap(file, { resizeWidth: width, resizeHeight: height, resizeQuality: "medium" });
+  try {
+    const canvas = new OffscreenCanvas(width, height);
+    const context = canvas.getContext("2d", { willReadFrequently: true });
+    if (context === null) return undefined;
+    context.imageSmoothingQuality = "medium";
+    context.drawImage(picture, 0, 0, width, height);
+    return await canvas.convertToBlob({ type: "image/webp", quality: 0.8 });
+  } finally {
+    picture.close();
+  }
+}
+
+/** `ImageDecoder` needs a secure context, and a frame without `rotation` would lose the photo's orientation. */
+function canDecodeReduced(bytes: Uint8Array): boolean {
+  const isJpeg = bytes[0] === 0xff && bytes[1] === 0xd8;
+  return isJpeg && "ImageDecoder" in globalThis && "rotation" in VideoFrame.prototype;
+}
+
+/** A JPEG can be decoded at a number of eighths of its size, which saves most of the time and the memory. */
+async function decodeReduced(data: Uint8Array<ArrayBuffer>, size: Size, scale: number): Promise<VideoFrame> {
+  const reduced = (px: number) => Math.ceil((px * Math.ceil(8 * scale)) / 8);
+  const decoder = new ImageDecoder({
+    data,
+    type: "image/jpeg",
+    desiredWidth: reduced(size.width),
+    desiredHeight: reduced(size.height),
+  });
+  try {
+    return (await decoder.decode()).image;
+  } finally {
+    decoder.close();
+  }
 }
 
 /** Reads the upright size of a picture from its header. An image that is not displayed is not decoded. */
-async function sizeOf(file: Blob): Promise<{ readonly width: number; readonly height: number }> {
+async function sizeOf(file: Blob): Promise<Size> {
   const image = new Image();
   const url = URL.createObjectURL(file);
   try {
