@@ -6,7 +6,7 @@
  * They are closed in reverse order.
  */
 
-import { SessionTokens } from "./api/http/session-tokens.ts";
+import { SessionTokens } from "./api/admission/session-tokens.ts";
 import { AuditLog } from "./api/observability/audit-log.ts";
 import { HttpMetrics } from "./api/observability/http-metrics.ts";
 import { createAdmissionControl, defaultApiLimits } from "./api/options.ts";

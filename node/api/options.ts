@@ -22,7 +22,7 @@ import type { Service } from "../service/service.ts";
 import { maxOpenFiles } from "../storage/system/open-file-limit.ts";
 import { EventLoopThrottle } from "./admission/event-loop-throttle.ts";
 import { RequestQueue } from "./admission/request-queue.ts";
-import type { SessionTokens } from "./http/session-tokens.ts";
+import type { SessionTokens } from "./admission/session-tokens.ts";
 import type { AuditLog } from "./observability/audit-log.ts";
 import type { HttpMetrics } from "./observability/http-metrics.ts";
 import type { ShareLinks } from "./server/share-links.ts";

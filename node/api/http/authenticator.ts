@@ -17,17 +17,17 @@ import type { OptimisticGrant } from "../../service/types.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
 import { hasDuplicateHeader } from "../admission/request-pipeline.ts";
 import { senderOf } from "../admission/sender.ts";
-import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
-import type { ApiOptions } from "../options.ts";
-import { isForgeable } from "./cors-policy.ts";
-import type { AuthRule } from "./route.ts";
 import {
   invalidSession,
   localSessionTokens,
   type Session,
   type SessionOwner,
   type SessionTokens,
-} from "./session-tokens.ts";
+} from "../admission/session-tokens.ts";
+import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
+import type { ApiOptions } from "../options.ts";
+import { isForgeable } from "./cors-policy.ts";
+import type { AuthRule } from "./route.ts";
 
 /** The sender of a request. It is identified only if the route's `AuthRule` requires that. */
 export type Caller =

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { get, type IncomingMessage } from "node:http";
 import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../../../../client/index.ts";
-import { localSessionTokens } from "../../../../../node/api/http/session-tokens.ts";
+import { localSessionTokens } from "../../../../../node/api/admission/session-tokens.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
 import { adminToken, basicOf, newClient, otherAdminToken, startApi } from "../../../support/running-api.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SessionTokens, type SessionTokensOptions } from "../../../node/api/http/session-tokens.ts";
+import { SessionTokens, type SessionTokensOptions } from "../../../node/api/admission/session-tokens.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 
 const owner = { type: "client", id: "ann" } as const;
