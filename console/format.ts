@@ -3,7 +3,7 @@
  * that call them render again when the language changes.
  */
 
-import { sizeText } from "../client/display/sizes.ts";
+import { sizeText, statusSizeText } from "../client/display/sizes.ts";
 import { locale } from "./state/preferences.ts";
 
 const formats = new Map<string, Intl.NumberFormat>();
@@ -25,6 +25,11 @@ export function count(value: number): string {
 /** Formats a size such as `47.1 KiB`. */
 export function bytes(value: number): string {
   return sizeText(value, locale.value);
+}
+
+/** Formats a size that a node has rounded for a client, such as `~73 GiB`. */
+export function roundedBytes(value: number): string {
+  return statusSizeText(value, { sizesRounded: true }, locale.value);
 }
 
 /** `0.42` becomes `42 %`. */

@@ -3,7 +3,7 @@
  * `en.ts`.
  */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, roundedBytes } from "../format.ts";
 
 export const filesEn = {
   files: {
@@ -60,7 +60,7 @@ export const filesEn = {
       none: "Nothing needs to be copied or deleted.",
       copy: (size: number, nodes: string) => `Copies ${bytes(size)} to ${nodes}.`,
       free: (size: number, nodes: string) => `Frees ${bytes(size)} on ${nodes}.`,
-      freeAfter: (node: string, free: number) => `${node} will have ${bytes(free)} free.`,
+      freeAfter: (node: string, free: number) => `${node} will have ${roundedBytes(free)} free.`,
     },
     apply: (replicas: number) => (replicas === 1 ? "Keep 1 replica" : `Keep ${count(replicas)} replicas`),
     preview: "Preview",

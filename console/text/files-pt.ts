@@ -1,6 +1,6 @@
 /** Brazilian Portuguese UI strings for the Files page. Translates `files-en.ts`. */
 
-import { bytes, count } from "../format.ts";
+import { bytes, count, roundedBytes } from "../format.ts";
 import type { FilesText } from "./files-en.ts";
 
 export const filesPt: FilesText = {
@@ -60,7 +60,7 @@ export const filesPt: FilesText = {
       none: "Nada precisa ser copiado nem excluído.",
       copy: (size, nodes) => `Copia ${bytes(size)} para ${nodes}.`,
       free: (size, nodes) => `Libera ${bytes(size)} em ${nodes}.`,
-      freeAfter: (node, free) => `${node} ficará com ${bytes(free)} livres.`,
+      freeAfter: (node, free) => `${node} ficará com ${roundedBytes(free)} livres.`,
     },
     apply: (replicas) => (replicas === 1 ? "Manter 1 réplica" : `Manter ${count(replicas)} réplicas`),
     preview: "Prévia",
