@@ -9,6 +9,7 @@ import "./style/base.css";
 import "./style/frame.css";
 import "./style/cluster.css";
 import "./style/files.css";
+import "./style/history.css";
 import "./style/grid.css";
 import "./style/access.css";
 import "./style/rules.css";

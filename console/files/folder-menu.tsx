@@ -3,14 +3,15 @@
 import { useState } from "preact/hooks";
 import { Icon } from "../components/icon.tsx";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
+import { startTimeTravel } from "../past/time-picker.tsx";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
 import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
 import { publicCoverage } from "../state/files/public-folders.ts";
+import { navigate, trashLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
-import { DeletedFiles } from "./actions/deleted-files.tsx";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
-type FolderDialog = "settings" | "publish" | "deleted";
+type FolderDialog = "settings" | "publish";
 
 export function FolderMenu({ folder }: { readonly folder: string }) {
   const [dialog, setDialog] = useState<FolderDialog>();
@@ -21,7 +22,10 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
       { label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") },
     ],
-    [{ label: nav.trash, icon: "trash", run: () => setDialog("deleted") }],
+    [
+      { label: nav.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
+      { label: text.value.past.title, icon: "history", run: () => startTimeTravel(folder) },
+    ],
     [
       {
         label: strings.download,
@@ -36,7 +40,6 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
       <MenuButton label={strings.folder} icon="folder" groups={groups} />
       {dialog === "settings" && <SettingsDialog folder={folder} onClose={close} />}
       {dialog === "publish" && <PublishDialog folder={folder} onClose={close} />}
-      {dialog === "deleted" && <DeletedFiles folder={folder} onClose={close} />}
     </>
   );
 }

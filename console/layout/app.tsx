@@ -10,6 +10,7 @@ import { DropTarget } from "../files/actions/drop-target.tsx";
 import { SelectionTray } from "../files/actions/selection-tray.tsx";
 import { FilesView } from "../files/files-view.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
+import { PastView } from "../past/past-view.tsx";
 import { RulesView } from "../rules/rules-view.tsx";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
 import { landingLink } from "../state/pages.ts";
@@ -17,6 +18,7 @@ import { homeLink, replaceRoute, route } from "../state/route.ts";
 import { hasExpired, statusClient } from "../state/session.ts";
 import { isHelpOpen, listenForShortcuts } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
+import { TrashView } from "../trash/trash-view.tsx";
 import { ClientOnly } from "./client-only.tsx";
 import { Header } from "./header.tsx";
 import { ShortcutsDialog } from "./shortcuts-dialog.tsx";
@@ -62,6 +64,16 @@ export function App() {
         {view === "rules" && (
           <ClientOnly title={nav.rules}>
             <RulesView />
+          </ClientOnly>
+        )}
+        {view === "trash" && (
+          <ClientOnly title={nav.trash}>
+            <TrashView />
+          </ClientOnly>
+        )}
+        {view === "past" && (
+          <ClientOnly title={text.value.past.title}>
+            <PastView />
           </ClientOnly>
         )}
         {view === "access" && <AccessView />}

@@ -1,7 +1,7 @@
 /** The pages in the header, in their order there, with the key that leads to each. */
 
 import { computed } from "@preact/signals";
-import { accessLink, clusterLink, filesLink, rulesLink } from "./route.ts";
+import { accessLink, clusterLink, filesLink, rulesLink, trashLink } from "./route.ts";
 import { owner } from "./session.ts";
 
 interface Page {
@@ -12,6 +12,7 @@ interface Page {
 
 const all: readonly Page[] = [
   { view: "files", link: filesLink(""), key: "2" },
+  { view: "trash", link: trashLink(""), key: "3" },
   { view: "rules", link: rulesLink, key: "4" },
   { view: "access", link: accessLink, key: "5" },
   { view: "cluster", link: clusterLink, key: "1" },

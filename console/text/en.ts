@@ -10,6 +10,7 @@ import { actionsEn } from "./actions-en.ts";
 import { clusterEn } from "./cluster-en.ts";
 import { filesEn } from "./files-en.ts";
 import { gridEn } from "./grid-en.ts";
+import { historyEn } from "./history-en.ts";
 import { rulesEn } from "./rules-en.ts";
 import { shellEn } from "./shell-en.ts";
 
@@ -83,6 +84,7 @@ export const en = {
 
   ...clusterEn,
   ...filesEn,
+  ...historyEn,
   ...gridEn,
   problems: {
     unreachable: "This node is not responding.",

@@ -76,17 +76,6 @@ export const filesEn = {
     deleted: "Deleted",
     moved: (to: string | undefined) => (to === undefined ? "Moved" : `Moved to ${to}`),
   },
-  deleted: {
-    open: "Deleted",
-    title: "Deleted files",
-    all: "Select all",
-    detail: (all: number, shown: number) => {
-      if (all === 0) return "This folder has no deleted files to restore.";
-      return all > shown
-        ? `Showing the latest ${count(shown)} of ${count(all)}.`
-        : "Deleted files are kept for the period set in the folder's rules.";
-    },
-  },
   viewer: {
     position: (position: number, all: number) => `${count(position)} of ${count(all)}`,
     previous: "Previous file",

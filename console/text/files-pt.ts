@@ -76,17 +76,6 @@ export const filesPt: FilesText = {
     deleted: "Excluído",
     moved: (to) => (to === undefined ? "Movido" : `Movido para ${to}`),
   },
-  deleted: {
-    open: "Excluídos",
-    title: "Arquivos excluídos",
-    all: "Selecionar tudo",
-    detail: (all, shown) => {
-      if (all === 0) return "Esta pasta não tem arquivos excluídos para restaurar.";
-      return all > shown
-        ? `Exibindo os ${count(shown)} mais recentes de ${count(all)}.`
-        : "Os arquivos excluídos são mantidos pelo período definido nas regras da pasta.";
-    },
-  },
   viewer: {
     position: (position, all) => `${count(position)} de ${count(all)}`,
     previous: "Arquivo anterior",

@@ -8,6 +8,7 @@ import { clusterPt } from "./cluster-pt.ts";
 import type { Text } from "./en.ts";
 import { filesPt } from "./files-pt.ts";
 import { gridPt } from "./grid-pt.ts";
+import { historyPt } from "./history-pt.ts";
 import { rulesPt } from "./rules-pt.ts";
 import { shellPt } from "./shell-pt.ts";
 
@@ -82,6 +83,7 @@ export const pt: Text = {
 
   ...clusterPt,
   ...filesPt,
+  ...historyPt,
   ...gridPt,
   problems: {
     unreachable: "Este nó não está respondendo.",

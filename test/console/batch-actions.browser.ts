@@ -51,10 +51,10 @@ test("Console: batch actions on files and folders", async (t) => {
     assert.deepEqual(await left(), names);
     await client.remove("docs/a.txt");
     await visitor.choose("Folder", "Trash");
-    await dialog.getByLabel("a.txt").check();
-    await visitor.assertAccessible();
-    await dialog.getByRole("button", { name: "Restore" }).click();
+    await page.getByRole("table", { name: "Trash" }).getByLabel("Select a.txt").check();
+    await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("1 of 1 restored").waitFor();
+    await page.goBack();
     assert.deepEqual(await left(), names);
   });
 

@@ -10,7 +10,7 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
-import { filesLink } from "../../state/route.ts";
+import { filesLink, trashLink } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { consumeKeyboardOpen } from "../list/keyboard.ts";
 import { FileActions } from "./file-actions.tsx";
@@ -41,7 +41,13 @@ export function FileDetails({ name }: { readonly name: string }) {
           <span aria-hidden="true">✕</span>
         </a>
       </header>
-      {isGone ? <p>{strings.missing}</p> : <ErrorMessage error={error} />}
+      {isGone ? (
+        <p>
+          {strings.missing} <a href={trashLink(name)}>{text.value.versions.inTrash}</a>
+        </p>
+      ) : (
+        <ErrorMessage error={error} />
+      )}
       {record === undefined && error === undefined && <p class="loading">{loading}</p>}
       {record !== undefined && !isGone && <RecordDetails record={record} />}
     </aside>

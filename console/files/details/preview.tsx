@@ -23,15 +23,19 @@ type PreviewContent =
   | { readonly type: "text"; readonly content: string; readonly isComplete: boolean }
   | { readonly type: "address"; readonly url: string }
   /** The file cannot be previewed here. */
-  | { readonly type: "none"; readonly reason: "noPreview" | "tooLarge" | "tooSmall" };
+  | { readonly type: "none"; readonly reason: "noPreview" | "tooLarge" | "tooSmall" | "noDocument" };
+
+type Previewed = Pick<FileRecordJson, "name" | "size" | "contentType">;
 
 interface PreviewProps {
-  readonly record: FileRecordJson;
+  readonly record: Previewed;
+  /** Previews this version instead of the current file. */
+  readonly version?: number;
   /** True in the full-window viewer, false in the details panel. */
   readonly isFullSize?: boolean;
 }
 
-export function Preview({ record, isFullSize = false }: PreviewProps) {
+export function Preview({ record, version, isFullSize = false }: PreviewProps) {
   const { name, size, contentType } = record;
   const [preview, setPreview] = useState<PreviewContent>();
   /** True if the browser cannot decode the image, video or audio. */
@@ -44,15 +48,15 @@ export function Preview({ record, isFullSize = false }: PreviewProps) {
     const load =
       api === undefined
         ? Promise.resolve(undefined)
-        : loadPreview(record, { api, isFullSize, signal: controller.signal });
+        : loadPreview(record, { api, version, isFullSize, signal: controller.signal });
     load.then(
       (loaded) => (controller.signal.aborted ? revokeUrl(loaded) : setPreview(loaded)),
       (thrown: unknown) => controller.signal.aborted || setError(thrown),
     );
     return () => controller.abort();
-  }, [name, size, contentType, isFullSize]);
+  }, [name, version, size, contentType, isFullSize]);
   useEffect(() => () => revokeUrl(preview), [preview]);
-  const { file: strings } = text.value;
+  const strings = { ...text.value.file, noDocument: text.value.versions.noDocument };
   if (size === 0) return null;
   if (preview?.type === "none") return <p class="preview none">{strings[preview.reason]}</p>;
   const url = preview?.type === "address" ? preview.url : undefined;
@@ -76,11 +80,15 @@ export function Preview({ record, isFullSize = false }: PreviewProps) {
 
 interface LoadOptions {
   readonly api: DepositoClient;
+  readonly version: number | undefined;
   readonly isFullSize: boolean;
   readonly signal: AbortSignal;
 }
 
-async function loadPreview(record: FileRecordJson, { api, isFullSize, signal }: LoadOptions): Promise<PreviewContent> {
+async function loadPreview(
+  record: Previewed,
+  { api, version, isFullSize, signal }: LoadOptions,
+): Promise<PreviewContent> {
   const { name, size, contentType } = record;
   const kind = previewKindOf(contentType);
   if (kind === undefined || (kind === "document" && !navigator.pdfViewerEnabled))
@@ -88,13 +96,15 @@ async function loadPreview(record: FileRecordJson, { api, isFullSize, signal }: 
   if (kind === "document" && !isFullSize) return { type: "none", reason: "tooSmall" };
   if (kind === "text") {
     const end = Math.min(size, textBytes[isFullSize ? "alone" : "beside"]);
-    const bytes = await (await api.get(name, { range: { start: 0, end }, signal })).bytes();
+    const bytes = await (await api.get(name, { version, range: { start: 0, end }, signal })).bytes();
     return { type: "text", content: decodeText(bytes, contentType), isComplete: size === end };
   }
-  const link = kind === "image" ? undefined : await presignedUrl(name, api, signal);
+  // A presigned URL leads to the current file, and the browser shows a PDF only from such a URL.
+  if (kind === "document" && version !== undefined) return { type: "none", reason: "noDocument" };
+  const link = kind === "image" || version !== undefined ? undefined : await presignedUrl(name, api, signal);
   if (link !== undefined) return { type: "address", url: link };
   if (size > maxInMemoryBytes || kind === "document") return { type: "none", reason: "tooLarge" };
-  const bytes = await (await api.get(name, { signal })).bytes();
+  const bytes = await (await api.get(name, { version, signal })).bytes();
   return { type: "address", url: await localUrl(bytes, contentType) };
 }
 

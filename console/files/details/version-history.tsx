@@ -1,30 +1,39 @@
 /**
  * The version history in the file details panel: the noncurrent versions, moves and deletions that the folder retains
- * for this name, with buttons to restore them.
+ * for this name, with buttons to view and restore them.
  */
 
+import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileRecordJson, FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Time } from "../../components/time.tsx";
-import { bytes } from "../../format.ts";
+import { bytes, dateTime } from "../../format.ts";
 import { applyChange } from "../../state/files/listing.ts";
 import { client } from "../../state/session.ts";
 import { take } from "../../state/take.ts";
 import { text } from "../../text/text.ts";
+import { VersionViewer } from "./version-viewer.tsx";
 
-const maxShown = 20;
+type Entry = FileVersion | HistoryEvent;
+
+const entriesPerStep = 20;
+
+/** When the entry's version became current. */
+const sinceOf = (entry: Entry) => ("type" in entry ? (entry.since ?? entry.at) : entry.since);
 
 export function VersionHistory({ record: { name, version } }: { readonly record: FileRecordJson }) {
   const { isBusy, error, run } = useAction();
-  const { data: versions = [] } = useQuery(`${version}`, async (signal) => {
+  const [limit, setLimit] = useState(entriesPerStep);
+  const [viewed, setViewed] = useState<Entry>();
+  const { data: all = [] } = useQuery(`${version} ${limit}`, async (signal) => {
     const entries = client.peek()?.versions.entries(name, { signal });
-    const all = entries === undefined ? [] : await take(entries, maxShown);
-    // Skip versions that were restored under this name: each is listed at its later position, or is the current file.
-    return all.filter((entry) => ("type" in entry ? entry.to !== name : entry.ended !== null));
+    return entries === undefined ? [] : await take(entries, limit + 1);
   });
-  const { history: strings } = text.value;
+  // Skip versions that were restored under this name: each is listed at its later position, or is the current file.
+  const versions = all.slice(0, limit).filter((entry) => ("type" in entry ? entry.to !== name : entry.ended !== null));
+  const { history: strings, versions: labels, file } = text.value;
   if (versions.length === 0) return null;
   const restore = async (wanted: number) => {
     const record = await client.peek()?.versions.revert(name, wanted);
@@ -39,23 +48,49 @@ export function VersionHistory({ record: { name, version } }: { readonly record:
           <li key={`${"type" in entry ? entry.type : ""}${entry.version}`}>
             <HistoryEntry entry={entry} />
             {!("type" in entry && entry.type === "deleted") && (
-              <button
-                type="button"
-                class="button quiet"
-                disabled={isBusy}
-                onClick={() => void run(() => restore(entry.version))}
-              >
-                {strings.restore}
-              </button>
+              <>
+                <button
+                  type="button"
+                  class="button quiet"
+                  aria-label={labels.view(dateTime(sinceOf(entry)))}
+                  onClick={() => setViewed(entry)}
+                >
+                  {file.view}
+                </button>
+                <button
+                  type="button"
+                  class="button quiet"
+                  disabled={isBusy}
+                  onClick={() => void run(() => restore(entry.version))}
+                >
+                  {strings.restore}
+                </button>
+              </>
             )}
           </li>
         ))}
       </ul>
+      {all.length > limit && (
+        <button type="button" class="button quiet" onClick={() => setLimit(2 * limit)}>
+          {labels.older}
+        </button>
+      )}
+      {viewed !== undefined && (
+        <VersionViewer
+          entry={{ name, version: viewed.version, since: sinceOf(viewed) }}
+          content={"type" in viewed ? undefined : viewed}
+          onClose={() => setViewed(undefined)}
+          onRestore={() => {
+            setViewed(undefined);
+            void run(() => restore(viewed.version));
+          }}
+        />
+      )}
     </section>
   );
 }
 
-function HistoryEntry({ entry }: { readonly entry: FileVersion | HistoryEvent }) {
+function HistoryEntry({ entry }: { readonly entry: Entry }) {
   const { history: strings } = text.value;
   const describe = ({ type, to }: HistoryEvent) =>
     type === "deleted" ? strings.deleted : strings.moved(to && escapeUnprintable(to));

@@ -27,11 +27,16 @@ effect(() => {
   return () => abortController.abort();
 });
 
-/** Fetches a file, and hands it to the browser to be saved. */
-export async function download(name: string): Promise<void> {
-  await fetchAs(name, async (api, signal, onBytes) => {
+/** The key in `downloads`. No name contains NUL. */
+export function downloadKey(name: string, version?: number): string {
+  return version === undefined ? name : `${name}\0${version}`;
+}
+
+/** Fetches a file or one of its versions, and hands it to the browser to be saved. */
+export async function download(name: string, version?: number): Promise<void> {
+  await fetchAs(downloadKey(name, version), async (api, signal, onBytes) => {
     const onProgress = ({ bytes, total = 0 }: { bytes: number; total?: number | undefined }) => onBytes(bytes, total);
-    return await api.get(name, { onProgress, signal });
+    return await api.get(name, { version, onProgress, signal });
   });
 }
 

@@ -1,0 +1,58 @@
+/** Chooses the time at which time travel shows a folder. */
+
+import { localTimeValue } from "../state/history/past.ts";
+import { navigate, pastLink } from "../state/route.ts";
+import { text } from "../text/text.ts";
+
+const hourMs = 3_600_000;
+const ages = [
+  ["hour", hourMs],
+  ["day", 24 * hourMs],
+  ["week", 7 * 24 * hourMs],
+] as const;
+
+/** Opens time travel for a folder, one hour back. */
+export function startTimeTravel(folder: string): void {
+  navigate(pastLink(Date.now() - hourMs, folder));
+}
+
+export function TimePicker({ timeMs, folder }: { readonly timeMs: number; readonly folder: string }) {
+  const { past: strings } = text.value;
+  const submit = (event: SubmitEvent & { readonly currentTarget: HTMLFormElement }) => {
+    event.preventDefault();
+    // A time without a zone is read in the browser's.
+    const chosenMs = new Date(event.currentTarget.querySelector("input")?.value ?? "").getTime();
+    if (!Number.isNaN(chosenMs)) navigate(pastLink(chosenMs, folder));
+  };
+  return (
+    <form class="time-picker" onSubmit={submit}>
+      <label>
+        {strings.asOf}
+        <input
+          key={timeMs}
+          type="datetime-local"
+          step={1}
+          min="1970-01-02T00:00:00"
+          max="9999-12-30T00:00:00"
+          required
+          defaultValue={localTimeValue(timeMs)}
+        />
+      </label>
+      <button type="submit" class="button">
+        {strings.go}
+      </button>
+      <span>
+        {ages.map(([age, ms]) => (
+          <button
+            key={age}
+            type="button"
+            class="button quiet"
+            onClick={() => navigate(pastLink(Date.now() - ms, folder))}
+          >
+            {strings.ages[age]}
+          </button>
+        ))}
+      </span>
+    </form>
+  );
+}

@@ -1,0 +1,99 @@
+/** Restores files from the trash, or deletes them permanently, and tracks the progress. */
+
+import { effect, signal } from "@preact/signals";
+import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
+import { owner, transferClient } from "../session.ts";
+import { take } from "../take.ts";
+import { lockEndMs } from "./trash.ts";
+
+export type TrashAction = "restore" | "purge";
+
+/** Why a file was left in the trash, or was not in it any more. */
+export type Skipped = { readonly name: string } & (
+  | { readonly reason: "taken" | "gone" }
+  | { readonly reason: "locked"; readonly untilMs: number }
+);
+
+export interface TrashJob {
+  readonly action: TrashAction;
+  readonly done: number;
+  readonly total: number;
+  readonly skipped: readonly Skipped[];
+  /** The error that stopped the job. */
+  readonly error: unknown;
+  readonly isFinished: boolean;
+}
+
+const concurrency = 4;
+/** How many versions of a name are searched for the lock that refused its deletion. */
+const maxVersionsRead = 1000;
+
+export const trashJob = signal<TrashJob | undefined>(undefined);
+/** Changes whenever a job has finished, so that the trash is read again. */
+export const finishedJobs = signal(0);
+
+let controller = new AbortController();
+
+effect(() => {
+  void owner.value;
+  stopTrashJob();
+  trashJob.value = undefined;
+});
+
+/** Stops the job after the requests in flight. */
+export function stopTrashJob(): void {
+  controller.abort();
+}
+
+/** Stops at the first error that is not specific to one file, such as a key that may only read. */
+export async function runTrashJob(action: TrashAction, files: readonly FileVersion[]): Promise<void> {
+  const [api, initialOwner] = [transferClient.value, owner.value];
+  if (api === undefined || trashJob.value?.isFinished === false) return;
+  const { signal: stopped } = (controller = new AbortController());
+  const skipped: Skipped[] = [];
+  let [done, error] = [0, undefined as unknown];
+  const report = (isFinished: boolean) => {
+    if (owner.value === initialOwner)
+      trashJob.value = { action, done, total: files.length, skipped, error, isFinished };
+  };
+  const queue = files.values();
+  const work = async () => {
+    for (const file of queue) {
+      if (stopped.aborted || error !== undefined) return;
+      try {
+        const refusal = await applyTo(api, action, file);
+        if (refusal === undefined) done += 1;
+        else skipped.push(refusal);
+      } catch (thrown) {
+        error ??= thrown;
+      }
+      report(false);
+    }
+  };
+  report(false);
+  await Promise.all(Array.from({ length: concurrency }, work));
+  report(true);
+  finishedJobs.value += 1;
+}
+
+async function applyTo(
+  { versions }: DepositoClient,
+  action: TrashAction,
+  { name, version }: FileVersion,
+): Promise<Skipped | undefined> {
+  // The name may have been used again since it was listed. Neither that file nor its history may be touched.
+  const [newest] = await take(versions.history(name), 1);
+  if (newest !== undefined && (newest.ended === null || newest.version > version)) return { name, reason: "taken" };
+  if (newest?.version !== version) return { name, reason: "gone" };
+  try {
+    await (action === "restore" ? versions.revert(name, version) : versions.remove(name));
+    return undefined;
+  } catch (error) {
+    const slug = error instanceof DepositoProblem ? error.slug : undefined;
+    if (slug === "file-not-found") return { name, reason: "gone" };
+    if (slug !== "forbidden" || action !== "purge") throw error;
+    const untilMs = Math.max(0, ...(await take(versions.history(name), maxVersionsRead)).map(lockEndMs));
+    if (untilMs <= Date.now()) throw error;
+    return { name, reason: "locked", untilMs };
+  }
+}

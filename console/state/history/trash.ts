@@ -1,0 +1,66 @@
+/** The contents of the trash: deleted files that are still kept, as rows for one folder or for a search. */
+
+import type { FileVersion } from "../../../client/index.ts";
+
+/** The most deleted files that are read for one folder, including its subfolders. */
+export const maxTrashFiles = 100_000;
+
+/** A deleted file, or a folder with deleted files in it. */
+export interface TrashRow {
+  readonly name: string;
+  readonly files: readonly FileVersion[];
+  readonly size: number;
+  /** When the last of the files was deleted. */
+  readonly deletedMs: number;
+  /** When the first of the files expires; infinite if none does. */
+  readonly expiresMs: number;
+}
+
+/** A versioned bucket without a rule keeps versions for 100 years, which stands for "forever". */
+const foreverMs = 36_500 * 86_400_000;
+
+/** Returns the end of a version's lock: 0 without a lock, and infinite under a legal hold. */
+export function lockEndMs({ lockedUntil }: Pick<FileVersion, "lockedUntil">): number {
+  if (lockedUntil === undefined) return 0;
+  return lockedUntil === null ? Number.POSITIVE_INFINITY : Date.parse(lockedUntil);
+}
+
+function expiryMs(file: FileVersion): number {
+  const keptMs = Date.parse(file.keptUntil ?? "");
+  return keptMs - Date.parse(file.endedAt ?? "") < foreverMs
+    ? Math.max(keptMs, lockEndMs(file))
+    : Number.POSITIVE_INFINITY;
+}
+
+/** Ignores case and accents, like the search in Files. */
+const fold = (text: string) =>
+  text
+    .normalize("NFD")
+    .replaceAll(/[\u0300-\u036f]/g, "")
+    .toLowerCase();
+
+/**
+ * Returns the rows of `folder`, most recently deleted first. With a search, the rows are the files at any depth whose
+ * paths contain all its words.
+ */
+export function trashRows(deleted: readonly FileVersion[], folder: string, search: string): readonly TrashRow[] {
+  const words = fold(search).match(/\S+/g) ?? [];
+  const pathOf = ({ name }: FileVersion) => name.slice(folder.length);
+  // An empty file with the folder's own name stands for the folder, whose row is in the parent.
+  const matches = deleted.filter(
+    (file) => file.name !== folder && words.every((word) => fold(pathOf(file)).includes(word)),
+  );
+  const groups = Map.groupBy(matches, ({ name }) => {
+    const slash = words.length > 0 ? -1 : name.indexOf("/", folder.length);
+    return slash === -1 ? name : name.slice(0, slash + 1);
+  });
+  return [...groups]
+    .map(([name, files]) => ({
+      name,
+      files,
+      size: files.reduce((sum, { size }) => sum + size, 0),
+      deletedMs: files.reduce((latest, { endedAt }) => Math.max(latest, Date.parse(endedAt ?? "")), 0),
+      expiresMs: files.reduce((first, file) => Math.min(first, expiryMs(file)), Number.POSITIVE_INFINITY),
+    }))
+    .sort((one, other) => other.deletedMs - one.deletedMs);
+}

@@ -1,0 +1,113 @@
+/** English UI strings for the trash, time travel and earlier versions. Part of `en.ts`. */
+
+import { count } from "../format.ts";
+
+const files = (number: number) => (number === 1 ? "1 file" : `${count(number)} files`);
+
+export const historyEn = {
+  versions: {
+    from: (time: string) => `Version of ${time}`,
+    view: (time: string) => `View the version of ${time}`,
+    older: "Show older versions",
+    more: (rows: number) => `Show more (${count(rows)} left)`,
+    noDocument: "Download this version to open it.",
+    inTrash: "Look in the trash",
+    retention: {
+      days: (days: number) => {
+        if (days >= 36_500) return "This folder keeps deleted and replaced files without a time limit.";
+        return `This folder keeps deleted and replaced files for ${days === 1 ? "1 day" : `${count(days)} days`}.`;
+      },
+      none: "No rule keeps this folder's deleted or replaced files, so they cannot be restored.",
+      exceptions: "Some subfolders have their own rule.",
+      enable: "Keep deleted files",
+      change: "Change",
+    },
+  },
+  trash: {
+    title: "Trash",
+    search: "Search the trash",
+    empty: "No deleted files here.",
+    truncated: (shown: number) =>
+      `Only the first ${count(shown)} deleted files are shown and acted on. For the others, open the trash of a subfolder.`,
+    sum: (number: number, size: string) => `${files(number)}, ${size}`,
+    deleted: "Deleted",
+    expires: "Expires",
+    never: "Never",
+    locked: "locked",
+    purge: "Delete permanently",
+    purgeTitle: (number: number, size: string) => `Permanently delete ${files(number)} (${size})?`,
+    purgeDetail: "All earlier versions are deleted too, unless they are locked. This cannot be undone.",
+    done: {
+      restore: (done: number, all: number) => `${count(done)} of ${count(all)} restored`,
+      purge: (done: number, all: number) => `${count(done)} of ${count(all)} permanently deleted`,
+    },
+    skipped: "Skipped files",
+    reasons: {
+      taken: "a newer file has taken this name. The deleted one is in that file's version history",
+      gone: "no longer in the trash",
+      locked: (until: string) => `a version is locked until ${until}`,
+      held: "a version is under a legal hold, which must be ended first",
+    },
+  },
+  past: {
+    title: "Time travel",
+    asOf: "As it was on",
+    go: "Show",
+    ages: { hour: "An hour ago", day: "A day ago", week: "A week ago" },
+    leave: "Back to the present",
+    future: "This time is in the future, so the folder is shown as it is at present.",
+    gap: (since: string) =>
+      `The history does not reach back that far: it is complete only since ${since}. Files that were deleted before then may be missing here.`,
+    gapNote: "The history is incomplete for this time, so files may be missing afterwards.",
+    truncated: (shown: number) =>
+      `Only the first ${count(shown)} entries are shown. Open a subfolder to see the others.`,
+    empty: "This folder had no files at that time.",
+    noTrace: "The history shows no files from that time.",
+    comparing: "Comparing with the present…",
+    summary: (changes: string, hasGap: boolean): string => {
+      if (changes !== "") return `Since then: ${changes}`;
+      return hasGap ? "No changes are known." : "Nothing has changed since then.";
+    },
+    onlyChanges: "Only changes",
+    since: "Since then",
+    changes: {
+      added: "Added",
+      changed: "Changed",
+      deleted: "Deleted",
+      lost: "Content not kept",
+      unknown: "Earlier state unknown",
+    },
+    movedFrom: (name: string) => `Moved here from ${name}`,
+    nameTaken: "; another file has this name",
+    tally: {
+      added: (number: number) => `${count(number)} added`,
+      changed: (number: number) => `${count(number)} changed`,
+      deleted: (number: number) => `${count(number)} deleted`,
+      moved: (number: number) => `${count(number)} moved`,
+      lost: (number: number) => `${count(number)} not kept`,
+      unknown: (number: number) => `${count(number)} unknown`,
+    },
+    restoreAll: "Restore all",
+    restoreSome: (rows: number) => `Restore ${count(rows)} selected`,
+    restoreTitle: (time: string) => `Restore to ${time}?`,
+    restoreDetail: "Files that this replaces or removes stay in the history, so you can undo it.",
+    nothingToRestore: "Nothing here can be restored to that time.",
+    movedNote: "A moved file is copied back, and also stays under its new name unless you select that too.",
+    planned: {
+      reverted: (number: number) => `${files(number)} will be restored`,
+      deleted: (number: number) => `${files(number)} added or renamed since then will be removed`,
+      lost: (number: number) =>
+        `${files(number)} cannot be restored: the history lacks the old content or would not keep the present one`,
+      busy: (number: number) => `${files(number)} will be skipped`,
+    },
+    done: {
+      reverted: (number: number) => `${files(number)} restored`,
+      deleted: (number: number) => `${files(number)} removed`,
+      lost: (number: number) => `${files(number)} could not be restored`,
+      busy: (number: number) => `${files(number)} skipped because of a concurrent change`,
+    },
+    beforeRestore: "To undo this, go to the time before the restore",
+  },
+};
+
+export type HistoryText = typeof historyEn;

@@ -1,0 +1,115 @@
+/** Brazilian Portuguese UI strings for the trash, time travel and earlier versions. Translates `history-en.ts`. */
+
+import { count } from "../format.ts";
+import type { HistoryText } from "./history-en.ts";
+
+const counted = (one: string, many: string) => (number: number) => `${count(number)} ${number === 1 ? one : many}`;
+const files = counted("arquivo", "arquivos");
+
+export const historyPt: HistoryText = {
+  versions: {
+    from: (time) => `Versão de ${time}`,
+    view: (time) => `Ver a versão de ${time}`,
+    older: "Mostrar versões mais antigas",
+    more: (rows) => `Mostrar mais (faltam ${count(rows)})`,
+    noDocument: "Baixe esta versão para abri-la.",
+    inTrash: "Procurar na lixeira",
+    retention: {
+      days: (days) =>
+        `Esta pasta mantém arquivos excluídos e substituídos ${days >= 36_500 ? "sem limite de tempo" : `por ${counted("dia", "dias")(days)}`}.`,
+      none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta, por isso eles não podem ser restaurados.",
+      exceptions: "Algumas subpastas têm regra própria.",
+      enable: "Manter arquivos excluídos",
+      change: "Alterar",
+    },
+  },
+  trash: {
+    title: "Lixeira",
+    search: "Buscar na lixeira",
+    empty: "Não há arquivos excluídos aqui.",
+    truncated: (shown) =>
+      `Apenas os primeiros ${count(shown)} arquivos excluídos são exibidos e afetados. Para os demais, abra a lixeira de uma subpasta.`,
+    sum: (number, size) => `${files(number)}, ${size}`,
+    deleted: "Excluído",
+    expires: "Expira",
+    never: "Nunca",
+    locked: "bloqueado",
+    purge: "Excluir de vez",
+    purgeTitle: (number, size) => `Excluir de vez ${files(number)} (${size})?`,
+    purgeDetail: "Todas as versões anteriores também são excluídas, exceto as bloqueadas. Não é possível desfazer.",
+    done: {
+      restore: (done, all) => `${count(done)} de ${count(all)} restaurados`,
+      purge: (done, all) => `${count(done)} de ${count(all)} excluídos de vez`,
+    },
+    skipped: "Arquivos ignorados",
+    reasons: {
+      taken: "um arquivo mais novo usa este nome. O excluído está no histórico de versões dele",
+      gone: "não está mais na lixeira",
+      locked: (until) => `uma versão está bloqueada até ${until}`,
+      held: "uma versão está sob retenção legal, que precisa ser encerrada antes",
+    },
+  },
+  past: {
+    title: "Viagem no tempo",
+    asOf: "Como estava em",
+    go: "Mostrar",
+    ages: { hour: "Há uma hora", day: "Há um dia", week: "Há uma semana" },
+    leave: "Voltar ao presente",
+    future: "Este momento está no futuro, por isso a pasta é exibida como está agora.",
+    gap: (since) =>
+      `O histórico não chega tão longe: ele só está completo desde ${since}. Arquivos excluídos antes disso podem faltar aqui.`,
+    gapNote: "O histórico está incompleto para esse momento, por isso podem faltar arquivos depois.",
+    truncated: (shown) =>
+      `Apenas os primeiros ${count(shown)} itens são exibidos. Abra uma subpasta para ver os demais.`,
+    empty: "Esta pasta não tinha arquivos naquele momento.",
+    noTrace: "O histórico não mostra arquivos daquele momento.",
+    comparing: "Comparando com o presente…",
+    summary: (changes, hasGap) => {
+      if (changes !== "") return `Desde então: ${changes}`;
+      return hasGap ? "Nenhuma mudança é conhecida." : "Nada mudou desde então.";
+    },
+    onlyChanges: "Só as mudanças",
+    since: "Desde então",
+    changes: {
+      added: "Adicionado",
+      changed: "Alterado",
+      deleted: "Excluído",
+      lost: "Conteúdo não mantido",
+      unknown: "Estado anterior desconhecido",
+    },
+    movedFrom: (name) => `Movido de ${name}`,
+    nameTaken: "; outro arquivo usa este nome",
+    tally: {
+      added: counted("adicionado", "adicionados"),
+      changed: counted("alterado", "alterados"),
+      deleted: counted("excluído", "excluídos"),
+      moved: counted("movido", "movidos"),
+      lost: counted("não mantido", "não mantidos"),
+      unknown: counted("desconhecido", "desconhecidos"),
+    },
+    restoreAll: "Restaurar tudo",
+    restoreSome: (rows) => `Restaurar ${counted("selecionado", "selecionados")(rows)}`,
+    restoreTitle: (time) => `Restaurar para ${time}?`,
+    restoreDetail: "Os arquivos substituídos ou removidos ficam no histórico, por isso é possível desfazer.",
+    nothingToRestore: "Nada aqui pode ser restaurado para esse momento.",
+    movedNote:
+      "Um arquivo movido é copiado de volta e também fica com o novo nome, a menos que você selecione os dois.",
+    planned: {
+      reverted: counted("arquivo será restaurado", "arquivos serão restaurados"),
+      deleted: counted(
+        "arquivo adicionado ou renomeado desde então será removido",
+        "arquivos adicionados ou renomeados desde então serão removidos",
+      ),
+      lost: (number) =>
+        `Não é possível restaurar ${files(number)}: o histórico não tem o conteúdo antigo ou não manteria o atual`,
+      busy: counted("arquivo será ignorado", "arquivos serão ignorados"),
+    },
+    done: {
+      reverted: counted("arquivo restaurado", "arquivos restaurados"),
+      deleted: counted("arquivo removido", "arquivos removidos"),
+      lost: (number) => `Não foi possível restaurar ${files(number)}`,
+      busy: counted("arquivo ignorado por uma alteração simultânea", "arquivos ignorados por alterações simultâneas"),
+    },
+    beforeRestore: "Para desfazer, vá ao momento anterior à restauração",
+  },
+};

@@ -1,0 +1,190 @@
+/** The Trash page: the deleted files of a folder that are still kept. They can be viewed, restored or deleted for good. */
+
+import { useMemo, useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { FileVersion } from "../../client/index.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { Breadcrumbs } from "../components/breadcrumbs.tsx";
+import { Confirm } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { SearchField } from "../components/search-field.tsx";
+import { Time } from "../components/time.tsx";
+import { VersionViewer } from "../files/details/version-viewer.tsx";
+import { bytes, dateTime } from "../format.ts";
+import { lockEndMs, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
+import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
+import { replaceRoute, route, trashLink } from "../state/route.ts";
+import { client, owner } from "../state/session.ts";
+import { take } from "../state/take.ts";
+import { text } from "../text/text.ts";
+import { type Column, PickTable } from "./pick-table.tsx";
+import { RetentionNote } from "./retention-note.tsx";
+
+/** The most skipped files that are named. */
+const maxNames = 1000;
+
+export function TrashView() {
+  const current = route.value;
+  if (current.view !== "trash") return null;
+  return <TrashFolder key={`${owner.value} ${current.folder}`} folder={current.folder} file={current.file} />;
+}
+
+function TrashFolder({ folder, file }: { readonly folder: string; readonly file: string | undefined }) {
+  const [search, setSearch] = useState("");
+  const [picked, setPicked] = useState<ReadonlySet<string>>(new Set());
+  const [opened, setOpened] = useState<string>();
+  const [ruleChanges, setRuleChanges] = useState(0);
+  const { data: deleted, error } = useQuery(`${finishedJobs.value} ${ruleChanges}`, async (signal) => {
+    const versions = client.peek()?.versions.list({ prefix: folder, deleted: true, signal });
+    return versions === undefined ? [] : await take(versions, maxTrashFiles);
+  });
+  const rows = useMemo(() => trashRows(deleted ?? [], folder, search), [deleted, search]);
+  const { trash: strings, files, loading } = text.value;
+  const viewed = deleted?.find(({ name }) => name === (opened ?? file));
+  const closeViewer = () => {
+    setOpened(undefined);
+    replaceRoute(trashLink(folder));
+  };
+  const isTruncated = deleted?.length === maxTrashFiles;
+  return (
+    <div class="history-page">
+      <div class="toolbar">
+        <Breadcrumbs root={strings.title} folder={folder} link={trashLink} />
+        <SearchField label={strings.search} value={search} onInput={setSearch} />
+      </div>
+      <RetentionNote folder={folder} onChange={() => setRuleChanges(ruleChanges + 1)} />
+      <JobReport />
+      <ErrorMessage error={error} />
+      {isTruncated && <p class="history-note warning">{strings.truncated(maxTrashFiles)}</p>}
+      {deleted === undefined && error === undefined && <p class="loading">{loading}</p>}
+      {deleted !== undefined && rows.length === 0 && (
+        <p class="history-empty">{search.trim() === "" ? strings.empty : files.noMatch(search)}</p>
+      )}
+      {rows.length > 0 && (
+        <>
+          <TrashActions rows={rows} picked={picked} onStart={() => setPicked(new Set())} />
+          <PickTable
+            label={strings.title}
+            folder={folder}
+            rows={rows}
+            columns={columns()}
+            linkOf={({ name }) => trashLink(name)}
+            picked={picked}
+            onPick={setPicked}
+            onOpen={setOpened}
+          />
+        </>
+      )}
+      {viewed !== undefined && (
+        <VersionViewer
+          key={viewed.name}
+          entry={viewed}
+          content={viewed}
+          onClose={closeViewer}
+          onRestore={() => {
+            closeViewer();
+            void runTrashJob("restore", [viewed]);
+          }}
+        />
+      )}
+    </div>
+  );
+}
+
+function columns(): readonly Column<TrashRow>[] {
+  const { trash: strings, files } = text.value;
+  return [
+    {
+      title: files.columns.size,
+      kind: "size",
+      cell: (row) => (row.name.endsWith("/") ? strings.sum(row.files.length, bytes(row.size)) : bytes(row.size)),
+    },
+    { title: strings.deleted, kind: "time", cell: ({ deletedMs }) => <Time at={deletedMs} /> },
+    {
+      title: strings.expires,
+      kind: "state",
+      cell: ({ expiresMs, files: versions }) => (
+        <>
+          {Number.isFinite(expiresMs) ? <Time at={expiresMs} /> : strings.never}
+          {versions.some((each) => lockEndMs(each) > Date.now()) && <em>, {strings.locked}</em>}
+        </>
+      ),
+    },
+  ];
+}
+
+interface TrashActionsProps {
+  readonly rows: readonly TrashRow[];
+  readonly picked: ReadonlySet<string>;
+  readonly onStart: () => void;
+}
+
+function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
+  const [toPurge, setToPurge] = useState<readonly FileVersion[]>();
+  const { trash: strings, history, selection } = text.value;
+  const chosen = rows.filter(({ name }) => picked.has(name)).flatMap(({ files }) => files);
+  const all = rows.flatMap(({ files }) => files);
+  const sizeOf = (files: readonly FileVersion[]) => bytes(files.reduce((sum, { size }) => sum + size, 0));
+  const isDisabled = chosen.length === 0 || trashJob.value?.isFinished === false;
+  const start = (...job: Parameters<typeof runTrashJob>) => {
+    void runTrashJob(...job);
+    onStart();
+  };
+  return (
+    <div class="pick-bar">
+      <p class="dim" role="status">
+        {chosen.length > 0 ? selection.selected(chosen.length, sizeOf(chosen)) : strings.sum(all.length, sizeOf(all))}
+      </p>
+      <button type="button" class="button" data-key="Delete" disabled={isDisabled} onClick={() => setToPurge(chosen)}>
+        {strings.purge}
+      </button>
+      <button type="button" class="button primary" disabled={isDisabled} onClick={() => start("restore", chosen)}>
+        {history.restore}
+      </button>
+      {toPurge !== undefined && (
+        <Confirm
+          title={strings.purgeTitle(toPurge.length, sizeOf(toPurge))}
+          detail={strings.purgeDetail}
+          action={strings.purge}
+          isDestructive
+          onClose={() => setToPurge(undefined)}
+          onConfirm={async () => start("purge", toPurge)}
+        />
+      )}
+    </div>
+  );
+}
+
+function JobReport() {
+  const job = trashJob.value;
+  const { trash: strings, deposits } = text.value;
+  if (job === undefined) return null;
+  const { action, done, total, skipped, error, isFinished } = job;
+  const dismiss = () => {
+    trashJob.value = undefined;
+  };
+  const reasonOf = (file: Skipped) => {
+    if (file.reason !== "locked") return strings.reasons[file.reason];
+    return Number.isFinite(file.untilMs) ? strings.reasons.locked(dateTime(file.untilMs)) : strings.reasons.held;
+  };
+  return (
+    <div class="history-report">
+      <div class="history-note">
+        <p role="status">{strings.done[action](done, total)}</p>
+        <button type="button" class="button quiet" onClick={isFinished ? dismiss : stopTrashJob}>
+          {isFinished ? deposits.dismiss : deposits.stop}
+        </button>
+      </div>
+      <ErrorMessage error={error} />
+      {skipped.length > 0 && (
+        <ul class="name-list" aria-label={strings.skipped} tabIndex={0}>
+          {skipped.slice(0, maxNames).map((file) => (
+            <li key={file.name}>
+              <bdi>{escapeUnprintable(file.name)}</bdi>: <em>{reasonOf(file)}</em>
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
+}

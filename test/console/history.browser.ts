@@ -1,0 +1,190 @@
+/** Tests the trash, earlier versions and time travel in Chromium. */
+
+import assert from "node:assert/strict";
+import { text as readText } from "node:stream/consumers";
+import { test } from "node:test";
+import { CreateBucketCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import type { Page } from "playwright-core";
+import { ConsoleUser } from "./support/console-user.ts";
+import { startSingleNode } from "./support/single-node.ts";
+
+/** Returns a time after all finished changes and before all later ones. The node shares this machine's clock. */
+async function instant(): Promise<string> {
+  const timeMs = Date.now();
+  while (Date.now() <= timeMs) await new Promise(setImmediate);
+  return new Date(timeMs).toISOString();
+}
+
+async function downloaded(page: Page): Promise<string> {
+  const download = page.waitForEvent("download");
+  await page.getByRole("dialog").getByRole("button", { name: "Download" }).click();
+  return await readText(await (await download).createReadStream());
+}
+
+test("Console: trash, earlier versions and time travel", async (t) => {
+  const { browser, api, s3Port, credentials, client } = await startSingleNode(t, { withS3: true });
+  const user = await ConsoleUser.open(browser, api, { timezoneId: "America/Sao_Paulo" });
+  const { page } = user;
+  const dialog = page.getByRole("dialog");
+  const button = (name: string) => page.getByRole("button", { name, exact: true });
+  const row = (name: string) =>
+    page.getByRole("row").filter({ has: page.getByRole("rowheader", { name, exact: true }) });
+  const open = (path: string) => page.goto(`${api}/console#/${path}`);
+  const put = (name: string, text = name) => client.put(name, text, { contentType: "text/plain" });
+  const contents = async (prefix: string) => {
+    const names = await Array.fromAsync(client.list({ prefix }), ({ name }) => name);
+    return await Promise.all(names.map(async (name) => `${name}=${await (await client.get(name)).text()}`));
+  };
+  const purge = async () => {
+    await page.keyboard.press("Delete");
+    await dialog.getByRole("button", { name: "Delete permanently" }).click();
+  };
+  await user.signInAsClient(credentials);
+
+  await t.test("without a rule, both pages say so and lead to the setting", async () => {
+    await put("plain/a.txt");
+    await open("files/plain/");
+    await user.choose("Folder", "Time travel");
+    await page.getByText("The history does not reach back that far").waitFor();
+    await row("a.txt").getByText("Earlier state unknown").waitFor();
+    assert.ok(await button("Restore all").isDisabled());
+    await user.goTo("Trash");
+    await page.getByText("No rule keeps this folder's deleted").waitFor();
+    await user.assertAccessible();
+    await button("Keep deleted files").click();
+    await dialog.waitFor();
+    await client.rules.set({ folder: "", keepVersionsDays: 7 });
+    await page.keyboard.press("Escape");
+    await page.getByText("keeps deleted and replaced files for 7 days").waitFor();
+  });
+
+  await t.test("part of a deleted folder is found, previewed, downloaded and restored by keyboard", async () => {
+    const names = ["t/old/Invoice 1 2026.txt", "t/old/<b>.txt", "t/old/deep/c.txt"];
+    for (const name of names) await put(name);
+    for (const name of names) await client.remove(name);
+    await open("trash/t/");
+    await row("old/").getByText("3 files").waitFor();
+    const [{ keptUntil = null } = {}] = await Array.fromAsync(client.versions.list({ prefix: names[0] }));
+    assert.equal(await row("old/").locator("time").last().getAttribute("datetime"), keptUntil);
+    await page.keyboard.press("/");
+    await page.keyboard.type("2026 invoice");
+    await page.getByRole("link", { name: "old/Invoice 1 2026.txt" }).press("Enter");
+    await dialog.locator("pre").getByText("t/old/Invoice 1 2026.txt").waitFor();
+    await user.assertAccessible();
+    assert.equal(await downloaded(page), names[0]);
+    await page.keyboard.press("Escape");
+    await dialog.waitFor({ state: "hidden" });
+    await page.getByLabel("Search the trash").clear();
+    await page.getByRole("link", { name: "old/", exact: true }).press("Enter");
+    // The rows are deep/, <b>.txt and the invoice: the last deletion comes first.
+    await page.getByLabel("Select deep/").press("ArrowDown");
+    await page.keyboard.press("Space");
+    await user.assertAccessible();
+    await button("Restore").press("Enter");
+    await page.getByText("1 of 1 restored").waitFor();
+    await row("<b>.txt").waitFor({ state: "hidden" });
+    assert.deepEqual(await contents("t/"), ["t/old/<b>.txt=t/old/<b>.txt"]);
+  });
+
+  await t.test("a name that was taken again keeps its file and its history", async () => {
+    const name = "t/old/Invoice 1 2026.txt";
+    await page.getByLabel("Select all").check();
+    await put(name, "new");
+    await purge();
+    await page.getByText("1 of 2 permanently deleted").waitFor();
+    await page.getByText("a newer file has taken this name").waitFor();
+    await page.getByText("No deleted files here.").waitFor();
+    const kept = await Array.fromAsync(client.versions.list({ prefix: "t/" }), (each) => each.name);
+    assert.deepEqual(kept, [name]);
+  });
+
+  await t.test("an earlier version is previewed and downloaded before it is restored", async () => {
+    const name = "t/old/Invoice 1 2026.txt";
+    await open(`files/${name}`);
+    await page.getByRole("button", { name: "View the version of" }).click();
+    await dialog.locator("pre").getByText(name).waitFor();
+    assert.equal(await downloaded(page), name);
+    await dialog.getByRole("button", { name: "Restore" }).click();
+    await page.locator(".details pre").getByText(name).waitFor();
+  });
+
+  await t.test("time travel shows what differs, and restores some of it, then all", async () => {
+    for (const name of ["changed", "gone/1", "gone/2", "moved", "same"]) await put(`p/${name}`, "old");
+    const [before, at] = [await contents("p/"), await instant()];
+    await client.edit("p/moved", { name: "p/renamed" });
+    for (const name of ["added", "changed", "moved"]) await put(`p/${name}`, "new");
+    for (const name of ["gone/1", "gone/2"]) await client.remove(`p/${name}`);
+    await open(`past/${at}/p/`);
+    await page.getByText("Since then: 1 changed, 2 deleted, 1 moved, 1 added").waitFor();
+    await row("moved").getByText("Moved to renamed; another file has this name").waitFor();
+    await row("renamed").getByText("Moved here from moved").waitFor();
+    await user.assertAccessible();
+    await page.getByRole("link", { name: "moved", exact: true }).press("Enter");
+    await dialog.locator("pre").getByText("old").waitFor();
+    await page.keyboard.press("Escape");
+    await dialog.waitFor({ state: "hidden" });
+    await page.getByLabel("Only changes").press("Space");
+    await row("same").waitFor({ state: "hidden" });
+    await page.getByLabel("Select gone/2").press("Space");
+    await button("Restore 1 selected").press("Enter");
+    await dialog.getByText("1 file will be restored").waitFor();
+    await user.assertAccessible();
+    await dialog.getByRole("button", { name: "Restore" }).press("Enter");
+    await page.getByText("Since then: 1 changed, 1 deleted, 1 moved, 1 added").waitFor();
+    assert.deepEqual(await contents("p/gone/"), ["p/gone/2=old"]);
+    await button("Restore all").click();
+    await dialog.getByText("3 files will be restored").waitFor();
+    await dialog.getByRole("button", { name: "Restore" }).click();
+    await page.getByText("Nothing has changed since then.").waitFor();
+    assert.deepEqual(await contents("p/"), before);
+    await page.getByRole("link", { name: "To undo this" }).click();
+    await row("added").getByText("Deleted").waitFor();
+  });
+
+  await t.test("the time is chosen in the browser's time zone", async () => {
+    await page.getByLabel("As it was on").fill("2020-01-02T03:04:05");
+    await page.getByLabel("As it was on").press("Enter");
+    await page.waitForURL(/#\/past\/2020-01-02T06:04:05.000Z\/p\/$/);
+    await page.getByText("The history does not reach back that far").waitFor();
+  });
+
+  await t.test("a locked S3 version stays in the trash with the reason, and time travel restores it", async () => {
+    const s3 = new S3Client({
+      endpoint: `http://127.0.0.1:${s3Port}`,
+      region: "us-east-1",
+      forcePathStyle: true,
+      credentials: { accessKeyId: credentials.clientId, secretAccessKey: credentials.secret },
+    });
+    t.after(() => s3.destroy());
+    await s3.send(new CreateBucketCommand({ Bucket: "vault", ObjectLockEnabledForBucket: true }));
+    await s3.send(new PutObjectCommand({ Bucket: "vault", Key: "held", Body: "1", ObjectLockLegalHoldStatus: "ON" }));
+    await s3.send(new PutObjectCommand({ Bucket: "vault", Key: "free", Body: "2" }));
+    const at = await instant();
+    for (const name of ["vault/held", "vault/free"]) await client.remove(name);
+    await open("trash/vault/");
+    await row("held").getByText("Never, locked").waitFor();
+    await page.getByLabel("Select all").check();
+    await purge();
+    await page.getByText("1 of 2 permanently deleted").waitFor();
+    await page.getByText("a version is under a legal hold").waitFor();
+    await open(`past/${at}/vault/`);
+    await button("Restore all").click();
+    await dialog.getByRole("button", { name: "Restore" }).click();
+    await page.getByText("1 file restored").waitFor();
+    assert.deepEqual(await contents("vault/"), ["vault/held=1"]);
+  });
+
+  await t.test("a read-only key sees the trash, and is told why it cannot empty it", async () => {
+    const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
+    const reader = await ConsoleUser.open(browser, api);
+    await reader.signInAsClient({ clientId: keyId, secret });
+    await reader.page.goto(`${api}/console#/trash/p/`);
+    await reader.page.getByLabel("Select added").check();
+    await reader.page.getByRole("button", { name: "Delete permanently" }).click();
+    await reader.page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
+    await reader.page.getByRole("alert").getByText("this key may only read").waitFor();
+  });
+
+  for (const error of user.errors.splice(0)) assert.match(error, /status of 403/);
+  user.assertNoErrors();
+});
