@@ -11,12 +11,16 @@ import { buildConsole } from "./build-console.ts";
 import { readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm run test:console [-- --pictures]
+const usage = `npm run test:console [-- --pictures | FILE...]
 
+  FILE         runs only these test files
   --pictures   regenerates the screenshots in docs/pictures/ instead of testing
 `;
 const root = fileURLToPath(new URL("..", import.meta.url));
-const { values } = readOptions(usage, { options: { pictures: { type: "boolean", default: false } } });
+const { values, positionals } = readOptions(usage, {
+  options: { pictures: { type: "boolean", default: false } },
+  allowPositionals: true,
+});
 
 function main(): number {
   if (findChromium() === undefined) {
@@ -25,7 +29,12 @@ function main(): number {
     );
     return 1;
   }
-  const files = globSync(values.pictures ? "test/console/pictures.ts" : "test/console/*.browser.ts", { cwd: root });
+  if (values.pictures && positionals.length > 0) {
+    process.stderr.write("--pictures takes no test files. Give one or the other.\n");
+    return 2;
+  }
+  const all = values.pictures ? "test/console/pictures.ts" : "test/console/*.browser.ts";
+  const files = positionals.length > 0 ? positionals : globSync(all, { cwd: root });
   return (
     spawnSync(process.execPath, ["--test", "--test-concurrency=1", ...files], { cwd: root, stdio: "inherit" }).status ??
     1
