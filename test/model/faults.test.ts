@@ -11,6 +11,20 @@ const suspended: readonly Step[] = [
   { operation: "versioning", bucket: "alpha", status: "Suspended" },
 ];
 
+/** Makes a version current again after `steps` have added to the undo history, and then deletes the file. */
+function undeletedBehind(...steps: readonly Step[]): readonly Step[] {
+  return [
+    { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
+    { operation: "createBucket", bucket: "alpha" },
+    { operation: "versioning", bucket: "alpha", status: "Enabled" },
+    { operation: "put", name: "alpha/a", size: 10 },
+    { operation: "versioning", bucket: "alpha", status: "Suspended" },
+    ...steps,
+    { operation: "s3Delete", name: "alpha/a", version: 0 },
+    { operation: "delete", name: "alpha/a" },
+  ];
+}
+
 const faults: Readonly<Record<string, readonly Step[]>> = {
   "a moved file does not keep the replica count that an age rule gave it": [
     { operation: "rule", folder: "alpha/", rules: { later: { afterDays: 1, replicas: 1 } } },
@@ -107,6 +121,24 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "s3Put", name: "alpha/a", size: 30 },
     { operation: "s3Put", name: "alpha/a", size: 20 },
     { operation: "s3Delete", name: "alpha/a", version: 0 },
+  ],
+  "the past shows an undeleted version that is older than a replaced delete marker": [
+    ...undeletedBehind({ operation: "delete", name: "alpha/a" }, { operation: "s3Put", name: "alpha/a", size: 20 }),
+    { operation: "revertFile", name: "alpha/a", back: 1 },
+  ],
+  "the past shows an undeleted version that is older than a replaced null version": [
+    ...undeletedBehind(
+      { operation: "s3Put", name: "alpha/a", size: 20 },
+      { operation: "s3Put", name: "alpha/a", size: 30 },
+    ),
+    { operation: "revertFolder", folder: "alpha/", back: 1 },
+  ],
+  "the past shows an undeleted version that is older than a move": [
+    ...undeletedBehind(
+      { operation: "s3Put", name: "alpha/a", size: 20 },
+      { operation: "move", name: "alpha/a", to: "beta/a" },
+    ),
+    { operation: "revertFolder", folder: "alpha/", back: 1 },
   ],
   "a revert does not move a file away from a name that it reports as lost": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },

@@ -24,7 +24,7 @@ export class PointInTimeFinder {
   visit(entry: HistoryEntry): boolean {
     const at = this.#at;
     const end = entry.type === "version" ? (entry.record.ended?.at ?? Number.POSITIVE_INFINITY) : entry.at;
-    if (end <= at) return false;
+    if (end <= at) return mayHideUndeleted(entry);
     const namedAt = entry.type === "version" ? namedAtOf(entry.record) : entry.namedAt;
     this.#hadFile ||= namedAt !== undefined && namedAt <= at;
     if (entry.type === "marker") return true;
@@ -35,4 +35,12 @@ export class PointInTimeFinder {
     if (since !== undefined && since > (this.#found?.since ?? -1)) this.#found = { entry, since };
     return true;
   }
+}
+
+/**
+ * Whether an older version may have become current again after this entry ended. S3 undeletes a version once it lists
+ * nothing newer, and it lists neither moves nor replaced `null` entries.
+ */
+function mayHideUndeleted(entry: HistoryEntry): boolean {
+  return entry.type === "moved" || (entry.type === "version" ? entry.record : entry).s3Version === "over";
 }
