@@ -20,7 +20,7 @@ import {
   remoteName,
   type Step,
 } from "./steps.ts";
-import { bucketOf, type Version } from "./store.ts";
+import { type Bucket, bucketOf, type Version } from "./store.ts";
 
 export class Difference extends Error {
   /** The kind of difference, without names and values. Shrinking keeps only failures with the same topic. */
@@ -341,6 +341,13 @@ export class Comparison {
         folder,
         shown,
         kinds.map((kind) => model.state.rules[folder][kind]),
+      );
+      const { status, lock, retain }: Bucket = folder === `${bucketOf(folder)}/` ? model.bucket(folder) : {};
+      assertSame(
+        "versioning and lock in the rules",
+        folder,
+        [rules?.["versioned"] === true, rules?.["lock"]],
+        [status === "Enabled", lock && { retention: retain && { mode: retain.mode.toLowerCase(), days: retain.days } }],
       );
     }
   }

@@ -248,6 +248,15 @@ export class Model extends Store {
       case "rule":
         state.rules[step.folder] = { ...state.rules[step.folder], ...step.rules };
         return;
+      case "lockFolder":
+        refuseIf(step.folder !== `${bucketOf(step.folder)}/`, "not a bucket");
+        Object.assign(this.bucket(step.folder), {
+          status: "Enabled",
+          versioned: true,
+          lock: true,
+          retain: step.retain,
+        });
+        return;
       case "quota":
         state.quota = step.bytes ?? Number.POSITIVE_INFINITY;
         return;

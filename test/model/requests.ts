@@ -135,6 +135,10 @@ export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Mo
       return http("DELETE", `public-folders/${step.folder}`);
     case "rule":
       return http("PATCH", "rules", { folder: step.folder, ...step.rules });
+    case "lockFolder": {
+      const retention = step.retain && { mode: step.retain.mode.toLowerCase(), days: step.retain.days };
+      return http("PATCH", "rules", { folder: step.folder, lock: { retention } });
+    }
     case "quota":
       return { ...http("PATCH", `clients/${clientId}`, { quotaBytes: step.bytes ?? null }), by: "operator" };
   }

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import type { TestContext } from "node:test";
 import { Client } from "undici";
+import { localSessionTokens } from "../../node/api/admission/session-tokens.ts";
 import { createApi } from "../../node/api/http/api.ts";
 import { HttpMetrics } from "../../node/api/observability/http-metrics.ts";
 import { defaultApiLimits } from "../../node/api/options.ts";
@@ -96,6 +97,8 @@ export class Connection {
 }
 
 const adminToken = "the token of an operator, for tests";
+/** Shared by all clusters, because deriving its key is slow. */
+const sessions = localSessionTokens();
 
 /** Starts three nodes with one client and its restricted keys. The first node serves the HTTP API and S3. */
 export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
@@ -129,7 +132,7 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
     limits: defaultApiLimits,
   };
   const servers = [
-    createApi({ ...shared, metrics: createMetrics(), consolePage: async () => undefined }).server,
+    createApi({ ...shared, sessions, metrics: createMetrics(), consolePage: async () => undefined }).server,
     createS3Server({
       ...shared,
       metrics: createMetrics(),
@@ -145,9 +148,16 @@ export async function startNodes({ hasRemote = false } = {}): Promise<Server> {
     Connection,
   ];
   const keys = new Map<Request["by"], Credentials>([["owner", { clientId: cluster.client, secret: cluster.secret }]]);
-  const send = ({ by = "owner", ...request }: Request) => {
+  const signIn = async (key: Credentials): Promise<Credentials> => {
+    const { text } = await http.send({ api: "http", method: "POST", path: "/v1/sessions" }, key, wallMs);
+    return { ...key, secret: (JSON.parse(text) as { token: string }).token };
+  };
+  const send = async ({ by = "owner", ...request }: Request) => {
+    const key = keys.get(by);
+    // A session token must have exactly the rights of its key.
+    const credentials = key && by === "folder" && request.api === "http" ? await signIn(key) : key;
     const headers = { ...request.headers, ...(by === "operator" && { authorization: `Bearer ${adminToken}` }) };
-    return (request.api === "s3" ? s3 : http).send({ ...request, headers }, keys.get(by), wallMs);
+    return (request.api === "s3" ? s3 : http).send({ ...request, headers }, credentials, wallMs);
   };
   for (const [actor, key] of [
     // Further folders on both sides of its own must give the key nothing more.

@@ -78,6 +78,8 @@ interface Operations {
   publish: { folder: PublicFolder; list?: true };
   unpublish: { folder: PublicFolder };
   rule: { folder: Folder; rules: Rules };
+  /** Sets the lock through the rules of the HTTP API. */
+  lockFolder: { folder: Folder; retain?: Period };
   quota: { bytes?: number };
   wait: { hours: number };
 }
@@ -160,6 +162,7 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     publish: [1, "public", { folder: publicFolder, list: flag(2) }],
     unpublish: [2, "public", { folder: publicFolder }],
     rule: [hasRemote ? 8 : 4, hasRemote ? "files" : "rules", { folder, rules }],
+    lockFolder: [1, "locks", { folder, retain: fc.option(period, { nil: undefined }) }],
     quota: [2, "quota", { bytes: one(undefined, 50, 80, 120) }],
     wait: [3, "files", { hours: one(7, 25, 49) }],
   };
