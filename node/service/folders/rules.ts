@@ -22,7 +22,7 @@ import { parseCount } from "../placement/replica-count.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
-import { ensureBucketMarker, isLegacyLevel, withBucketRules } from "./legacy-buckets.ts";
+import { ensureBucketMarker, isLegacyLevel, tryLegacyWrite, withBucketRules } from "./legacy-buckets.ts";
 import { checkFolderLimit, checkRulesSize } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 import { planRules, type RulesPlan } from "./rules-plan.ts";
@@ -179,6 +179,7 @@ export async function setRules(
   const { replication } = options;
   const { clientId } = grant;
   await checkChange(options, grant, folder, change);
+  if (change.hasLocks === true) await tryLegacyWrite(options, () => ensureBucketMarker(options, grant, folder));
   const time = isLegacyLevel(options) ? {} : { at: options.clock.wallMs() };
   // Below level 4 no folder has a remote to remove, and the log cannot carry the field.
   const remote = isLegacyLevel(options) ? undefined : change.remote;

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient, type RulesEdit } from "../../../../../client/index.ts";
+import { InProcessCluster } from "../../../../support/in-process-cluster.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
-import { startS3Server } from "../../../s3/support/start-server.ts";
+import { S3Client } from "../../../s3/support/s3-client.ts";
 
-async function setUp() {
-  const { cluster, s3 } = await startS3Server(1);
+async function setUp(options: { readonly level?: number } = {}) {
+  const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: "the secret of the cluster", ...options });
+  const s3 = await S3Client.open(cluster, 0);
   const endpoints = [`http://127.0.0.1:${(await HttpClient.open(cluster, 0)).port}`];
   const client = new DepositoClient({ endpoints, clientId: cluster.client, secret: cluster.secret });
   return { s3, endpoints, client };
@@ -55,4 +57,11 @@ test("Rules: only a top-level folder can have a lock, and it cannot be removed",
   const removal = { folder: "vault/", lock: null } as unknown as RulesEdit;
   await assert.rejects(client.rules.set(removal), { slug: "invalid-body" });
   assert.deepEqual(await client.rules.list(), []);
+});
+
+test("Rules: at level 3 too, a lock makes an empty folder a bucket", async () => {
+  const { client, s3 } = await setUp({ level: 3 });
+  await client.rules.set({ folder: "vault/", lock });
+  assert.match((await s3.request("GET", "/vault?object-lock")).text, /<Mode>COMPLIANCE<\/Mode><Days>30<\/Days>/);
+  assert.notEqual((await client.put("vault/a", "x")).lockedUntil, undefined);
 });
