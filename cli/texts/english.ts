@@ -139,6 +139,7 @@ export const english = {
     deleted: "deleted after",
     versions: "versions kept",
     uploads: "uploads kept",
+    lock: "lock",
     since: "since",
     until: "until",
     keptUntil: "kept until",
@@ -173,6 +174,8 @@ export const english = {
     count === 1
       ? "1m is 1 minute; for 1 month write 30d"
       : `${count}m is ${count} minutes; for ${count} months write ${30 * count}d`,
+  lockStays: "a folder's lock, and the S3 versioning that comes with it, can never be turned off",
+  complianceBindsAll: "until a compliance lock ends, nobody can erase the file: neither you nor an operator",
   confirmRules: "Change the rules?",
   versionsDeletedPermanently: (count: number) =>
     `${count === 1 ? "1 version" : `${count} versions`} would be deleted permanently.`,

@@ -138,6 +138,7 @@ export const portuguese: Texts = {
     deleted: "excluídos após",
     versions: "versões mantidas",
     uploads: "uploads mantidos",
+    lock: "bloqueio",
     since: "desde",
     until: "até",
     keptUntil: "mantida até",
@@ -170,6 +171,8 @@ export const portuguese: Texts = {
     count === 1
       ? "1m é 1 minuto; para 1 mês, use 30d"
       : `${count}m são ${count} minutos; para ${count} meses, use ${30 * count}d`,
+  lockStays: "o bloqueio de uma pasta, e o versionamento S3 que o acompanha, nunca podem ser desativados",
+  complianceBindsAll: "até o fim de um bloqueio compliance, ninguém pode apagar o arquivo: nem você, nem um operador",
   confirmRules: "Alterar as regras?",
   versionsDeletedPermanently: (count) =>
     `${count === 1 ? "1 versão seria excluída" : `${count} versões seriam excluídas`} permanentemente.`,

@@ -1,6 +1,6 @@
 /**
  * `deposito rule set|ls|remove`: manages per-folder lifecycle rules for replica counts, remotes, expiry, version
- * retention and unfinished uploads.
+ * retention, unfinished uploads and locks.
  */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
@@ -28,10 +28,14 @@ interface SetOptions extends ChangeOptions {
   readonly versions?: string;
   readonly uploads?: string;
   readonly remote?: string;
+  readonly lock?: Lock;
 }
+
+type Lock = NonNullable<RulesEdit["lock"]>;
 
 const maxDays = 36_500;
 const daySeconds = 86_400;
+const onRequest = "on-request";
 const parseDays = (text: string): number => durationParser(maxDays)(text) / daySeconds;
 const parseOptionalDays = (text: string | undefined) =>
   text === undefined ? undefined : text === "0" ? 0 : parseDays(text);
@@ -41,7 +45,7 @@ const validateDuration = (text: string): string => {
   return text;
 };
 const dryRun = ["--dry-run", "only show the immediate effect"] as const;
-const force = ["-f, --force", "skip the confirmation before deleting data"] as const;
+const force = ["-f, --force", "skip the confirmation before deleting data or setting a lock"] as const;
 const kinds = {
   replicas: "replicas",
   later: "later",
@@ -68,6 +72,7 @@ export function addRule(program: Command): void {
         "Changes the given rules of a folder and keeps the others. Rules also apply to existing files.\n" +
           "  deposito rule set backups/ --replicas 3 --after 30d replicas=2 --after 365d delete --versions 7d\n" +
           "  deposito rule set photos/ --remote offsite --after 30d replicas=1\n" +
+          "  deposito rule set vault/ --lock compliance=30d\n" +
           "Rules do not change a replica count that was set explicitly. Time units are s, m (minutes), h and d.",
       )
       .option("-r, --replicas <count>", "the replica count of files without an explicit count", integerParser(1))
@@ -91,6 +96,11 @@ export function addRule(program: Command): void {
         "--remote <name>",
         "keep one replica of each file on this remote; none overrides a parent folder's remote",
       )
+      .option(
+        "--lock <mode=days>",
+        "turn on Object Lock for a top-level folder, for good: governance=30d or compliance=30d locks each new file, on-request does not",
+        parseLock,
+      )
       .option(...dryRun)
       .option(...force),
     {
@@ -99,6 +109,7 @@ export function addRule(program: Command): void {
       "--versions": "always",
       "--uploads": "always",
       "--remote": "always",
+      "--lock": "always",
       "--dry-run": "always",
       "--force": "always",
     },
@@ -119,7 +130,7 @@ export function addRule(program: Command): void {
       .argument("<folder>", "a folder such as backups/, or / for all files")
       .argument("[kind...]", `remove only these kinds: ${Object.keys(kinds).join(", ")}`)
       .summary("remove the rules of a folder")
-      .description("Removes the rules of a folder, so that the rules of its parent folders apply again.")
+      .description("Removes the rules of a folder, so that the rules of its parent folders apply again. A lock stays.")
       .option(...dryRun)
       .option(...force),
     { "--dry-run": "always", "--force": "always" },
@@ -129,13 +140,16 @@ export function addRule(program: Command): void {
 }
 
 async function set(session: Session, folder: string, options: SetOptions): Promise<void> {
-  const { replicas, after = [], versions, uploads, remote } = options;
+  const { replicas, after = [], versions, uploads, remote, lock } = options;
   const times = { keepVersionsDays: parseOptionalDays(versions), endUploadsAfterDays: parseOptionalDays(uploads) };
   // Some programs read 6m as six months. Here it is six minutes, and such a rule would delete everything almost at
   // once.
   const minutes = [...after, versions, uploads].flatMap((text) => /^\d+(?=m$)/.exec(text ?? "") ?? []);
-  const warnings = minutes.map((count) => session.output.texts.meansMinutes(Number(count)));
-  await change(session, { folder, replicas, remote, ...parseAfterRules(after), ...times }, options, warnings);
+  const { texts } = session.output;
+  const warnings = minutes.map((count) => texts.meansMinutes(Number(count)));
+  if (lock !== undefined) warnings.push(texts.lockStays);
+  if (lock?.retention?.mode === "compliance") warnings.push(texts.complianceBindsAll);
+  await change(session, { folder, replicas, remote, lock, ...parseAfterRules(after), ...times }, options, warnings);
 }
 
 async function remove(
@@ -145,6 +159,12 @@ async function remove(
   options: ChangeOptions,
 ): Promise<void> {
   const removed = names.length === 0 ? Object.keys(kinds) : names;
+  if (removed.includes("lock"))
+    throw new CommandError(
+      "usage",
+      "a folder's lock cannot be removed",
+      "to stop locking new files, use: deposito rule set FOLDER --lock on-request",
+    );
   const unknown = removed.find((name) => !Object.hasOwn(kinds, name));
   if (unknown !== undefined)
     throw new CommandError("usage", `unknown kind of rule: ${unknown}`, `use one of ${Object.keys(kinds).join(", ")}`);
@@ -212,14 +232,29 @@ function parseAfterRule(age: string, action: string): Partial<RulesEdit> | undef
   }
 }
 
+function parseLock(text: string): Lock {
+  if (text === onRequest) return {};
+  const [, mode, time] = /^(governance|compliance)=(\d+d)$/.exec(text) ?? [];
+  if ((mode !== "governance" && mode !== "compliance") || time === undefined)
+    throw new InvalidArgumentError(`Write it as governance=30d, compliance=30d or ${onRequest}.`);
+  return { retention: { mode, days: parseDays(time) } };
+}
+
+function lockText(lock: FolderRulesJson["lock"]): string {
+  if (lock === undefined) return "-";
+  // S3 can set a retention in years, which is not a whole number of days.
+  return lock.retention === undefined ? onRequest : `${lock.retention.mode} ${Math.ceil(lock.retention.days)} d`;
+}
+
 function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<readonly string[]> {
   const { columns, replicasAfterAge } = output.texts;
   const age = (days: number | undefined) => (days === undefined ? "-" : days === 0 ? "0" : ageText(days * daySeconds));
   const ifRemotes = (cell: string) => (folders.some(({ remote }) => remote !== undefined) ? [cell] : []);
+  const ifLocks = (cell: string) => (folders.some(({ lock }) => lock !== undefined) ? [cell] : []);
   const head = [columns.folder, columns.replicas, columns.later, columns.deleted, columns.versions, columns.uploads];
   return output.table(
-    [...head, ...ifRemotes(output.texts.remotes.column)],
-    folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays, remote }) => [
+    [...head, ...ifRemotes(output.texts.remotes.column), ...ifLocks(columns.lock)],
+    folders.map(({ folder, replicas, later, deleteAfterDays, keepVersionsDays, endUploadsAfterDays, remote, lock }) => [
       folder || "/",
       String(replicas ?? "-"),
       later === undefined ? "-" : replicasAfterAge(later.replicas, age(later.afterDays)),
@@ -227,6 +262,7 @@ function tableOf(folders: readonly FolderRulesJson[], output: Output): Promise<r
       age(keepVersionsDays),
       age(endUploadsAfterDays),
       ...ifRemotes(remote ?? "-"),
+      ...ifLocks(lockText(lock)),
     ]),
   );
 }

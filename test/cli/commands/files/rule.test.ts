@@ -72,3 +72,22 @@ test("rule: a rule for a lifecycle prefix that is not a valid file name can be r
   const { code, stderr } = await run(["rule", "remove", "photos/tmp/."]);
   assert.deepEqual([code, await client.rules.list()], [0, []], stderr);
 });
+
+test("rule: --lock warns, locks new files, and can be stopped but not removed", async () => {
+  const { run, client } = await startCliUser();
+  const rule = (line: string) => run(["rule", ...line.split(" ")]);
+  for (const lock of ["30d", "compliance=6m", "compliance=0d"])
+    assert.equal((await rule(`set vault --lock ${lock}`)).code, 2, lock);
+  assert.match((await rule("set vault/inner --lock governance=1d")).stderr, /top-level folder/);
+  assert.match((await rule("set vault --lock compliance=30d --dry-run")).stderr, /never be turned off\n.*nobody/);
+  assert.deepEqual(await client.rules.list(), []);
+
+  assert.match((await rule("set vault --lock compliance=30d")).stdout, / compliance 30 d/);
+  assert.notEqual((await client.put("vault/during", "x")).lockedUntil, undefined);
+  assert.match((await rule("remove vault lock")).stderr, /cannot be removed.*--lock on-request/s);
+  assert.match((await rule("remove vault")).stdout, / compliance 30 d/);
+
+  assert.equal((await rule("set vault --lock on-request")).code, 0);
+  assert.equal((await client.put("vault/after", "x")).lockedUntil, undefined);
+  assert.match((await rule("ls")).stdout, / on-request/);
+});
