@@ -1,6 +1,6 @@
 /**
- * Searches a client's file names for one or more substrings, ignoring case and accents. There is no index: each request scans a
- * bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
+ * Searches a client's file names for one or more substrings, ignoring case and accents. There is no index: each request
+ * scans a bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
  */
 
 import { DepositoError } from "../../base/errors.ts";

@@ -5,6 +5,8 @@ import { text } from "node:stream/consumers";
 import { test } from "node:test";
 import type { PublicFolderJson, Publishing } from "../../../../client/publish-wire.ts";
 import { entriesPerPage } from "../../../../node/api/s3/public/folder-page.ts";
+import { parseFileName } from "../../../../node/catalog/model/names.ts";
+import { noPreconditions } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "../support/http-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
@@ -105,9 +107,9 @@ test("Folder page: a long folder is paged without gaps or repeats", async () => 
   const names = Array.from({ length: entriesPerPage + 1 }, (_, at) => `${String(at).padStart(4, "0")} &+`);
   // The first page ends with a folder, which the second must skip whole.
   const paths = names.map((name, at) => (at === entriesPerPage - 1 ? `${name}/inner` : name));
-  await Promise.all(
-    [0, 1, 2, 3].map((part) => store(...paths.filter((_, at) => at % 4 === part).map((path) => `long/${path}`))),
-  );
+  const file = { bytes: Buffer.alloc(0), metadata: {}, preconditions: noPreconditions };
+  const files = paths.map((path) => ({ ...file, name: parseFileName(`long/${path}`) }));
+  await cluster.node(0).service.depositBatch({ grant: cluster.grant }, files);
   await publish("long/", { list: true });
   const first = await open("/long/");
   const second = await open(resolve(first.links.at(-1) ?? "", "/long/"));

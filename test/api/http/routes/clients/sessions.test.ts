@@ -5,6 +5,8 @@ import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../../../../client/index.ts";
 import { localSessionTokens } from "../../../../../node/api/admission/session-tokens.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
+import { newMachine } from "../../../../cli/server/join/machine.ts";
+import { InProcessNode, secrets } from "../../../../startup/in-process-node.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
 import { adminToken, basicOf, newClient, otherAdminToken, startApi } from "../../../support/running-api.ts";
 
@@ -78,6 +80,28 @@ describe("Sessions", async () => {
     for (const session of sessions) {
       await assert.rejects(clientOf(session).account(), unauthenticated);
       await assert.rejects(clientOf(session).put("a", "text"), unauthenticated);
+    }
+  });
+
+  test("removing a client ends the sessions of its keys, also if another client takes a key's id and secret", async () => {
+    const removed = await newClient(service);
+    const key = { keyId: "inherited", secret: "a chosen secret", can: "write" } as const;
+    await clientOf(removed).addKey(key);
+    const sessions = await Promise.all([removed, { ...key, clientId: key.keyId }].map(signIn));
+
+    await operator.removeClient(removed.clientId);
+    await clientOf(await newClient(service)).addKey(key);
+
+    for (const session of sessions) await assert.rejects(clientOf(session).account(), unauthenticated);
+  });
+
+  test("a key that cannot create keys cannot outlast its limits through a session", async () => {
+    const owner = clientOf(await newClient(service));
+    const endsAt = new Date(clock.wallMs() + hourMs).toISOString();
+    for (const limit of [{ endsAt }, { folder: "a/" }, { can: "add" }] as const) {
+      const { keyId, secret } = await owner.addKey({ can: "write", ...limit });
+      const session = clientOf(await signIn({ clientId: keyId, secret }));
+      await assert.rejects(session.addKey({ can: "write", ...limit }), { slug: "forbidden" });
     }
   });
 
@@ -172,4 +196,30 @@ describe("Sessions", async () => {
       .auth(await open(adminToken), { type: "bearer" })
       .expect(401);
   });
+});
+
+test("Sessions: a token lasts while its cluster secret is configured, and works on a node that joins later", async (t) => {
+  const node = (await InProcessNode.create(t, "n1")).start();
+  await node.untilMembers(["n1"]);
+  const operator = new OperatorClient({ endpoints: [node.url], adminToken: secrets.adminToken });
+  const statusOf = async (url: string, token: string) => {
+    const headers = { authorization: `Bearer ${token}`, connection: "close" };
+    return (await fetch(`${url}/v1/cluster`, { method: "HEAD", headers })).status;
+  };
+  const restart = async (settings: { readonly secret: string; readonly otherSecret?: string }) => {
+    await node.stop();
+    await node.start({}, settings).untilMembers(["n1"]);
+  };
+  const secret = "the next secret of the cluster";
+  const before = (await operator.openSession()).token;
+
+  await restart({ secret, otherSecret: secrets.secret });
+  assert.equal(await statusOf(node.url, before), 200);
+  const during = (await operator.openSession()).token;
+  await restart({ secret });
+  assert.equal(await statusOf(node.url, before), 401);
+
+  const joiner = await newMachine(t);
+  await joiner.run({ join: (await operator.invite()).token });
+  assert.equal(await statusOf(`http://${joiner.consoleAddress}`, during), 200);
 });

@@ -25,6 +25,19 @@ describe("records", async () => {
     assertProblem(await http.get("/v1/records/one").set(auth).set("If-Match", '"v0"'), "precondition-failed");
   });
 
+  test("a search by words finds the names that have them all, and refuses none or too many", async () => {
+    for (const name of ["Invoice 1 2026.pdf", "2026/invoices/b.pdf", "Invoice 2025.pdf"])
+      await put(`words/${encodeURI(name)}`);
+    const search = (words: string) => http.get("/v1/records").query({ prefix: "words/", words }).set(auth);
+    const { records } = recordPage.parse((await search(" 2026\u00a0 INVOICE ")).body);
+    assert.deepEqual(
+      records.map(({ name }) => name),
+      ["words/2026/invoices/b.pdf", "words/Invoice 1 2026.pdf"],
+    );
+    assert.equal((await search("a ".repeat(16))).status, 200);
+    for (const words of ["", " ", "a ".repeat(17)]) assertProblem(await search(words), "invalid-query");
+  });
+
   test("GET with verify=true responds once the replicas are read, and sends keep-alive bytes until then", async () => {
     const clock = new ManualClock();
     const slow = await startApi({ clock });
