@@ -5,8 +5,8 @@
 
 import { statSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { CommandError } from "../errors/command-error.ts";
-import { shellQuote } from "../output/shell-quote.ts";
 import type { Session } from "../session.ts";
 import type { Destination } from "./retrieve-file.ts";
 

@@ -5,8 +5,8 @@
 
 import { relative } from "node:path";
 import { styleText } from "node:util";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { baseUrlOf, formatAddress } from "../../node/base/addresses.ts";
-import { shellQuote } from "../output/shell-quote.ts";
 import { tableLines } from "../output/table.ts";
 import { escapeControls } from "../output/terminal-text.ts";
 import { apiUrl } from "../profile/api-url.ts";

@@ -1,10 +1,10 @@
 /** The menu's way to lend disk space: prompts for the settings, and runs `deposito lend` until the user stops it. */
 
 import { join } from "node:path";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { parseSize } from "../output/format.ts";
-import { shellQuote } from "../output/shell-quote.ts";
 import { dataFolder } from "../profile/app-folders.ts";
 import { findServerDirectory } from "../server/directory/server-directory.ts";
 import { defaultAddresses } from "../server/lend/command.ts";

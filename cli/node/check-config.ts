@@ -5,6 +5,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import { formatAddress, isLoopback } from "../../node/base/addresses.ts";
 import { DepositoError } from "../../node/base/errors.ts";
@@ -20,7 +21,6 @@ import {
 import { advertisedAddress, listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
 import { readEnvironmentFile } from "../../node/config/settings-file.ts";
 import { durationText } from "../output/format.ts";
-import { shellQuote } from "../output/shell-quote.ts";
 
 export interface CheckOptions {
   readonly config: string;

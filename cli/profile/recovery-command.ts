@@ -1,6 +1,6 @@
 /** Builds the `deposito login` command with which a user regains access to a client on another machine. */
 
-import { shellQuote } from "../output/shell-quote.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import type { Profile } from "./profiles.ts";
 
 /** The command contains the secret, so anyone who has it can access the client's files. */

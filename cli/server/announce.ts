@@ -1,9 +1,9 @@
 /** What `deposito server` prints for a person, on standard output. The log goes to standard error. */
 
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../../node/base/addresses.ts";
 import { version } from "../../node/base/version.ts";
 import { listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
-import { shellQuote } from "../output/shell-quote.ts";
 import type { ServerDirectory } from "./directory/server-directory.ts";
 import type { ServerConfig } from "./server-config.ts";
 import type { RootKey } from "./settings/root-key.ts";

@@ -9,7 +9,6 @@ import { parseTypedPath } from "../../cli/menu/actions.ts";
 import { parseEntityTag } from "../../cli/options/common-options.ts";
 import { durationText, parseSize, truncateStart } from "../../cli/output/format.ts";
 import { ProgressTracker } from "../../cli/output/progress.ts";
-import { shellQuote } from "../../cli/output/shell-quote.ts";
 import { TransferMeter } from "../../cli/output/transfer-meter.ts";
 import { parseEndpoints } from "../../cli/profile/parse-endpoints.ts";
 import { Profiles } from "../../cli/profile/profiles.ts";
@@ -17,6 +16,7 @@ import { resolveProfile } from "../../cli/profile/resolve-profile.ts";
 import { UnreachableNodes } from "../../cli/profile/unreachable-nodes.ts";
 import { english } from "../../cli/texts/english.ts";
 import { textsFor } from "../../cli/texts/texts.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import { temporaryFolder } from "../support/serve.ts";
 

@@ -4,11 +4,11 @@
  */
 
 import type { Command } from "commander";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { type ConnectionOptions, DepositoClient, DepositoProblem, OperatorClient } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { caOption } from "../../options/common-options.ts";
 import { type OptionScope, withOptionRules } from "../../options/option-rules.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { loadCaCertificates, trustCaCertificates } from "../../profile/certificate-authority.ts";
 import { discoverNodes, membersOf, shortRetry } from "../../profile/node-discovery.ts";
 import { parseEndpoints } from "../../profile/parse-endpoints.ts";

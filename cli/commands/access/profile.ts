@@ -5,12 +5,12 @@
 
 import { randomUUID } from "node:crypto";
 import type { Command } from "commander";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withOptionRules } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { trustCaCertificates } from "../../profile/certificate-authority.ts";
 import { shortRetry } from "../../profile/node-discovery.ts";
 import type { Profile } from "../../profile/profiles.ts";

@@ -1,12 +1,12 @@
 /** `deposito cat`: writes stored files, or a byte range of them, to standard output. */
 
 import type { Command } from "commander";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { ByteRange } from "../../../client/index.ts";
 import { retrieveFile } from "../../download/retrieve-file.ts";
 import { parseByteRange, versionOption, withCommonOptions } from "../../options/common-options.ts";
 import { oneFile } from "../../options/option-rules.ts";
 import { silentProgress } from "../../output/progress.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
 

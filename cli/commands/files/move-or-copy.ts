@@ -3,9 +3,9 @@
  * operation to one file or to every file in a folder.
  */
 
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { lockText } from "../../output/lock-text.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { emptyPrefixError, listPrefix } from "../../remote/list-prefix.ts";
 import { isForbidden, unlessNotFound, withResolvedName } from "../../remote/resolve-name.ts";
 import type { Session } from "../../session.ts";

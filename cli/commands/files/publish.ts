@@ -2,12 +2,12 @@
 
 import type { Command } from "commander";
 import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import type { Output } from "../../output/output.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { isForbidden } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 

@@ -8,6 +8,7 @@ import { Readable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { orAborted } from "../../../client/base/abortable.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { DepositResult } from "../../../client/index.ts";
 import { KeepAliveStream } from "../../../client/upload/keep-alive-stream.ts";
@@ -24,7 +25,6 @@ import {
   withWait,
 } from "../../options/common-options.ts";
 import type { TransferProgress } from "../../output/progress.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { type Remedy, replicasText, reportRemedies, requireAllReplicas } from "../../remote/replica-status.ts";
 import { unlessNotFound } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

@@ -1,11 +1,11 @@
 /** `deposito replicas`: changes the replica count of a file or of every file in a folder, or previews the change. */
 
 import type { Command } from "commander";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { EditPlanJson, FileRecordJson } from "../../../client/index.ts";
 import { integerParser, type WaitOptions, withCommonOptions, withWait } from "../../options/common-options.ts";
 import type { TransferProgress } from "../../output/progress.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { listPrefix, scanPrefix } from "../../remote/list-prefix.ts";
 import { replicasText, requireAllReplicas, waitForReplicas } from "../../remote/replica-status.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";

@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import {
   DepositoProblem,
@@ -15,7 +16,6 @@ import { durationParser } from "../../options/duration.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { timeText } from "../../output/format.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
 import { unlessNotFound } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

@@ -4,12 +4,12 @@
  */
 
 import type { Command } from "commander";
+import { shellQuote, shellQuoteAscii } from "../../../client/display/shell-quote.ts";
 import type { DepositoClient, FileRecordJson, FileVersion } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseEntityTag, withCommonOptions } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { lockText } from "../../output/lock-text.ts";
-import { shellQuote, shellQuoteAscii } from "../../output/shell-quote.ts";
 import { emptyPrefixError, hasAny, listPrefix } from "../../remote/list-prefix.ts";
 import { findSimilarName, isNotFound, isPreconditionFailure, unlessNotFound } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

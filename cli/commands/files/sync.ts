@@ -4,11 +4,11 @@
  */
 
 import { type Command, InvalidArgumentError } from "commander";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { ReportedLinks } from "../../download/download-target.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { copyLinksOption, integerParser, withCommonOptions } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { blockedUntilRemoval } from "../../sync/blocked-files.ts";

@@ -15,9 +15,9 @@
 import { existsSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { z } from "zod";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { baseUrlOf } from "../../../node/base/addresses.ts";
 import { readEnvironmentFile, readJsonFile } from "../../../node/config/settings-file.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
 

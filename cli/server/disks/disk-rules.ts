@@ -1,7 +1,7 @@
 /** The rules for a machine's set of directories: which may be used together, and which may become a new disk. No I/O. */
 
 import { basename, sep } from "node:path";
-import { shellQuote } from "../../output/shell-quote.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { type ServerFacts, serverLayout } from "../directory/server-directory.ts";
 import type { DiskState } from "./inspect-disk.ts";
 import type { KnownDisk } from "./messages.ts";

@@ -1,8 +1,8 @@
 /** Reads what a lent directory offers to its borrower, and words it for the lender. */
 
 import { resolve } from "node:path";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { shellQuote } from "../../output/shell-quote.ts";
 import { findServerDirectory, type ServerDirectory } from "../directory/server-directory.ts";
 import { refusal } from "../refusal.ts";
 

@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import { shellQuote } from "../../../cli/output/shell-quote.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 
 /** The arguments of `unshare` for the process that uses `Network`. */
 export const isolation = ["--user", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];

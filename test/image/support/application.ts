@@ -1,7 +1,7 @@
 /** Sends an application's S3 requests to a container, signed by curl. */
 
 import assert from "node:assert/strict";
-import { shellQuote } from "../../../cli/output/shell-quote.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import type { Container } from "./container.ts";
 
 /** An application's S3 settings. */

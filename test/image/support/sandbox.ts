@@ -7,7 +7,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { shellQuote } from "../../../cli/output/shell-quote.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { hangTimeoutMs } from "../../support/cluster-options.ts";
 
 /** A file or folder of this machine, and where it appears inside. */
