@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { text as readText } from "node:stream/consumers";
 import { test } from "node:test";
-import { CreateBucketCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 import type { Page } from "playwright-core";
+import { signRequest } from "../api/s3/support/sign-request.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
@@ -149,16 +149,14 @@ test("Console: trash, earlier versions and time travel", async (t) => {
   });
 
   await t.test("a locked S3 version stays in the trash with the reason, and time travel restores it", async () => {
-    const s3 = new S3Client({
-      endpoint: `http://127.0.0.1:${s3Port}`,
-      region: "us-east-1",
-      forcePathStyle: true,
-      credentials: { accessKeyId: credentials.clientId, secretAccessKey: credentials.secret },
-    });
-    t.after(() => s3.destroy());
-    await s3.send(new CreateBucketCommand({ Bucket: "vault", ObjectLockEnabledForBucket: true }));
-    await s3.send(new PutObjectCommand({ Bucket: "vault", Key: "held", Body: "1", ObjectLockLegalHoldStatus: "ON" }));
-    await s3.send(new PutObjectCommand({ Bucket: "vault", Key: "free", Body: "2" }));
+    const putS3 = async (url: string, body: string, headers = {}) => {
+      const request = { method: "PUT", url, body, headers, port: s3Port ?? 0, nowMs: Date.now(), ...credentials };
+      const response = await fetch(`http://127.0.0.1:${s3Port}${url}`, { ...request, headers: signRequest(request) });
+      assert.equal(response.status, 200, await response.text());
+    };
+    await putS3("/vault", "", { "x-amz-bucket-object-lock-enabled": "true" });
+    await putS3("/vault/held", "1", { "x-amz-object-lock-legal-hold": "ON" });
+    await putS3("/vault/free", "2");
     const at = await instant();
     for (const name of ["vault/held", "vault/free"]) await client.remove(name);
     await open("trash/vault/");
