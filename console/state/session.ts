@@ -58,7 +58,10 @@ addEventListener("storage", load);
 // A page misses storage events while it is in the back-forward cache.
 addEventListener("pageshow", load);
 
-/** The id of the signed-in client. Unlike `client`, it does not change with the secret or an operator's sign-in. */
+/**
+ * The id of the signed-in client. Compare it to tell whether a response still belongs to the user: `client` also changes
+ * with the secret, an operator's sign-in and the list of nodes.
+ */
 export const owner = computed(() => session.value.client?.clientId);
 
 export const client = computed(() => {
@@ -120,9 +123,9 @@ export function signOut(): void {
 }
 
 export async function refreshAccount(): Promise<void> {
-  const api = client.value;
-  const result = await api?.account();
-  if (client.value === api) account.value = result;
+  const id = owner.value;
+  const result = await client.value?.account();
+  if (owner.value === id) account.value = result;
 }
 
 /**

@@ -29,9 +29,9 @@ export function folderLinkOf({ url, frontPage = "none" }: PublicFolderJson): str
 }
 
 export async function readPublicFolders(signal?: AbortSignal): Promise<void> {
-  const api = client.peek();
-  const folders = await api?.publicFolders({ signal });
-  if (client.peek() === api) publicFolders.value = folders;
+  const id = owner.peek();
+  const folders = await client.peek()?.publicFolders({ signal });
+  if (owner.peek() === id) publicFolders.value = folders;
 }
 
 export async function publish(folder: string, settings: PublishOptions): Promise<void> {

@@ -97,6 +97,7 @@ export class FakePage {
         response.on("close", () => this.streams.delete(response));
         response.writeHead(200, { "content-type": "text/event-stream" }).flushHeaders();
       },
+      "GET /v1/public-folders": () => reply(response, { folders: [] }),
       "GET /v1/records": () => reply(response, this.#list(clientId, searchParams)),
       "GET /v1/usage": () => {
         const { prefixes } = this.#list(clientId, searchParams);
