@@ -2,10 +2,12 @@
  * The Access page's dialogs for a new access key: the form that creates the key, and the one-time view of its secret.
  */
 
+import { useState } from "preact/hooks";
 import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
 import { CopyButton } from "../components/copy-button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
+import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { text } from "../text/text.ts";
 import { ProgramSettings } from "./program-settings.tsx";
 
@@ -18,47 +20,67 @@ interface CreateKeyDialogProps {
 }
 
 export function CreateKeyDialog({ client, onClose, onCreated }: CreateKeyDialogProps) {
-  const { access: strings } = text.value;
+  const [folder, setFolder] = useState("");
+  const [isBrowsing, setBrowsing] = useState(false);
+  const { access: strings, actions } = text.value;
   return (
-    <Confirm
-      title={strings.create}
-      detail={strings.createDetail}
-      action={strings.create}
-      onClose={onClose}
-      onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
-    >
-      <label>
-        <span>{strings.label}</span>
-        <input name="label" maxLength={200} />
-      </label>
-      <label>
-        <span>{strings.can}</span>
-        <select name="can">
-          {Object.entries(strings.rights).map(([right, optionLabel]) => (
-            <option key={right} value={right}>
-              {optionLabel}
-            </option>
-          ))}
-        </select>
-      </label>
-      <label>
-        <span>{strings.folder}</span>
-        <input name="folder" spellcheck={false} autocapitalize="none" aria-describedby="folder-help" />
-      </label>
-      <p id="folder-help" class="dim">
-        {strings.folderHelp}
-      </p>
-      <label>
-        <span>{strings.expires}</span>
-        <select name="days">
-          {Object.entries(strings.expiryOptions).map(([days, optionLabel]) => (
-            <option key={days} value={days} selected={days === ""}>
-              {optionLabel}
-            </option>
-          ))}
-        </select>
-      </label>
-    </Confirm>
+    <>
+      <Confirm
+        title={strings.create}
+        detail={strings.createDetail}
+        action={strings.create}
+        onClose={onClose}
+        onConfirm={async (form) => onCreated(await client.addKey(readKeyForm(form)))}
+      >
+        <label>
+          <span>{strings.label}</span>
+          <input name="label" maxLength={200} />
+        </label>
+        <label>
+          <span>{strings.can}</span>
+          <select name="can">
+            {Object.entries(strings.rights).map(([right, optionLabel]) => (
+              <option key={right} value={right}>
+                {optionLabel}
+              </option>
+            ))}
+          </select>
+        </label>
+        {/* The path can also be typed, because a key may be for a folder that does not exist yet. */}
+        <div class="field-with-button">
+          <label>
+            <span>{strings.folder}</span>
+            <input
+              name="folder"
+              value={folder}
+              spellcheck={false}
+              autocapitalize="none"
+              aria-describedby="folder-help"
+              onInput={({ currentTarget }) => setFolder(currentTarget.value)}
+            />
+          </label>
+          <button type="button" class="button" onClick={() => setBrowsing(true)}>
+            {actions.picker.browse}
+          </button>
+        </div>
+        <p id="folder-help" class="dim">
+          {strings.folderHelp}
+        </p>
+        <label>
+          <span>{strings.expires}</span>
+          <select name="days">
+            {Object.entries(strings.expiryOptions).map(([days, optionLabel]) => (
+              <option key={days} value={days} selected={days === ""}>
+                {optionLabel}
+              </option>
+            ))}
+          </select>
+        </label>
+      </Confirm>
+      {isBrowsing && (
+        <ChooseFolderDialog action={actions.picker.choose} onChoose={setFolder} onClose={() => setBrowsing(false)} />
+      )}
+    </>
   );
 }
 

@@ -6,9 +6,8 @@ import type { FolderRulesJson } from "../../client/index.ts";
 import type { AllRules } from "../../client/rules-wire.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
-import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
-import { FolderPicker } from "../files/actions/folder-picker.tsx";
+import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { publicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
@@ -25,14 +24,14 @@ export function RulesView() {
   const { error } = useQuery(owner.value ?? "", readSettings);
   const [isChoosing, setChoosing] = useState(false);
   const [opened, setOpened] = useState<string>();
-  const { rules: strings, loading } = text.value;
+  const { rules: strings, actions, loading } = text.value;
   const all = rules.value;
   return (
     <div class="rules">
       <div class="toolbar">
         <h1>{strings.title}</h1>
         <button type="button" class="button" onClick={() => setChoosing(true)}>
-          {strings.anotherFolder}
+          {actions.picker.title}
         </button>
       </div>
       <p class={all?.canChange === false ? "read-only" : "dim"}>
@@ -41,7 +40,9 @@ export function RulesView() {
       <ErrorMessage error={error} />
       {all === undefined && error === undefined && <p class="loading">{loading}</p>}
       {all !== undefined && <RulesTable all={all} onOpen={setOpened} />}
-      {isChoosing && <ChooseFolderDialog onChoose={setOpened} onClose={() => setChoosing(false)} />}
+      {isChoosing && (
+        <ChooseFolderDialog action={strings.openSettings} onChoose={setOpened} onClose={() => setChoosing(false)} />
+      )}
       {opened !== undefined && <SettingsDialog folder={opened} onClose={() => setOpened(undefined)} />}
     </div>
   );
@@ -131,35 +132,5 @@ function Cell({ title, value, folder, source }: CellProps) {
       {value}
       {source !== undefined && source !== folder && <small>{describeSource(folder, source)}</small>}
     </td>
-  );
-}
-
-interface ChooseProps {
-  readonly onChoose: (folder: string) => void;
-  readonly onClose: () => void;
-}
-
-function ChooseFolderDialog({ onChoose, onClose }: ChooseProps) {
-  const [folder, setFolder] = useState("");
-  const { rules: strings, cancel } = text.value;
-  const choose = (event: Event) => {
-    event.preventDefault();
-    onClose();
-    onChoose(folder);
-  };
-  return (
-    <Dialog title={strings.anotherFolder} onClose={onClose}>
-      <form class="fields" onSubmit={choose}>
-        <FolderPicker folder={folder} onChange={setFolder} />
-        <div class="dialog-actions">
-          <button type="button" class="button" onClick={onClose}>
-            {cancel}
-          </button>
-          <button type="submit" class="button primary">
-            {strings.openSettings}
-          </button>
-        </div>
-      </form>
-    </Dialog>
   );
 }

@@ -14,6 +14,9 @@ export const actionsEn = {
     invalid: "A folder name cannot be “.” or “..”, or contain “/”.",
   },
   picker: {
+    title: "Choose a folder",
+    browse: "Browse",
+    choose: "Choose",
     path: "Path of the destination",
     subfolders: (folder: string) => `Folders in ${folder}`,
     filter: "Filter folders",

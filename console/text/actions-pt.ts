@@ -15,6 +15,9 @@ export const actionsPt: ActionsText = {
     invalid: "O nome de uma pasta não pode ser “.” ou “..”, nem conter “/”.",
   },
   picker: {
+    title: "Escolher pasta",
+    browse: "Procurar",
+    choose: "Escolher",
     path: "Caminho do destino",
     subfolders: (folder) => `Pastas em ${folder}`,
     filter: "Filtrar pastas",

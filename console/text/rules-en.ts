@@ -11,7 +11,6 @@ export const rulesEn = {
   folder: "Folder",
   allFiles: "All files",
   settings: "Settings",
-  anotherFolder: "Choose a folder",
   openSettings: "Open settings",
   settingsOf: (folder: string) => `Settings of ${folder}`,
   scope: "They apply to this folder and its subfolders.",

@@ -13,7 +13,6 @@ export const rulesPt: RulesText = {
   folder: "Pasta",
   allFiles: "Todos os arquivos",
   settings: "Configurações",
-  anotherFolder: "Escolher pasta",
   openSettings: "Abrir configurações",
   settingsOf: (folder) => `Configurações de ${folder}`,
   scope: "Valem para esta pasta e suas subpastas.",

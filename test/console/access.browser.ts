@@ -21,6 +21,11 @@ test("Console: a client creates and removes a key, and an operator removes a cli
     await page.getByRole("button", { name: "Create key" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name").fill("phone");
+    await dialog.getByRole("button", { name: "Browse" }).press("Enter");
+    await dialog.getByRole("button", { name: "photos" }).press("Enter");
+    await dialog.getByRole("button", { name: "Choose", exact: true }).press("Enter");
+    await page.getByRole("dialog", { name: "Choose a folder" }).waitFor({ state: "detached" });
+    assert.equal(await dialog.getByLabel("Folder").inputValue(), "photos/");
     await dialog.getByLabel("Folder").fill("photos");
     await visitor.assertAccessible();
     await dialog.getByRole("button", { name: "Create key" }).click();
