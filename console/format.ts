@@ -5,6 +5,7 @@
 
 import { sizeText, statusSizeText } from "../client/display/sizes.ts";
 import { locale } from "./state/preferences.ts";
+import { periodOf } from "./state/rules/draft.ts";
 
 const formats = new Map<string, Intl.NumberFormat>();
 
@@ -40,6 +41,12 @@ export function percent(fraction: number): string {
 export function milliseconds(value: number): string {
   if (value >= 1000) return `${number(value / 1000, { maximumSignificantDigits: 3 })} s`;
   return `${number(value, { maximumSignificantDigits: value >= 100 ? 3 : 2 })} ms`;
+}
+
+/** Formats the period of a rule exactly: `30 days`, or `36 hours` for 1.5 days. */
+export function period(days: number): string {
+  const { amount, unit } = periodOf(days);
+  return number(amount, { style: "unit", unit, unitDisplay: "long" });
 }
 
 const steps = [

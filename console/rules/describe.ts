@@ -5,24 +5,11 @@ import type { RuleEffect } from "../../client/display/folder-rules.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { publicPartOf } from "../../client/display/public-parts.ts";
 import type { FolderRulesJson } from "../../client/index.ts";
+import { period } from "../format.ts";
 import { publicCoverage, publicFolders } from "../state/files/public-folders.ts";
-import { locale } from "../state/preferences.ts";
-import { periodOf } from "../state/rules/draft.ts";
 import { rules } from "../state/rules/rules.ts";
 import type { Caution, SettingKind } from "../state/rules/settings.ts";
 import { text } from "../text/text.ts";
-
-const periodFormats = new Map<string, Intl.NumberFormat>();
-
-/** `30 days`. The formatters are cached, because the Rules page can show thousands of periods. */
-function period(days: number): string {
-  const { amount, unit } = periodOf(days);
-  const key = `${locale.value} ${unit}`;
-  const format =
-    periodFormats.get(key) ?? new Intl.NumberFormat(locale.value, { style: "unit", unit, unitDisplay: "long" });
-  periodFormats.set(key, format);
-  return format.format(amount);
-}
 
 export function folderName(folder: string): string {
   return folder === "" ? text.value.rules.allFiles : escapeUnprintable(folder);

@@ -121,10 +121,7 @@ export const filesEn = {
     selected: (files: number, size: string) => `${files === 1 ? "1 file" : `${count(files)} files`} selected, ${size}`,
     deleteTitle: (files: number, size: string) =>
       files === 1 ? `Delete 1 file (${size})?` : `Delete ${count(files)} files (${size})?`,
-    kept: (days: number) =>
-      days === 1
-        ? "You can restore deleted files for 1 day."
-        : `You can restore deleted files for ${count(days)} days.`,
+    kept: (period: string) => `You can restore deleted files for ${period}.`,
     notKept: "All replicas will be permanently deleted. This cannot be undone.",
     maybeKept: "This can be undone only if the folder's rules keep deleted files.",
     tooMany: (max: number) => `A ZIP download is limited to ${count(max)} files, unless you select a single folder.`,

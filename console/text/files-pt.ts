@@ -122,10 +122,7 @@ export const filesPt: FilesText = {
       `${files === 1 ? "1 arquivo selecionado" : `${count(files)} arquivos selecionados`}, ${size}`,
     deleteTitle: (files, size) =>
       files === 1 ? `Excluir 1 arquivo (${size})?` : `Excluir ${count(files)} arquivos (${size})?`,
-    kept: (days) =>
-      days === 1
-        ? "Você pode restaurar os arquivos excluídos por 1 dia."
-        : `Você pode restaurar os arquivos excluídos por ${count(days)} dias.`,
+    kept: (period) => `Você pode restaurar os arquivos excluídos por ${period}.`,
     notKept: "Todas as réplicas serão excluídas permanentemente. Esta ação não pode ser desfeita.",
     maybeKept: "Esta ação só pode ser desfeita se as regras da pasta mantiverem os arquivos excluídos.",
     tooMany: (max) =>

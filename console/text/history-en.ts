@@ -13,10 +13,8 @@ export const historyEn = {
     noDocument: "Download this version to open it.",
     inTrash: "Look in the trash",
     retention: {
-      days: (days: number) => {
-        if (days >= 36_500) return "This folder keeps deleted and replaced files without a time limit.";
-        return `This folder keeps deleted and replaced files for ${days === 1 ? "1 day" : `${count(days)} days`}.`;
-      },
+      limited: (period: string) => `Deleted and replaced files are kept for ${period}.`,
+      unlimited: "Deleted and replaced files are kept without a time limit.",
       none: "No rule keeps this folder's deleted or replaced files, so they cannot be restored.",
       exceptions: "Some subfolders have their own rule.",
       enable: "Keep deleted files",

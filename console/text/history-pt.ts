@@ -15,8 +15,8 @@ export const historyPt: HistoryText = {
     noDocument: "Baixe esta versão para abri-la.",
     inTrash: "Procurar na lixeira",
     retention: {
-      days: (days) =>
-        `Esta pasta mantém arquivos excluídos e substituídos ${days >= 36_500 ? "sem limite de tempo" : `por ${counted("dia", "dias")(days)}`}.`,
+      limited: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
+      unlimited: "Arquivos excluídos e substituídos são mantidos sem limite de tempo.",
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta, por isso eles não podem ser restaurados.",
       exceptions: "Algumas subpastas têm regra própria.",
       enable: "Manter arquivos excluídos",

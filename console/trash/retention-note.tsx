@@ -3,7 +3,9 @@
 import { useState } from "preact/hooks";
 import { ruleFor } from "../../client/display/folder-rules.ts";
 import { useQuery } from "../components/async-hooks.ts";
+import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
+import { maxDays } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -21,6 +23,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
+  const summary = days === 0 ? strings.none : days >= maxDays ? strings.unlimited : strings.limited(period(days));
   const close = () => {
     setOpen(false);
     onChange();
@@ -28,7 +31,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   return (
     <div class={days === 0 ? "history-note warning" : "history-note"}>
       <p>
-        {days === 0 ? strings.none : strings.days(days)} {hasExceptions && strings.exceptions}
+        {summary} {hasExceptions && strings.exceptions}
       </p>
       <button type="button" class={days === 0 ? "button" : "button quiet"} onClick={() => setOpen(true)}>
         {days === 0 ? strings.enable : strings.change}

@@ -53,9 +53,9 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await user.assertAccessible();
     await button("Keep deleted files").click();
     await dialog.waitFor();
-    await client.rules.set({ folder: "", keepVersionsDays: 7 });
+    await client.rules.set({ folder: "", keepVersionsDays: 1.5 });
     await page.keyboard.press("Escape");
-    await page.getByText("keeps deleted and replaced files for 7 days").waitFor();
+    await page.getByText("Deleted and replaced files are kept for 36 hours.").waitFor();
   });
 
   await t.test("part of a deleted folder is found, previewed, downloaded and restored by keyboard", async () => {

@@ -8,7 +8,7 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { fieldValue } from "../../components/form-fields.ts";
-import { bytes } from "../../format.ts";
+import { bytes, period } from "../../format.ts";
 import { maxReplicas } from "../../state/cluster.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
@@ -40,7 +40,8 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
   const days = undoDays(entries, rules);
-  const detail = days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(days);
+  const detail =
+    days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(period(days));
   return (
     <Confirm
       title={title ?? summary}
