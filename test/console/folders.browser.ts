@@ -91,5 +91,12 @@ test("Console: folders and search", async (t) => {
     assert.ok(await dialog.getByRole("button", { name: "Move here" }).isDisabled());
   });
 
+  await t.test("a folder's context menu leads to its settings", async () => {
+    await keyboard.press("Escape");
+    await page.getByRole("link", { name: "bills" }).press("Shift+F10");
+    await page.getByRole("menuitem", { name: "Settings" }).press("Enter");
+    await page.getByRole("dialog", { name: "Settings of bills/" }).getByText("Not kept").waitFor();
+  });
+
   user.assertNoErrors();
 });

@@ -1,5 +1,6 @@
 /** Shows the dialog of the command that the user chose from a menu, from the selection tray or by its key. */
 
+import { SettingsDialog } from "../../rules/settings-dialog.tsx";
 import { search } from "../../state/files/listing.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
@@ -21,6 +22,8 @@ export function CommandDialog() {
       return <NewFolderDialog parent={folder.value ?? ""} onCreated={clearSearch} onClose={onClose} />;
     case "share":
       return <ShareDialog name={entries[0]?.name ?? ""} onClose={onClose} />;
+    case "settings":
+      return <SettingsDialog folder={entries[0]?.name ?? ""} onClose={onClose} />;
     case "rename":
       return <ConfirmRename {...props} />;
     case "move":

@@ -14,7 +14,7 @@ import { download, downloads, downloadZip, zipKey } from "../../state/transfers/
 import type { Text } from "../../text/en.ts";
 
 /** The commands that ask before they act. `CommandDialog` shows their dialogs. */
-type DialogId = "new-folder" | "share" | "rename" | "move" | "keep" | "remove";
+type DialogId = "new-folder" | "share" | "settings" | "rename" | "move" | "keep" | "remove";
 
 export interface Command {
   readonly id: "download" | DialogId;
@@ -84,6 +84,12 @@ const commands: readonly Command[] = [
     },
   },
   { ...withDialog("share"), label: ({ file }) => file.share, icon: "link", appliesTo: isOneFile },
+  {
+    ...withDialog("settings"),
+    label: ({ rules }) => rules.settings,
+    icon: "settings",
+    appliesTo: (entries) => entries.length === 1 && !isOneFile(entries),
+  },
   {
     ...withDialog("rename"),
     label: ({ selection }) => selection.rename,
