@@ -66,7 +66,7 @@ function Totals({ status }: { readonly status: ClusterStatusJson }) {
           <Total
             name={strings.versions}
             value={count(versions.count)}
-            note={statusSizeText(versions.bytes, status, locale.value)}
+            note={`(${statusSizeText(versions.bytes, status, locale.value)})`}
           />
         )}
         {!isSingleServer(status) && (

@@ -9,21 +9,23 @@ import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts"
 import { publicCoverage } from "../state/files/public-folders.ts";
 import { navigate, trashLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
+import { newFolder } from "./actions/commands.ts";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
 type FolderDialog = "settings" | "publish";
 
 export function FolderMenu({ folder }: { readonly folder: string }) {
   const [dialog, setDialog] = useState<FolderDialog>();
-  const { toolbar: strings, nav, publish } = text.value;
+  const { toolbar: strings, publish } = text.value;
   const close = () => setDialog(undefined);
   const groups: MenuGroups = [
+    [{ label: newFolder.label(text.value), icon: newFolder.icon, key: newFolder.key, run: () => newFolder.run([]) }],
     [
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
       { label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") },
     ],
     [
-      { label: nav.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
+      { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
       { label: text.value.past.title, icon: "history", run: () => startTimeTravel(folder) },
     ],
     [
@@ -37,7 +39,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
   ];
   return (
     <>
-      <MenuButton label={strings.folder} icon="folder" groups={groups} />
+      <MenuButton label={strings.folder} icon="more" groups={groups} />
       {dialog === "settings" && <SettingsDialog folder={folder} onClose={close} />}
       {dialog === "publish" && <PublishDialog folder={folder} onClose={close} />}
     </>

@@ -27,7 +27,7 @@ export function Toolbar({ folder }: { readonly folder: string }) {
       <LayoutSwitch />
       <button
         type="button"
-        class="button"
+        class="button new-folder"
         aria-label={newFolder.label(text.value)}
         title={newFolder.label(text.value)}
         data-key={newFolder.key}

@@ -13,6 +13,7 @@ export const shellEn = {
   toolbar: {
     upload: "Upload",
     folder: "Folder",
+    trash: "Deleted files",
     download: "Download as zip",
     downloadFailed: "The download failed",
   },

@@ -15,6 +15,7 @@ export const shellPt: typeof shellEn = {
   toolbar: {
     upload: "Enviar",
     folder: "Pasta",
+    trash: "Arquivos excluídos",
     download: "Baixar como zip",
     downloadFailed: "O download falhou",
   },

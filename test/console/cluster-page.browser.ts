@@ -22,7 +22,7 @@ test("Console: a single server's page labels versions, shows no false zero, and 
   await page.getByText(/would lose 3 file versions and stop the cluster/).waitFor();
   assert.deepEqual(await totalsOf(user).allTextContents(), [
     "Files1 ",
-    "Earlier versions2 < 1 MiB",
+    "Earlier versions2 (< 1 MiB)",
     "Disk space used< 1 MiB ",
   ]);
   await page.getByRole("row", { name: /< 1 MiB used ~.* free .*less than \d+ minutes? ago$/ }).waitFor();

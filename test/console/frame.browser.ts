@@ -81,6 +81,8 @@ test("Console: the frame leads to the files, by mouse, by keyboard and on a phon
     assert.ok(toolbar !== null && toolbar.y + toolbar.height <= 104, JSON.stringify(toolbar));
     assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 360);
     await user.assertAccessible();
+    await user.choose("Folder", "New folder");
+    await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("navigation", { name: "Folder" }).getByRole("link", { name: "trips" }).click();
     await page.getByLabel("Search by name").fill("plan");
     await page.getByRole("link", { name: "plan.txt" }).waitFor();
