@@ -50,7 +50,7 @@ test("Console: batch actions on files and folders", async (t) => {
     await page.getByText("2 of 2 restored").waitFor();
     assert.deepEqual(await left(), names);
     await client.remove("docs/a.txt");
-    await visitor.choose("Folder", "Trash");
+    await visitor.choose("Folder", "Deleted files");
     await page.getByRole("table", { name: "Trash" }).getByLabel("Select a.txt").check();
     await page.getByRole("button", { name: "Restore" }).click();
     await page.getByText("1 of 1 restored").waitFor();
