@@ -122,7 +122,7 @@ function PastFolder(props: PastFolderProps) {
       {rows !== undefined && rows.length > 0 && (
         <PastTable timeMs={timeMs} folder={folder} rows={rows} picked={picked} onPick={setPicked} onOpen={setOpened} />
       )}
-      {viewed?.past != null && (
+      {viewed !== undefined && viewed.past !== null && (
         <VersionViewer
           key={viewed.name}
           entry={{ name: viewed.name, ...viewed.past }}

@@ -64,8 +64,8 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     for (const name of names) await client.remove(name);
     await open("trash/t/");
     await row("old/").getByText("3 files").waitFor();
-    const [{ keptUntil = null } = {}] = await Array.fromAsync(client.versions.list({ prefix: names[0] }));
-    assert.equal(await row("old/").locator("time").last().getAttribute("datetime"), keptUntil);
+    const [deleted] = await Array.fromAsync(client.versions.list({ prefix: names[0] }));
+    assert.equal(await row("old/").locator("time").last().getAttribute("datetime"), deleted?.keptUntil);
     await page.keyboard.press("/");
     await page.keyboard.type("2026 invoice");
     await page.getByRole("link", { name: "old/Invoice 1 2026.txt" }).press("Enter");
