@@ -11,7 +11,13 @@ export const actionsEn = {
     name: "Folder name",
     create: "Create",
     exists: "A folder with this name already exists. Choose another name.",
-    invalid: "A folder name cannot be “.” or “..”, or contain “/”.",
+  },
+  invalidName: "A name cannot be “.” or “..”, or contain “/”.",
+  moveWarnings: {
+    becomesPublic: "The destination is public, so anyone will be able to read these files.",
+    mayBecomePublic: "Part of the destination is public, so anyone may be able to read these files.",
+    settingsStay:
+      "This folder's own settings, such as its history or its public link, stay with the old name. Set them again afterwards.",
   },
   picker: {
     title: "Choose a folder",

@@ -22,7 +22,7 @@ test("Console: folders and search", async (t) => {
     await keyboard.press("n");
     const name = dialog.getByLabel("Folder name");
     await name.fill("a/b");
-    await dialog.getByText("A folder name cannot").waitFor();
+    await dialog.getByText("A name cannot").waitFor();
     await name.fill("bills");
     await keyboard.press("Enter");
     await dialog.getByText("already exists").waitFor();
@@ -39,6 +39,8 @@ test("Console: folders and search", async (t) => {
     await page.getByLabel("Select Plans").check();
     await page.getByText("1 folder selected").waitFor();
     await keyboard.press("F2");
+    await dialog.getByLabel("New name").fill("Plans/inner");
+    await dialog.getByText("A name cannot").waitFor();
     await dialog.getByLabel("New name").fill("Ideas");
     await keyboard.press("Enter");
     await page.getByText("1 of 1 moved").waitFor();
@@ -91,8 +93,24 @@ test("Console: folders and search", async (t) => {
     assert.ok(await dialog.getByRole("button", { name: "Move here" }).isDisabled());
   });
 
-  await t.test("a folder's context menu leads to its settings", async () => {
+  await t.test("a drop on a public folder asks first, and so does a rename that would end its link", async () => {
     await keyboard.press("Escape");
+    await client.publish("bills/");
+    await page.getByRole("link", { name: "work" }).dragTo(page.getByRole("link", { name: "bills" }));
+    await dialog.getByText("The destination is public").waitFor();
+    await user.assertAccessible();
+    assert.deepEqual(await names("bills/work/"), []);
+    await dialog.getByRole("button", { name: "Move here" }).click();
+    await page.getByText("2 of 2 moved").waitFor();
+    assert.equal((await names("bills/work/")).length, 2);
+    await page.getByLabel("Select bills").check();
+    await keyboard.press("F2");
+    await keyboard.type("receipts");
+    await dialog.getByText("stay with the old name").waitFor();
+    await keyboard.press("Escape");
+  });
+
+  await t.test("a folder's context menu leads to its settings", async () => {
     await page.getByRole("link", { name: "bills" }).press("Shift+F10");
     await page.getByRole("menuitem", { name: "Settings" }).press("Enter");
     await page.getByRole("dialog", { name: "Settings of bills/" }).getByText("Not kept").waitFor();

@@ -1,18 +1,15 @@
 /**
- * The confirmation dialogs for actions on the selected files: delete, change the replica count, and rename. Each
- * dialog starts its action with `runBatch`.
+ * The confirmation dialogs for actions on the selected files: delete, and change the replica count. Each dialog
+ * starts its action with `runBatch`.
  */
 
 import { useState } from "preact/hooks";
-import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
-import { fieldValue } from "../../components/form-fields.ts";
 import { bytes, period } from "../../format.ts";
 import { maxReplicas } from "../../state/cluster.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { baseNameOf, parentOf } from "../../state/files/names.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
@@ -85,42 +82,4 @@ export function ConfirmReplicaCount({ entries, sum, onClose }: BatchDialogProps 
       </label>
     </Confirm>
   );
-}
-
-export function ConfirmRename({ entries: [entry], sum, onClose }: BatchDialogProps) {
-  const { selection } = text.value;
-  if (entry === undefined) return null;
-  const suffix = entry.type === "folder" ? "/" : "";
-  const baseName = baseNameOf(entry.name);
-  return (
-    <Confirm
-      title={selection.renameTitle(escapeUnprintable(baseName))}
-      detail={selection.renameDetail}
-      action={selection.rename}
-      onClose={onClose}
-      onConfirm={async (form) => {
-        const name = fieldValue(form, "name");
-        const names = new Map([[entry.name, `${parentOf(entry.name)}${name}${suffix}`]]);
-        if (name !== "" && name !== baseName) void runBatch([entry], { type: "move", names }, sum.files);
-      }}
-    >
-      <label>
-        <span>{selection.newName}</span>
-        <input
-          name="name"
-          required
-          value={baseName}
-          spellcheck={false}
-          autocapitalize="none"
-          onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, extensionStart(baseName))}
-        />
-      </label>
-    </Confirm>
-  );
-}
-
-/** Returns the index at which the file extension starts. A rename usually keeps the extension. */
-function extensionStart(name: string): number {
-  const dot = name.lastIndexOf(".");
-  return dot > name.lastIndexOf("/") + 1 ? dot : name.length;
 }

@@ -7,8 +7,10 @@ import { effect, signal } from "@preact/signals";
 import type { IconName } from "../../components/icon.tsx";
 import { isBatchRunning } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
+import { moveEntries, newNames, warningsOf } from "../../state/files/move.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
+import { readSettings } from "../../state/rules/rules.ts";
 import { owner } from "../../state/session.ts";
 import { download, downloads, downloadZip, zipKey } from "../../state/transfers/downloads.ts";
 import type { Text } from "../../text/en.ts";
@@ -27,10 +29,16 @@ export interface Command {
   readonly run: (entries: readonly Entry[]) => void;
 }
 
-/** The command whose dialog is open. It keeps the entries as they were when the user chose it. */
-export const pendingCommand = signal<{ readonly id: DialogId; readonly entries: readonly Entry[] } | undefined>(
-  undefined,
-);
+interface PendingCommand {
+  readonly id: DialogId;
+  /** As they were when the user chose the command. */
+  readonly entries: readonly Entry[];
+  /** The folder that the entries were dropped on. */
+  readonly destination?: string;
+}
+
+/** The command whose dialog is open. */
+export const pendingCommand = signal<PendingCommand | undefined>(undefined);
 
 effect(() => {
   void [folder.value, owner.value];
@@ -108,6 +116,13 @@ const commands: readonly Command[] = [
     appliesTo: canChange,
   },
 ];
+
+/** Moves dragged entries at once, unless there is something to warn of: a drop can be a slip of the hand. */
+export async function dropEntries(entries: readonly Entry[], destination: string): Promise<void> {
+  await readSettings();
+  if (warningsOf(newNames(entries, destination)).length === 0) return await moveEntries(entries, destination);
+  pendingCommand.value = { id: "move", entries, destination };
+}
 
 /** Returns the commands that apply to these entries, in display order. */
 export function commandsFor(entries: readonly Entry[]): readonly Command[] {

@@ -7,13 +7,14 @@
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
-import { canMoveTo, moveEntries } from "../../state/files/move.ts";
+import { canMoveTo } from "../../state/files/move.ts";
 import { folder } from "../../state/route.ts";
 import { owner } from "../../state/session.ts";
 import { depositFiles } from "../../state/transfers/deposits.ts";
 import { droppedFiles } from "../../state/transfers/dropped-files.ts";
 import { text } from "../../text/text.ts";
 import { draggedEntries } from "../list/drag-to-move.ts";
+import { dropEntries } from "./commands.ts";
 
 interface Drop {
   readonly type: "move" | "deposit";
@@ -22,7 +23,7 @@ interface Drop {
   readonly element: HTMLElement | undefined;
 }
 
-/** Shows the destination during a drag, and an error if the dropped files could not be read. */
+/** Shows the destination during a drag, and the error of a drop that failed. */
 export function DropTarget() {
   const [destination, setDestination] = useState<string>();
   const [error, setError] = useState<unknown>();
@@ -84,7 +85,7 @@ function dropOf(event: DragEvent): Drop | undefined {
 }
 
 async function receive(event: DragEvent, drop: Drop): Promise<void> {
-  if (drop.type === "move") return await moveEntries(draggedEntries(event) ?? [], drop.folder);
+  if (drop.type === "move") return await dropEntries(draggedEntries(event) ?? [], drop.folder);
   const initialOwner = owner.value;
   const files = await droppedFiles(event.dataTransfer ?? new DataTransfer());
   // Reading a large folder takes time, during which another client may have signed in.

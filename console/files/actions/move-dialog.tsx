@@ -4,15 +4,23 @@ import { useState } from "preact/hooks";
 import { Confirm } from "../../components/dialog.tsx";
 import { bytes } from "../../format.ts";
 import type { Entry } from "../../state/files/entries.ts";
-import { canMoveTo, moveEntries } from "../../state/files/move.ts";
+import { canMoveTo, moveEntries, newNames } from "../../state/files/move.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { FolderPicker } from "./folder-picker.tsx";
+import { MoveWarnings } from "./move-warnings.tsx";
 import { NewFolderDialog } from "./new-folder-dialog.tsx";
 
-export function MoveDialog({ entries, onClose }: { readonly entries: readonly Entry[]; readonly onClose: () => void }) {
-  const [destination, setDestination] = useState(folder.value ?? "");
+interface MoveProps {
+  readonly entries: readonly Entry[];
+  /** The folder at which the picker opens. By default, the open folder. */
+  readonly initial: string | undefined;
+  readonly onClose: () => void;
+}
+
+export function MoveDialog({ entries, initial, onClose }: MoveProps) {
+  const [destination, setDestination] = useState(initial ?? folder.value ?? "");
   const [isCreating, setCreating] = useState(false);
   const { selection, actions } = text.value;
   const { files, size } = totalsOf(entries);
@@ -32,6 +40,7 @@ export function MoveDialog({ entries, onClose }: { readonly entries: readonly En
           excluded={new Set(entries.map(({ name }) => name))}
           onNewFolder={() => setCreating(true)}
         />
+        <MoveWarnings names={newNames(entries, destination)} />
       </Confirm>
       {isCreating && (
         <NewFolderDialog parent={destination} onCreated={setDestination} onClose={() => setCreating(false)} />

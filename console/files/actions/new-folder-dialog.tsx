@@ -5,8 +5,8 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { useAction } from "../../components/async-hooks.ts";
 import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
-import { createFolder, isFolderName } from "../../state/files/folders.ts";
-import { baseNameOf } from "../../state/files/names.ts";
+import { createFolder } from "../../state/files/folders.ts";
+import { baseNameOf, isBaseName } from "../../state/files/names.ts";
 import { text } from "../../text/text.ts";
 
 interface NewFolderProps {
@@ -22,8 +22,8 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
   const { actions, cancel } = text.value;
   const strings = actions.newFolder;
   const name = typed.trim();
-  const isInvalid = name !== "" && !isFolderName(name);
-  const refusal = isInvalid ? strings.invalid : name === takenName ? strings.exists : undefined;
+  const isInvalid = name !== "" && !isBaseName(name);
+  const refusal = isInvalid ? actions.invalidName : name === takenName ? strings.exists : undefined;
   const create = async () => {
     const folder = `${parent}${name}/`;
     if (!(await createFolder(folder))) return setTakenName(name);
@@ -51,7 +51,7 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>
             {cancel}
           </button>
-          <button type="submit" class="button primary" disabled={isBusy || !isFolderName(name)}>
+          <button type="submit" class="button primary" disabled={isBusy || !isBaseName(name)}>
             {strings.create}
           </button>
         </div>

@@ -13,11 +13,6 @@ const markerType = "application/x-directory";
 /** Subfolders beyond this number are not listed. */
 const maxSubfolders = 10_000;
 
-/** Whether `name` can be one segment of a path. */
-export function isFolderName(name: string): boolean {
-  return !/^\.{0,2}$|\//.test(name);
-}
-
 /** Creates `folder`, which ends with `/`. Returns false if it exists, with or without a marker. */
 export async function createFolder(folder: string): Promise<boolean> {
   const api = client.peek();

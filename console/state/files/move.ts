@@ -1,8 +1,11 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
+import { rules } from "../rules/rules.ts";
 import { isBatchRunning, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
+import { type MoveWarning, moveWarnings } from "./move-warnings.ts";
 import { parentOf } from "./names.ts";
+import { publicFolders } from "./public-folders.ts";
 import { totalsOf } from "./totals.ts";
 
 /** Whether `folder` is one of these entries, or lies inside one. */
@@ -21,9 +24,20 @@ export function canMoveTo(entries: readonly Entry[], folder: string): boolean {
  */
 export async function moveEntries(entries: readonly Entry[], folder: string): Promise<void> {
   if (!canMoveTo(entries, folder)) return;
-  const moving = outermost(entries).filter(({ name }) => parentOf(name) !== folder);
-  const names = new Map(moving.map(({ name }) => [name, folder + name.slice(parentOf(name).length)]));
+  const names = newNames(entries, folder);
+  const moving = entries.filter(({ name }) => names.has(name));
   await runBatch(moving, { type: "move", names }, totalsOf(moving).files);
+}
+
+/** Returns the new name of each entry that a move into `folder` renames. */
+export function newNames(entries: readonly Entry[], folder: string): ReadonlyMap<string, string> {
+  const moving = outermost(entries).filter(({ name }) => parentOf(name) !== folder);
+  return new Map(moving.map(({ name }) => [name, folder + name.slice(parentOf(name).length)]));
+}
+
+/** Judges by the settings that were read last. A restricted key cannot see which folders are public. */
+export function warningsOf(names: ReadonlyMap<string, string>): readonly MoveWarning[] {
+  return moveWarnings(names, { rules: rules.value?.folders ?? [], publications: publicFolders.value ?? [] });
 }
 
 /** Search results can list a folder beside its own contents. Those move with the folder. */

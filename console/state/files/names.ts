@@ -9,3 +9,8 @@ export function parentOf(name: string): string {
 export function baseNameOf(name: string): string {
   return name.slice(parentOf(name).length, name.endsWith("/") ? -1 : undefined);
 }
+
+/** Whether `name` can be one segment of a path. */
+export function isBaseName(name: string): boolean {
+  return !/^\.{0,2}$|\//.test(name);
+}

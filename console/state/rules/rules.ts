@@ -16,7 +16,7 @@ effect(() => {
 });
 
 /** Loads the rules and, if the key may see them, the public folders. */
-export async function readSettings(signal: AbortSignal): Promise<void> {
+export async function readSettings(signal?: AbortSignal): Promise<void> {
   const id = owner.peek();
   const loaded = await client.peek()?.rules.overview({ signal });
   if (owner.peek() === id) rules.value = loaded;
