@@ -41,7 +41,10 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
     if (output.isStdoutClosed) return;
     isEmpty = false;
     const name = "prefix" in entry ? entry.prefix : entry.name;
-    if (names === true || "prefix" in entry) {
+    const isMarker = "name" in entry && entry.size === 0 && name.endsWith("/");
+    // A folder is not its own content. Programs still get the marker, because it is a file that they can remove.
+    if (isMarker && name === prefix && names !== true && !output.isJson) continue;
+    if (names === true || "prefix" in entry || isMarker) {
       output.result(entry, names === true ? name : `${" ".repeat(indent)}${output.styled("blue", name)}`);
       continue;
     }
