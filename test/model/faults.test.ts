@@ -105,6 +105,14 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     { operation: "quota", bytes: 80 },
     { operation: "s3Put", name: "alpha/d/b", size: 40 },
   ],
+  "a noncurrent null version that a write replaces frees its quota for that write": [
+    { operation: "put", name: "alpha/a", size: 30 },
+    { operation: "versioning", bucket: "alpha", status: "Enabled" },
+    { operation: "put", name: "alpha/a", size: 10 },
+    { operation: "versioning", bucket: "alpha", status: "Suspended" },
+    { operation: "quota", bytes: 50 },
+    { operation: "put", name: "alpha/a", size: 40 },
+  ],
   "a moved S3 version stays under its old name, and can be restored after its copy was deleted by id": [
     { operation: "createBucket", bucket: "alpha", lock: true },
     { operation: "s3Put", name: "alpha/d/b", size: 30, public: true, tag: "blue" },

@@ -28,13 +28,14 @@ import { mayHaveBytes } from "../placement/remote-replica.ts";
 import { cappedReplicaCount, defaultCountOf } from "../placement/replica-count.ts";
 import { followRemoteRule } from "../remotes/follow-rule.ts";
 import type { Draft } from "../tables/draft.ts";
-import { readClient, readFile } from "../tables/read-rows.ts";
+import { readClient, readFile, readNoncurrentNull } from "../tables/read-rows.ts";
 import { defaultReplicaCount, type Rules } from "../tables/rules.ts";
 import { addToClient, noClientTotals } from "../tables/totals.ts";
 import { isS3Version, namedAtOf } from "../versions/history-entries.ts";
 import {
   addDeleteMarker,
   addMoveEvent,
+  asDisplaced,
   asNoncurrent,
   displaceNullVersion,
   inheritedNamedAt,
@@ -47,6 +48,8 @@ export interface WriteTarget extends NameChange {
   readonly actor: Actor;
   /** The name's current version, which the write replaces. */
   readonly current: FileRecord | undefined;
+  /** The noncurrent `null` version, which the write displaces while versioning is suspended. */
+  readonly displaced: FileRecord | undefined;
 }
 
 /** The bytes that a write brings to a name, for the quota check. */
@@ -83,6 +86,7 @@ export function writeTargetOf(
     client,
     actor,
     current: readFile(view, clientId, name),
+    displaced: rules.s3Versions === "suspended" ? readNoncurrentNull(view, clientId, name) : undefined,
   };
 }
 
@@ -95,19 +99,21 @@ export function refuseOverQuota(
   incoming: IncomingBytes,
   pendingTotals: ClientTotals = noClientTotals,
 ): Outcome | undefined {
-  const { client, current, actor } = target;
+  const { client, current, displaced, actor } = target;
   if (client?.quotaBytes === undefined) return undefined;
   const { bytes, noncurrent, versionBytes = 0 } = addToClient(client, pendingTotals, 1);
   // The undo history is evicted to free space, but never for a restricted key.
   const countsTowardsQuota = (file: FileRecord | undefined) =>
     file !== undefined && (actor.isLimited || file.ended === undefined || isS3Version(file));
-  const historyBytes = actor.isLimited ? (noncurrent?.bytes ?? 0) : versionBytes;
+  const displacedBytes =
+    displaced === undefined || countsTowardsQuota(asDisplaced(target, displaced)) ? 0 : displaced.blob.sizeBytes;
+  const historyBytes = (actor.isLimited ? (noncurrent?.bytes ?? 0) : versionBytes) - displacedBytes;
   const freedBytes =
     current === undefined || countsTowardsQuota(asNoncurrent(target, current, "replaced")) ? 0 : current.blob.sizeBytes;
   const addedBytes =
     (countsTowardsQuota(incoming.source) ? 0 : incoming.sizeBytes) - freedBytes - (incoming.partsBytes ?? 0);
   // A write that needs no additional space is accepted even if the quota has been lowered below current usage.
-  if (addedBytes <= 0 || bytes + historyBytes + addedBytes <= client.quotaBytes) return undefined;
+  if (addedBytes <= displacedBytes || bytes + historyBytes + addedBytes <= client.quotaBytes) return undefined;
   const used = `the client may store ${client.quotaBytes} bytes, and has ${bytes - freedBytes} besides this file`;
   const history = actor.isLimited ? "noncurrent versions, which this key may not evict" : "noncurrent S3 versions";
   return refuse(

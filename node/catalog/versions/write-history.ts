@@ -147,12 +147,15 @@ export function displaceNullVersion(draft: Draft, change: NameChange): void {
   if (rules.s3Versions === undefined) return;
   const hasUndo = historyRetentionMs(rules, {}) > 0;
   const file = readNoncurrentNull(draft, clientId, name);
-  if (file !== undefined) {
-    const s3Version = change.mustKeep ? "own" : s3VersionOfReplacedNull(change, file);
-    draft.changeFile(file, s3Version === "own" || hasUndo ? { ...file, s3Version } : undefined);
-  }
+  if (file !== undefined) draft.changeFile(file, asDisplaced(change, file));
   const marker = readNullMarker(draft, change);
   if (marker !== undefined) changeEvent(draft, marker, hasUndo ? { ...marker, s3Version: "over" } : undefined);
+}
+
+/** What the noncurrent `null` version becomes when it is displaced; undefined if it is destroyed. */
+export function asDisplaced(change: NameChange, file: FileRecord): FileRecord | undefined {
+  const s3Version = change.mustKeep ? "own" : s3VersionOfReplacedNull(change, file);
+  return s3Version === "own" || historyRetentionMs(change.rules, {}) > 0 ? { ...file, s3Version } : undefined;
 }
 
 function readNullMarker(view: CatalogView, { clientId, name }: NameChange): HistoryEvent | undefined {
