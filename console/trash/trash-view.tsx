@@ -11,7 +11,7 @@ import { SearchField } from "../components/search-field.tsx";
 import { Time } from "../components/time.tsx";
 import { VersionViewer } from "../files/details/version-viewer.tsx";
 import { bytes, dateTime } from "../format.ts";
-import { lockEndMs, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
+import { fileCount, lockEndMs, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
 import { client, owner } from "../state/session.ts";
@@ -97,7 +97,7 @@ function columns(): readonly Column<TrashRow>[] {
     {
       title: files.columns.size,
       kind: "size",
-      cell: (row) => (row.name.endsWith("/") ? strings.sum(row.files.length, bytes(row.size)) : bytes(row.size)),
+      cell: (row) => (row.name.endsWith("/") ? strings.sum(fileCount(row.files), bytes(row.size)) : bytes(row.size)),
     },
     { title: strings.deleted, kind: "time", cell: ({ deletedMs }) => <Time at={deletedMs} /> },
     {
@@ -121,7 +121,7 @@ interface TrashActionsProps {
 
 function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
   const [toPurge, setToPurge] = useState<readonly FileVersion[]>();
-  const { trash: strings, history, selection } = text.value;
+  const { trash: strings, history, selection, actions } = text.value;
   const chosen = rows.filter(({ name }) => picked.has(name)).flatMap(({ files }) => files);
   const all = rows.flatMap(({ files }) => files);
   const sizeOf = (files: readonly FileVersion[]) => bytes(files.reduce((sum, { size }) => sum + size, 0));
@@ -133,7 +133,9 @@ function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
   return (
     <div class="pick-bar">
       <p class="dim" role="status">
-        {chosen.length > 0 ? selection.selected(chosen.length, sizeOf(chosen)) : strings.sum(all.length, sizeOf(all))}
+        {chosen.length === 0 && strings.sum(fileCount(all), sizeOf(all))}
+        {fileCount(chosen) > 0 && selection.selected(fileCount(chosen), sizeOf(chosen))}
+        {chosen.length > 0 && fileCount(chosen) === 0 && actions.onlyFolders.selected(chosen.length)}
       </p>
       <button type="button" class="button" data-key="Delete" disabled={isDisabled} onClick={() => setToPurge(chosen)}>
         {strings.purge}
@@ -143,7 +145,11 @@ function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
       </button>
       {toPurge !== undefined && (
         <Confirm
-          title={strings.purgeTitle(toPurge.length, sizeOf(toPurge))}
+          title={
+            fileCount(toPurge) === 0
+              ? actions.onlyFolders.deleteTitle(toPurge.length)
+              : strings.purgeTitle(fileCount(toPurge), sizeOf(toPurge))
+          }
           detail={strings.purgeDetail}
           action={strings.purge}
           isDestructive

@@ -60,8 +60,9 @@ test("Console: trash, earlier versions and time travel", async (t) => {
 
   await t.test("part of a deleted folder is found, previewed, downloaded and restored by keyboard", async () => {
     const names = ["t/old/Invoice 1 2026.txt", "t/old/<b>.txt", "t/old/deep/c.txt"];
+    await put("t/old/deep/", ""); // a folder's marker, which does not count as a file
     for (const name of names) await put(name);
-    for (const name of names) await client.remove(name);
+    for (const name of [...names, "t/old/deep/"]) await client.remove(name);
     await open("trash/t/");
     await row("old/").getByText("3 files").waitFor();
     const [deleted] = await Array.fromAsync(client.versions.list({ prefix: names[0] }));

@@ -87,7 +87,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     const undo = isFinished && done.length > 0 ? undoOf(task, done, doneNames) : undefined;
     // A task on empty folders has only their markers to count.
     const doneCount = total === 0 ? done.length : fileCount;
-    const counts = { done: doneCount, total: Math.max(total, doneCount) };
+    const counts = { done: doneCount, total: Math.max(total || refused.length + doneCount, doneCount) };
     batchProgress.value = { task, ...counts, refused: [...refused], error, undo, isFinished };
   };
   report(false);

@@ -1,10 +1,11 @@
 /** Restores files from the trash, or deletes them permanently, and tracks the progress. */
 
-import { effect, signal } from "@preact/signals";
+import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
+import { route } from "../route.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
-import { lockEndMs } from "./trash.ts";
+import { fileCount, lockEndMs } from "./trash.ts";
 
 export type TrashAction = "restore" | "purge";
 
@@ -32,12 +33,19 @@ export const trashJob = signal<TrashJob | undefined>(undefined);
 /** Changes whenever a job has finished, so that the trash is read again. */
 export const finishedJobs = signal(0);
 
+const trashFolder = computed(() => (route.value.view === "trash" ? route.value.folder : undefined));
 let controller = new AbortController();
 
 effect(() => {
   void owner.value;
   stopTrashJob();
   trashJob.value = undefined;
+});
+
+// The report of a finished job belongs to the page on which it ran.
+effect(() => {
+  void trashFolder.value;
+  if (trashJob.peek()?.isFinished === true) trashJob.value = undefined;
 });
 
 /** Stops the job after the requests in flight. */
@@ -51,10 +59,13 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
   if (api === undefined || trashJob.value?.isFinished === false) return;
   const { signal: stopped } = (controller = new AbortController());
   const skipped: Skipped[] = [];
+  const hasFiles = fileCount(files) > 0;
   let [done, error] = [0, undefined as unknown];
+  // A job on empty folders has only their markers to count.
+  const countOf = (entries: readonly FileVersion[]) => (hasFiles ? fileCount(entries) : entries.length);
+  const total = countOf(files);
   const report = (isFinished: boolean) => {
-    if (owner.value === initialOwner)
-      trashJob.value = { action, done, total: files.length, skipped, error, isFinished };
+    if (owner.value === initialOwner) trashJob.value = { action, done, total, skipped, error, isFinished };
   };
   const queue = files.values();
   const work = async () => {
@@ -62,7 +73,7 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
       if (stopped.aborted || error !== undefined) return;
       try {
         const refusal = await applyTo(api, action, file);
-        if (refusal === undefined) done += 1;
+        if (refusal === undefined) done += countOf([file]);
         else skipped.push(refusal);
       } catch (thrown) {
         error ??= thrown;

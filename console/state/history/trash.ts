@@ -25,6 +25,11 @@ export function lockEndMs({ lockedUntil }: Pick<FileVersion, "lockedUntil">): nu
   return lockedUntil === null ? Number.POSITIVE_INFINITY : Date.parse(lockedUntil);
 }
 
+/** Counts the files, without the markers of folders. */
+export function fileCount(entries: readonly { readonly name: string }[]): number {
+  return entries.filter(({ name }) => !name.endsWith("/")).length;
+}
+
 function expiryMs(file: FileVersion): number {
   const keptMs = Date.parse(file.keptUntil ?? "");
   return keptMs - Date.parse(file.endedAt ?? "") < foreverMs
