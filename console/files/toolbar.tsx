@@ -3,8 +3,7 @@
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
-import { search } from "../state/files/listing.ts";
-import { filesLink } from "../state/route.ts";
+import { filesLink, search, searchFor } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
@@ -17,13 +16,7 @@ export function Toolbar({ folder }: { readonly folder: string }) {
     <div class="toolbar">
       <Breadcrumbs root={strings.root} folder={folder} link={filesLink} acceptsDrops />
       <PublicBadge key={`badge ${folder}`} folder={folder} />
-      <SearchField
-        label={strings.search}
-        value={search.value}
-        onInput={(value) => {
-          search.value = value;
-        }}
-      />
+      <SearchField label={strings.search} value={search.value} onInput={searchFor} />
       <LayoutSwitch />
       <button
         type="button"

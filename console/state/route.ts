@@ -3,6 +3,7 @@
  *
  *     #/files/photos/                           a folder
  *     #/files/photos/cat.jpg                    a file
+ *     #/files/photos/?search=cat&file=a%2Fb     a search in a folder, with one of its results open
  *     #/trash/photos/                           what was deleted from a folder
  *     #/past/2026-05-01T09:30:00.000Z/photos/   a folder as it was at that time
  *     #/rules  #/access  #/cluster
@@ -19,7 +20,8 @@ interface Path {
 export type Route =
   /** `home` is any fragment that names no page. Where it leads depends on who is signed in. */
   | { readonly view: "home" | "rules" | "access" | "cluster" }
-  | ({ readonly view: "files" } & Path)
+  /** During a search, `file` may lie in a subfolder of `folder`. */
+  | ({ readonly view: "files"; readonly search?: string } & Path)
   | ({ readonly view: "trash" } & Path)
   | ({ readonly view: "past"; readonly timeMs: number } & Path);
 
@@ -36,7 +38,12 @@ addEventListener("hashchange", () => {
 /** The current folder, or undefined outside the Files page. */
 export const folder = computed(() => (route.value.view === "files" ? route.value.folder : undefined));
 
+/** The search text, which is matched against the names of files and folders at any depth. */
+export const search = computed(() => (route.value.view === "files" ? (route.value.search ?? "") : ""));
+
 export function parseRoute(hash: string): Route {
+  const [, path, query] = /^#\/files\/(.*?)\?(search=.*)$/.exec(hash) ?? [];
+  if (path !== undefined) return parseSearch(path, new URLSearchParams(query));
   const [, view, ...segments] = hash.split("/").map(decode);
   if (view === "rules" || view === "access" || view === "cluster") return { view };
   if (view === "files" || view === "trash") return { view, ...parsePath(segments) };
@@ -47,6 +54,17 @@ export function parseRoute(hash: string): Route {
     if (!Number.isNaN(timeMs)) return { view, timeMs, ...parsePath(path) };
   }
   return { view: "home" };
+}
+
+function parseSearch(path: string, query: URLSearchParams): Route {
+  const { folder: searched } = parsePath(path.split("/").map(decode));
+  const file = query.get("file");
+  return {
+    view: "files",
+    folder: searched,
+    file: file ? searched + file : undefined,
+    search: query.get("search") ?? "",
+  };
 }
 
 function parsePath(segments: readonly string[]): Path {
@@ -71,6 +89,22 @@ function encodePath(name: string): string {
 /** Returns the link to a file or a folder. A folder name is empty or ends with `/`. */
 export function filesLink(name: string): string {
   return `#/files/${encodePath(name)}`;
+}
+
+/** Returns the link that opens an entry of the list, or that closes the open file. A search ends only at a folder. */
+export function listLink(name: string | undefined, text = search.value): string {
+  const shown = folder.value ?? "";
+  if (text === "" || name?.endsWith("/") === true) return filesLink(name ?? shown);
+  const query = new URLSearchParams({ search: text, ...(name !== undefined && { file: name.slice(shown.length) }) });
+  return `${filesLink(shown)}?${query.toString()}`;
+}
+
+/** Searches the open folder. An empty text ends the search. */
+export function searchFor(text: string): void {
+  const link = listLink(undefined, text);
+  replaceRoute(link);
+  // `hashchange` comes later. Until then, rendering would put the previous text back into the field.
+  route.value = parseRoute(link);
 }
 
 /** Returns the link to a deleted file, or to what was deleted from a folder. */

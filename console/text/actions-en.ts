@@ -12,12 +12,13 @@ export const actionsEn = {
     create: "Create",
     exists: "A folder with this name already exists. Choose another name.",
   },
+  showInFolder: "Show in folder",
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {
     becomesPublic: "The destination is public, so anyone will be able to read these files.",
     mayBecomePublic: "Part of the destination is public, so anyone may be able to read these files.",
     settingsStay:
-      "This folder's own settings, such as its history or its public link, stay with the old name. Set them again afterwards.",
+      "This folder's own settings, such as its history or its public link, stay with the old name, and apply to any files stored there later. The Rules page lists them.",
   },
   picker: {
     title: "Choose a folder",

@@ -13,12 +13,13 @@ export const actionsPt: ActionsText = {
     create: "Criar",
     exists: "Já existe uma pasta com este nome. Escolha outro nome.",
   },
+  showInFolder: "Mostrar na pasta",
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {
     becomesPublic: "O destino é público, por isso qualquer pessoa poderá ler estes arquivos.",
     mayBecomePublic: "Parte do destino é pública, por isso estes arquivos podem ficar visíveis para qualquer pessoa.",
     settingsStay:
-      "As configurações próprias desta pasta, como o histórico ou o link público, ficam com o nome antigo. Defina-as de novo depois.",
+      "As configurações próprias desta pasta, como o histórico ou o link público, ficam com o nome antigo e valem para os arquivos guardados ali depois. A página Regras as lista.",
   },
   picker: {
     title: "Escolher pasta",

@@ -60,6 +60,20 @@ test("Console: folders and search", async (t) => {
     for (const words of [" ", "a ".repeat(17)]) await assert.rejects(client.page({ words }), { slug: "invalid-query" });
   });
 
+  await t.test("a search outlasts opening a result, a reload and Back", async () => {
+    await page.getByRole("link", { name: "bills/Invoice 1 2026.pdf" }).press("Enter");
+    await page.getByRole("complementary", { name: "bills/Invoice 1 2026.pdf" }).waitFor();
+    await page.reload();
+    await page.getByRole("link", { name: "Show in folder" }).press("Enter");
+    await page.getByRole("link", { name: "Invoice 1 2025.pdf" }).waitFor();
+    await page.goBack();
+    await page.getByRole("link", { name: "bills/Invoice 1 2026.pdf" }).waitFor();
+    await user.assertAccessible();
+    await keyboard.press("Escape");
+    await page.getByRole("complementary").waitFor({ state: "detached" });
+    assert.equal(await search.inputValue(), "2026  invoice ");
+  });
+
   await t.test("a search result moves directly into the folder picked by keyboard", async () => {
     await page.getByLabel("Select bills/Invoice 1 2026.pdf").check();
     await keyboard.press("m");

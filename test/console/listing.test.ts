@@ -7,11 +7,9 @@ import { FakePage, until } from "./support/fake-page.ts";
 test("Console: the folder listing", async (t) => {
   const page = await FakePage.open();
   const { signInClient } = await import("../../console/state/session.ts");
-  const { listing, applyChange, sortOrder, readListing, rows, search } = await import(
-    "../../console/state/files/listing.ts"
-  );
+  const { listing, applyChange, sortOrder, readListing, rows } = await import("../../console/state/files/listing.ts");
   const { folderUsage } = await import("../../console/state/files/folder-usage.ts");
-  const { route } = await import("../../console/state/route.ts");
+  const { route, search } = await import("../../console/state/route.ts");
   const { client } = await import("../../console/state/session.ts");
   const names = () => rows.value.map(({ name }) => name);
   const fill = async (files: Readonly<Record<string, string>>) => {
@@ -69,7 +67,7 @@ test("Console: the folder listing", async (t) => {
 
   await t.test("searches for substrings ignoring case, and clears the search when the folder changes", async () => {
     await fill({ IMG_1a: "", img_2: "", "my img.png": "", other: "" });
-    search.value = "Img";
+    route.value = { view: "files", folder: "", file: undefined, search: "Img" };
     await readListing();
     assert.deepEqual(names(), ["IMG_1a", "img_2", "my img.png"]);
     route.value = { view: "files", folder: "another/", file: undefined };

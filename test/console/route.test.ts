@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { FakePage } from "./support/fake-page.ts";
 
 await FakePage.open();
-const { filesLink, parseRoute, pastLink, trashLink } = await import("../../console/state/route.ts");
+const { filesLink, listLink, parseRoute, pastLink, route, trashLink } = await import("../../console/state/route.ts");
 
 test("Route: a name survives its link, whatever characters it has", () => {
   const timeMs = Date.UTC(2026, 4, 1, 9, 30, 0, 123);
@@ -14,6 +14,14 @@ test("Route: a name survives its link, whatever characters it has", () => {
       assert.deepEqual(parseRoute(trashLink(name)), { view: "trash", folder, file });
       assert.deepEqual(parseRoute(pastLink(timeMs, name)), { view: "past", timeMs, folder, file });
     }
+});
+
+test("Route: a search stays while its files are opened and closed, and ends at a folder", () => {
+  const [folder, search] = ["a?search=b/", "50% c&file=d+/"];
+  route.value = { view: "files", folder, file: undefined, search };
+  for (const file of [undefined, `${folder}e/f?&.txt`])
+    assert.deepEqual(parseRoute(listLink(file)), { view: "files", folder, file, search });
+  assert.deepEqual(parseRoute(listLink(`${folder}e/`)), { view: "files", folder: `${folder}e/`, file: undefined });
 });
 
 test("Route: links typed by hand lead to their page", () => {

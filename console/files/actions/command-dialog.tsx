@@ -2,9 +2,8 @@
 
 import { SettingsDialog } from "../../rules/settings-dialog.tsx";
 import type { Entry } from "../../state/files/entries.ts";
-import { search } from "../../state/files/listing.ts";
 import { totalsOf } from "../../state/files/totals.ts";
-import { folder } from "../../state/route.ts";
+import { folder, search, searchFor } from "../../state/route.ts";
 import { ConfirmRemove, ConfirmReplicaCount } from "./batch-dialogs.tsx";
 import { pendingCommand } from "./commands.ts";
 import { MoveDialog } from "./move-dialog.tsx";
@@ -39,5 +38,5 @@ export function CommandDialog() {
 
 /** A search would hide the new folder. */
 function clearSearch(): void {
-  search.value = "";
+  if (search.value !== "") searchFor("");
 }

@@ -5,7 +5,7 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import type { FileRecordJson } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { isViewing } from "../../state/files/viewer.ts";
-import { filesLink, navigate } from "../../state/route.ts";
+import { listLink, navigate } from "../../state/route.ts";
 import { downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
 import { ConfirmRemove } from "../actions/batch-dialogs.tsx";
@@ -49,7 +49,7 @@ export function FileActions({ record }: { readonly record: FileRecordJson }) {
           sum={{ files: 1, size }}
           title={strings.deleteTitle(escapeUnprintable(name))}
           onClose={() => setToDelete(undefined)}
-          onRemove={() => navigate(filesLink(name.slice(0, name.lastIndexOf("/") + 1)))}
+          onRemove={() => navigate(listLink(undefined))}
         />
       )}
     </div>

@@ -10,7 +10,7 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
-import { filesLink, trashLink } from "../../state/route.ts";
+import { filesLink, listLink, search, trashLink } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { consumeKeyboardOpen } from "../list/keyboard.ts";
 import { FileActions } from "./file-actions.tsx";
@@ -37,10 +37,15 @@ export function FileDetails({ name }: { readonly name: string }) {
     <aside ref={element} class="details" tabIndex={-1} aria-label={escapeUnprintable(name)}>
       <header>
         <h2>{escapeUnprintable(name.slice(folder.length))}</h2>
-        <a class="button quiet" data-key="Escape" href={filesLink(folder)} aria-label={close}>
+        <a class="button quiet" data-key="Escape" href={listLink(undefined)} aria-label={close}>
           <span aria-hidden="true">✕</span>
         </a>
       </header>
+      {search.value !== "" && (
+        <p class="in-folder">
+          <a href={filesLink(name)}>{text.value.actions.showInFolder}</a>
+        </p>
+      )}
       {isGone ? (
         <p>
           {strings.missing} <a href={trashLink(name)}>{text.value.versions.inTrash}</a>
@@ -57,7 +62,7 @@ export function FileDetails({ name }: { readonly name: string }) {
 /** Returns the focus to the file's row in the list, for keyboard users. */
 function focusInList(name: string): void {
   const links = [...document.querySelectorAll<HTMLElement>("a.name")];
-  const link = links.find((element) => element.getAttribute("href") === filesLink(name));
+  const link = links.find((element) => element.getAttribute("href") === listLink(name));
   (link ?? document.getElementById("content"))?.focus();
 }
 

@@ -10,7 +10,7 @@ import { Menu, type MenuGroups } from "../../components/menu.tsx";
 import type { Entry } from "../../state/files/entries.ts";
 import { rows } from "../../state/files/listing.ts";
 import { entriesWith } from "../../state/files/selection.ts";
-import { filesLink, navigate } from "../../state/route.ts";
+import { listLink, navigate } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { commandsFor } from "../actions/commands.ts";
 
@@ -79,7 +79,7 @@ function groupsFor(entries: readonly Entry[]): MenuGroups {
   const opening = (entries.length === 1 ? entries : []).map(({ name, type }) => ({
     label: text.value.grid.open,
     icon: type,
-    run: () => navigate(filesLink(name)),
+    run: () => navigate(listLink(name)),
   }));
   const items = commandsFor(entries).map(({ label, icon, isDestructive, run }) => ({
     label: label(text.value),

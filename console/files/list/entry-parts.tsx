@@ -5,7 +5,7 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import type { Entry } from "../../state/files/entries.ts";
 import { publicCoverage } from "../../state/files/public-folders.ts";
 import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
-import { filesLink, navigate } from "../../state/route.ts";
+import { listLink, navigate } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { menuTarget } from "./context-menu.tsx";
 import { startDrag } from "./drag-to-move.ts";
@@ -46,7 +46,7 @@ export function itemAttributes({ entry, index, isOpened }: ItemProps) {
       }
       moveCursor(entry);
       event.currentTarget.querySelector<HTMLElement>("a.name")?.focus({ preventScroll: true });
-      navigate(filesLink(entry.name));
+      navigate(listLink(entry.name));
     },
   };
 }
@@ -66,7 +66,7 @@ export function EntryLink({
   return (
     <a
       class={`name ${entry.type}`}
-      href={filesLink(entry.name)}
+      href={listLink(entry.name)}
       tabIndex={isTabStop ? 0 : -1}
       draggable={false}
       onFocus={() => cursor.value !== entry.name && moveCursor(entry)}

@@ -9,7 +9,7 @@ import type { Entry } from "../../state/files/entries.ts";
 import { indexAfterKey, type Paging } from "../../state/files/grid-geometry.ts";
 import { rows } from "../../state/files/listing.ts";
 import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
-import { filesLink, replaceRoute, route } from "../../state/route.ts";
+import { listLink, replaceRoute, route } from "../../state/route.ts";
 
 /** Lets the key handler scroll to an entry that is not rendered, and compute the size of a page. */
 export interface Scrolling {
@@ -39,7 +39,7 @@ function focusRow(entry: Pick<Entry, "name"> | undefined): void {
 
 function applyPendingFocus(): void {
   if (pendingFocus === undefined) return;
-  const link = document.querySelector<HTMLElement>(`a.name[href="${CSS.escape(filesLink(pendingFocus))}"]`);
+  const link = document.querySelector<HTMLElement>(`a.name[href="${CSS.escape(listLink(pendingFocus))}"]`);
   if (link === null) return;
   pendingFocus = undefined;
   link.focus({ preventScroll: true });
@@ -97,5 +97,5 @@ function onKey(event: KeyboardEvent, { scrollToEntry, paging }: Scrolling): void
   scrollToEntry(index);
   focusRow(next);
   // An open details panel follows the cursor.
-  if (!event.shiftKey && next.type === "file" && opened !== undefined) replaceRoute(filesLink(next.name));
+  if (!event.shiftKey && next.type === "file" && opened !== undefined) replaceRoute(listLink(next.name));
 }

@@ -6,7 +6,7 @@
 import { computed, effect, signal, untracked } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson, type RecordPage } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
-import { folder } from "../route.ts";
+import { folder, search } from "../route.ts";
 import { client, owner, signOutIfUnauthenticated } from "../session.ts";
 import { byName, type Entry, entriesOf, type SortOrder, sortEntries } from "./entries.ts";
 import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./folder-usage.ts";
@@ -30,8 +30,6 @@ const debounceMs = 50;
 
 export const listing = signal<Listing | undefined>(undefined);
 export const listingError = signal<unknown>(undefined);
-/** The search text, matched against file and folder names at any depth. It is cleared when the folder changes. */
-export const search = signal("");
 export const sortOrder = signal<SortOrder>(byName);
 /** The entries in display order. */
 export const rows = computed(() => {
@@ -44,10 +42,6 @@ effect(() => {
   void owner.value;
   listing.value = undefined;
   listingError.value = undefined;
-});
-effect(() => {
-  void [folder.value, owner.value];
-  search.value = "";
 });
 
 /** Known changes by file name: the new record, or undefined for a deleted file. */

@@ -1,7 +1,7 @@
 /** The state of the full-window file viewer: whether it is open, and the position of its file in the list. */
 
 import { computed, effect, signal } from "@preact/signals";
-import { filesLink, replaceRoute, route } from "../route.ts";
+import { listLink, replaceRoute, route } from "../route.ts";
 import { rows } from "./listing.ts";
 
 /** Whether the open file is shown in the viewer. */
@@ -24,5 +24,5 @@ export const viewerPosition = computed(() => ({
 /** Opens the next (1) or previous (-1) file in the list, if there is one. */
 export function viewNext(step: 1 | -1): void {
   const next = viewerPosition.value.index === -1 ? undefined : files.value[viewerPosition.value.index + step];
-  if (next !== undefined) replaceRoute(filesLink(next.name));
+  if (next !== undefined) replaceRoute(listLink(next.name));
 }
