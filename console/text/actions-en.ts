@@ -13,6 +13,11 @@ export const actionsEn = {
     exists: "A folder with this name already exists. Choose another name.",
   },
   showInFolder: "Show in folder",
+  locks: {
+    until: (time: string) => `Locked until ${time}`,
+    held: "Locked by a legal hold",
+    refused: "Not changed, because they are locked:",
+  },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {
     becomesPublic: "The destination is public, so anyone will be able to read these files.",

@@ -14,6 +14,11 @@ export const actionsPt: ActionsText = {
     exists: "Já existe uma pasta com este nome. Escolha outro nome.",
   },
   showInFolder: "Mostrar na pasta",
+  locks: {
+    until: (time) => `Bloqueado até ${time}`,
+    held: "Bloqueado por retenção legal",
+    refused: "Não alterados, porque estão bloqueados:",
+  },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {
     becomesPublic: "O destino é público, por isso qualquer pessoa poderá ler estes arquivos.",

@@ -173,6 +173,23 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.deepEqual(await contents("vault/"), ["vault/held=1"]);
   });
 
+  await t.test("a locked file shows its lock, and a rename of its folder names it and moves the others", async () => {
+    await put("vault/later");
+    await client.rules.set({ folder: "vault/", lock: { retention: { mode: "governance", days: 1 } } });
+    await put("vault/kept");
+    await open("files/vault/kept");
+    await page.getByRole("complementary").getByText("Locked until").waitFor();
+    await page.getByRole("row", { name: "kept" }).getByRole("img", { name: "Locked until" }).waitFor();
+    await user.assertAccessible();
+    await open("files/");
+    await page.getByLabel("Select vault/").check();
+    await page.keyboard.press("F2");
+    await dialog.getByLabel("New name").fill("safe");
+    await page.keyboard.press("Enter");
+    await page.getByRole("list", { name: "Not changed, because they are locked" }).getByText("vault/kept").waitFor();
+    assert.ok((await contents("safe/")).includes("safe/later=vault/later"));
+  });
+
   await t.test("a read-only key sees the trash, and is told why it cannot empty it", async () => {
     const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
     const reader = await ConsoleUser.open(browser, api);

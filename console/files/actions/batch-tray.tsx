@@ -3,6 +3,7 @@
  * files that the action skipped.
  */
 
+import { useId } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { batchProgress, stopBatch } from "../../state/files/batch.ts";
@@ -13,9 +14,9 @@ const maxNames = 1000;
 
 export function BatchTray() {
   const job = batchProgress.value;
-  const { selection, deposits } = text.value;
+  const { selection, deposits, actions } = text.value;
   if (job === undefined) return null;
-  const { task, total, done, refused, error, undo, isFinished } = job;
+  const { task, total, done, refused, locked, error, undo, isFinished } = job;
   const dismiss = () => {
     batchProgress.value = undefined;
   };
@@ -36,17 +37,24 @@ export function BatchTray() {
       </header>
       <progress max={total} value={done} aria-labelledby="work-title" />
       <ErrorMessage error={error} />
-      {refused.length > 0 && (
-        <>
-          <p id="refused">{selection.refused[task.type]}</p>
-          {/* `tabIndex` lets keyboard users scroll the list. */}
-          <ul aria-labelledby="refused" tabIndex={0}>
-            {refused.slice(0, maxNames).map((name) => (
-              <li key={name}>{escapeUnprintable(name)}</li>
-            ))}
-          </ul>
-        </>
-      )}
+      <Skipped reason={selection.refused[task.type]} names={refused} />
+      <Skipped reason={actions.locks.refused} names={locked} />
     </section>
+  );
+}
+
+function Skipped({ reason, names }: { readonly reason: string; readonly names: readonly string[] }) {
+  const id = useId();
+  if (names.length === 0) return null;
+  return (
+    <>
+      <p id={id}>{reason}</p>
+      {/* `tabIndex` lets keyboard users scroll the list. */}
+      <ul aria-labelledby={id} tabIndex={0}>
+        {names.slice(0, maxNames).map((name) => (
+          <li key={name}>{escapeUnprintable(name)}</li>
+        ))}
+      </ul>
+    </>
   );
 }

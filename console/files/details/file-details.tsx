@@ -10,9 +10,11 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
+import { lockEndMs } from "../../state/files/lock-end.ts";
 import { filesLink, listLink, search, trashLink } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { consumeKeyboardOpen } from "../list/keyboard.ts";
+import { LockNote } from "../lock-note.tsx";
 import { FileActions } from "./file-actions.tsx";
 import { Preview } from "./preview.tsx";
 import { ReplicaCountEditor } from "./replica-count-editor.tsx";
@@ -71,6 +73,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
   return (
     <>
       <FileActions record={record} />
+      <LockNote endMs={lockEndMs(record)} />
       <Preview key={record.etag} record={record} />
       <section>
         <h3>{strings.placement}</h3>

@@ -5,6 +5,7 @@ import { Time } from "../../components/time.tsx";
 import { bytes } from "../../format.ts";
 import { folderUsage } from "../../state/files/folder-usage.ts";
 import { text } from "../../text/text.ts";
+import { LockBadge } from "../lock-note.tsx";
 import { displayNameOf, EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } from "./entry-parts.tsx";
 import { FileIcon } from "./file-icon.tsx";
 
@@ -23,6 +24,7 @@ export function FileRow({ measure, ...props }: ItemProps & { readonly measure: (
         <FileIcon name={entry.name} contentType={file?.contentType} />
         <EntryLink {...props}>{displayNameOf(props)}</EntryLink>
         <PublicBadge entry={entry} />
+        {file && <LockBadge endMs={file.lockEndMs} />}
         {sum && <span class="file-count dim"> {text.value.files.inFolder(sum.files)}</span>}
       </th>
       <td class="size">{size !== undefined && bytes(size)}</td>

@@ -8,6 +8,7 @@ import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../..
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
 import { applyChange, refreshListing } from "./listing.ts";
+import { lockEndMs } from "./lock-end.ts";
 import { parentOf } from "./names.ts";
 import { deselectNames } from "./selection.ts";
 
@@ -26,6 +27,7 @@ export interface Target {
   readonly name: string;
   readonly version: number;
   readonly etag: string;
+  readonly lockEndMs?: number;
 }
 
 /** The progress of a task. */
@@ -36,6 +38,8 @@ export interface BatchProgress {
   readonly total: number;
   /** The names of skipped files: the file was replaced after it was selected, or its new name is taken. */
   readonly refused: readonly string[];
+  /** The names of the files whose lock forbids the task. */
+  readonly locked: readonly string[];
   /** The error that stopped the task. */
   readonly error: unknown;
   /** Reverses the finished task. Undefined if that is not possible. */
@@ -75,6 +79,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const { signal: stopped } = (controller = new AbortController());
   const done: Target[] = [];
   const refused: string[] = [];
+  const locked: string[] = [];
   /** The original names of the files in `done`. */
   const doneNames: string[] = [];
   /** The files in `done` without the markers of folders, which `total` does not include either. */
@@ -88,7 +93,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     // A task on empty folders has only their markers to count.
     const doneCount = total === 0 ? done.length : fileCount;
     const counts = { done: doneCount, total: Math.max(total || refused.length + doneCount, doneCount) };
-    batchProgress.value = { task, ...counts, refused: [...refused], error, undo, isFinished };
+    batchProgress.value = { task, ...counts, refused: [...refused], locked: [...locked], error, undo, isFinished };
   };
   report(false);
   try {
@@ -98,6 +103,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
         doneNames.push(name);
         if (!name.endsWith("/")) fileCount += 1;
       } else if (isPerFileError(problem)) refused.push(name);
+      else if (isRefusedByLock(task, target, problem)) locked.push(name);
       else {
         error ??= problem;
         stopBatch();
@@ -109,7 +115,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   }
   batch(() => {
     if (task.type === "remove" || task.type === "move") {
-      const folders = refused.length > 0 || stopped.aborted ? [] : selection.filter(isFolder);
+      const folders = refused.length + locked.length > 0 || stopped.aborted ? [] : selection.filter(isFolder);
       for (const { name } of folders) applyChange(name, undefined);
       // A file that is restored later must not be selected again.
       deselectNames(new Set([...doneNames, ...folders.map(({ name }) => name)]));
@@ -149,7 +155,7 @@ async function* expandTargets(
     } else
       for await (const record of api.list({ prefix: item.name })) {
         if (stopped.aborted) return;
-        yield record;
+        yield { name: record.name, version: record.version, etag: record.etag, lockEndMs: lockEndMs(record) };
       }
 }
 
@@ -248,4 +254,9 @@ async function* mapInOrder<File extends { readonly name: string }, Done>(
 /** Whether the error concerns only one file, so that the task can continue. */
 function isPerFileError(problem: Error): boolean {
   return problem instanceof DepositoProblem && ["precondition-failed", "file-not-found"].includes(problem.slug);
+}
+
+/** A lock and a key without the right are both `forbidden`. A lock does not prevent a deletion, which keeps the version. */
+function isRefusedByLock({ type }: BatchTask, { lockEndMs: endMs = 0 }: Target, problem: Error): boolean {
+  return type !== "remove" && endMs > Date.now() && problem instanceof DepositoProblem && problem.slug === "forbidden";
 }

@@ -4,6 +4,7 @@
  */
 
 import type { FileRecordJson, RecordPage } from "../../../client/index.ts";
+import { lockEndMs } from "./lock-end.ts";
 
 /** A file's replica placement and health. Files with equal values share one object, to save memory. */
 export interface FileHealth extends Pick<FileRecordJson, "replicas" | "state" | "remedy"> {
@@ -21,6 +22,8 @@ export interface FileEntry {
   readonly changedMs: number;
   readonly etag: string;
   readonly version: number;
+  /** See `lockEndMs`. */
+  readonly lockEndMs: number;
   readonly health: FileHealth;
 }
 
@@ -73,6 +76,7 @@ export function fileEntry(record: FileRecordJson, folder: string): FileEntry {
     changedMs,
     etag,
     version,
+    lockEndMs: lockEndMs(record),
     health: internHealth(record),
   };
 }

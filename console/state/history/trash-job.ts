@@ -2,10 +2,11 @@
 
 import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
+import { lockEndMs } from "../files/lock-end.ts";
 import { route } from "../route.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
-import { fileCount, lockEndMs } from "./trash.ts";
+import { fileCount } from "./trash.ts";
 
 export type TrashAction = "restore" | "purge";
 

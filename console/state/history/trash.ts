@@ -1,6 +1,7 @@
 /** The contents of the trash: deleted files that are still kept, as rows for one folder or for a search. */
 
 import type { FileVersion } from "../../../client/index.ts";
+import { lockEndMs } from "../files/lock-end.ts";
 
 /** The most deleted files that are read for one folder, including its subfolders. */
 export const maxTrashFiles = 100_000;
@@ -18,12 +19,6 @@ export interface TrashRow {
 
 /** A versioned bucket without a rule keeps versions for 100 years, which stands for "forever". */
 const foreverMs = 36_500 * 86_400_000;
-
-/** Returns the end of a version's lock: 0 without a lock, and infinite under a legal hold. */
-export function lockEndMs({ lockedUntil }: Pick<FileVersion, "lockedUntil">): number {
-  if (lockedUntil === undefined) return 0;
-  return lockedUntil === null ? Number.POSITIVE_INFINITY : Date.parse(lockedUntil);
-}
 
 /** Counts the files, without the markers of folders. */
 export function fileCount(entries: readonly { readonly name: string }[]): number {
