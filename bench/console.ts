@@ -46,7 +46,8 @@ const countOf = (name: keyof typeof values, fallback: number) =>
   integerOption(usage, name, values[name], { from: 1 }) ?? fallback;
 const [photos, stops, files] = [countOf("photos", 5000), countOf("stops", 20), countOf("files", 100_000)];
 const [uploads, rounds] = [countOf("uploads", 3000), countOf("rounds", 3)];
-const parts = { grid: measureGrid, list: measureList, upload: measureUpload };
+// The grid comes last, because its photos keep the disk busy.
+const parts = { upload: measureUpload, list: measureList, grid: measureGrid };
 if (values.only !== undefined && !Object.hasOwn(parts, values.only))
   exitWithUsage(usage, `--only must be grid, list or upload, not ${values.only}.`);
 
@@ -69,7 +70,7 @@ for (const [name, measure] of Object.entries(parts)) {
 }
 process.exit();
 
-/** Scrolls from the first photo to the last at 12,000 pixels a second, and stops at even distances. */
+/** Scrolls from the first photo to the last at 6,000 pixels a second, and stops at even distances. */
 async function measureGrid(): Promise<void> {
   const nodes = await start(root, oneNode);
   const photo = await inConsole(nodes, (page) => cameraPhoto(page, 4000, 3000));
@@ -87,38 +88,40 @@ async function measureGrid(): Promise<void> {
     const [legs, waitsMs]: [Scrolled[], number[]] = [[], []];
     for (let stop = 0; stop < stops; stop++) {
       waitsMs.push(await timeMs(() => waitForThumbnails(page)));
-      legs.push(await scrollThrough(page, 200, heightPx / stops));
+      legs.push(await scrollThrough(page, { pxPerSecond: 6000 }, heightPx / stops));
     }
+    waitsMs.push(await timeMs(() => waitForThumbnails(page)));
     const scrolled = { gaps: legs.flatMap(({ gaps }) => gaps), framesMs: legs.flatMap(({ framesMs }) => framesMs) };
     const { pageBytes, browserBytes, idleBytes } = stopWatching();
-    printTable(`${photos} photos of ${(photo.length / 2 ** 20).toFixed(1)} MiB`, {
-      "frames with gaps": `${scrolled.gaps.length} of ${scrolled.framesMs.length}`,
-      "frame, p50": milliseconds(quantile(scrolled.framesMs, 0.5)),
-      "frame, p99": milliseconds(quantile(scrolled.framesMs, 0.99)),
-      "all thumbnails of a screen, p50": milliseconds(quantile(waitsMs, 0.5)),
-      "peak memory of the page's process (RSS)": mebibytes(pageBytes),
-      "peak memory of the whole browser (PSS)": mebibytes(browserBytes),
-      "the whole browser before the folder was opened": mebibytes(idleBytes),
-    });
+    printTable(
+      [`${photos} photos of ${(photo.length / 2 ** 20).toFixed(1)} MiB`, ""],
+      [
+        ["frames with gaps", `${scrolled.gaps.length} of ${scrolled.framesMs.length}`],
+        ["frame, p50", milliseconds(median(scrolled.framesMs))],
+        ["frame, p99", milliseconds(quantile(scrolled.framesMs, 0.99))],
+        ["all thumbnails of a screen, p50", milliseconds(median(waitsMs))],
+        ["peak memory of the page's process (RSS)", mebibytes(pageBytes)],
+        ["peak memory of the whole browser (PSS)", mebibytes(browserBytes)],
+        ["the whole browser before the folder was opened", mebibytes(idleBytes)],
+      ],
+    );
   });
 }
 
+/** The checkouts take turns, so that a change in the machine's speed affects both. */
 async function measureList(): Promise<void> {
+  const sides: { readonly nodes: StartedNodes; readonly results: Record<string, number>[] }[] = [];
   for (const checkout of values.against === undefined ? [root] : [root, resolve(values.against)]) {
     const nodes = await start(checkout, oneNode);
     await fill(nodes, files, (at) => ({ name: `list/file-${at}.txt`, source: Buffer.from(`${at}`) }));
-    const results: Record<string, number>[] = [];
-    for (let round = 0; round < rounds; round++) results.push(await inConsole(nodes, listRound));
-    const medians = Object.keys(results[0] ?? {}).map((key) => [
-      key,
-      quantile(
-        results.map((result) => result[key] ?? 0),
-        0.5,
-      ).toFixed(0),
-    ]);
-    printTable(`${files} files, ${checkout === root ? "this checkout" : checkout}`, Object.fromEntries(medians));
-    started.at(-1)?.kill();
+    sides.push({ nodes, results: [] });
   }
+  for (let round = 0; round < rounds; round++)
+    for (const { nodes, results } of round % 2 === 0 ? sides : sides.toReversed())
+      results.push(await inConsole(nodes, listRound));
+  const medians = (key: string) => sides.map(({ results }) => median(results.map((each) => each[key] ?? 0)).toFixed(0));
+  const rows = Object.keys(sides[0]?.results[0] ?? {}).map((key) => [key, ...medians(key)]);
+  printTable([`${files} files`, "this checkout", "the other"].slice(0, sides.length + 1), rows);
 }
 
 async function listRound(page: Page, browser: Browser): Promise<Record<string, number>> {
@@ -129,7 +132,7 @@ async function listRound(page: Page, browser: Browser): Promise<Record<string, n
     await until("a.name.file");
   });
   const restMs = await timeMs(() => until(`[aria-rowcount="${files + 1}"]`));
-  const { gaps, framesMs } = await scrollThrough(page, Math.ceil((36 * files) / 500)); // 500 frames
+  const { gaps, framesMs } = await scrollThrough(page, { pxPerFrame: Math.ceil((36 * files) / 300) }); // 300 frames
   const sortMs = await timeMs(async () => {
     await page.getByRole("button", { name: "Size", exact: true }).click();
     await until(".size[aria-sort]");
@@ -138,7 +141,7 @@ async function listRound(page: Page, browser: Browser): Promise<Record<string, n
     "first rows, ms": firstMs,
     "all rows, ms": firstMs + restMs,
     "frames with gaps": gaps.length,
-    "frame, p50, ms": quantile(framesMs, 0.5),
+    "frame, p50, ms": median(framesMs),
     "frame, p99, ms": quantile(framesMs, 0.99),
     "sorting by size, ms": sortMs,
     "peak memory of the page's process, MiB": stopWatching().pageBytes / 2 ** 20,
@@ -164,37 +167,46 @@ async function measureUpload(): Promise<void> {
     return name;
   };
   put(await newFolder("warm-up"));
-  const [commandMs, consoleMs]: [number[], number[]] = [[], []];
+  const commandMs: number[] = [];
+  const inPage: Upload[] = [];
   for (let round = 0; round < rounds; round++) {
     const forCommand = await newFolder(`command-${round}`);
     commandMs.push(await timeMs(async () => put(forCommand)));
     const forConsole = await newFolder(`console-${round}`);
-    consoleMs.push(await inConsole(nodes, (page) => uploadMs(page, join(workDir, forConsole))));
+    inPage.push(await inConsole(nodes, (page) => upload(page, join(workDir, forConsole))));
     const stored = await new DepositoClient({ endpoints: api, clientId, secret }).usage({ prefix: `${forConsole}/` });
     if (stored.files !== uploads) throw new Error(`the console stored ${stored.files} of ${uploads} files`);
   }
-  printTable(`${uploads} files of 1 to 20 KiB`, {
-    "deposito put": milliseconds(quantile(commandMs, 0.5)),
-    console: milliseconds(quantile(consoleMs, 0.5)),
-    ratio: quantile(
-      consoleMs.map((ms, round) => ms / (commandMs[round] ?? 0)),
-      0.5,
-    ).toFixed(2),
-  });
+  const rowOf = (title: string, timesMs: readonly number[]) => {
+    const ratios = timesMs.map((ms, round) => ms / (commandMs[round] ?? 0));
+    return [title, milliseconds(median(timesMs)), median(ratios).toFixed(2)];
+  };
+  const [uploadMs, withPickerMs] = [inPage.map((each) => each.uploadMs), inPage.map((each) => each.withPickerMs)];
+  printTable(
+    [`${uploads} files of 1 to 20 KiB`, "time", "ratio"],
+    [rowOf("`deposito put`", commandMs), rowOf("console", uploadMs), rowOf("console and file picker", withPickerMs)],
+  );
 }
 
-/** Starts the clock when the picker hands the files to the page. */
-async function uploadMs(page: Page, folder: string): Promise<number> {
+interface Upload {
+  /** From the moment at which the page gets the files. */
+  readonly uploadMs: number;
+  /** Includes the time in which the browser lists the folder, before the page knows of it. */
+  readonly withPickerMs: number;
+}
+
+async function upload(page: Page, folder: string): Promise<Upload> {
   await page.evaluate(() => addEventListener("change", () => performance.mark("picked"), { capture: true }));
+  const startMs = performance.now();
   await page.locator("input[webkitdirectory]").setInputFiles(folder);
   const elapsed = await page.waitForFunction(
     () =>
-      /\d files? uploaded/.test(document.querySelector(".trays")?.textContent ?? "") &&
+      /\d files? uploaded/.test(document.querySelector("#deposits-title")?.textContent ?? "") &&
       performance.measure("upload", "picked").duration,
     undefined,
     { polling: 20 },
   );
-  return Number(await elapsed.jsonValue());
+  return { withPickerMs: performance.now() - startMs, uploadMs: Number(await elapsed.jsonValue()) };
 }
 
 async function start(checkout: string, shape: typeof threeReplicas): Promise<StartedNodes> {
@@ -221,13 +233,29 @@ async function inConsole<Result>(
   const browser = await openBrowser({ after: () => undefined });
   try {
     const user = await ConsoleUser.open(browser, nodes.api[0] ?? "", {}, "/console#/files/");
-    user.page.setDefaultTimeout(600_000);
+    user.page.setDefaultTimeout(120_000);
     await user.signInAsClient(nodes);
+    await stopRecordingRequests(user.page);
     await delay(pauseMs);
     return await action(user.page, browser);
   } finally {
     await browser.close();
   }
+}
+
+interface PageInternals {
+  readonly _connection: {
+    toImpl(page: Page): { delegate: { _mainFrameSession: { _client: { send(method: string): Promise<unknown> } } } };
+  };
+}
+
+/**
+ * Playwright has the page keep up to 200 MB of response bodies, which a user's browser does not. It has no public way
+ * to turn that off.
+ */
+async function stopRecordingRequests(page: Page): Promise<void> {
+  const { delegate } = (page as unknown as PageInternals)._connection.toImpl(page);
+  await delegate._mainFrameSession._client.send("Network.disable");
 }
 
 /**
@@ -271,6 +299,10 @@ function quantile(samples: readonly number[], share: number): number {
   return percentile(Float64Array.from(samples).sort(), share);
 }
 
+function median(samples: readonly number[]): number {
+  return quantile(samples, 0.5);
+}
+
 function milliseconds(ms: number): string {
   return `${Math.round(ms)} ms`;
 }
@@ -279,7 +311,7 @@ function mebibytes(bytes: number): string {
   return `${Math.round(bytes / 2 ** 20)} MiB`;
 }
 
-function printTable(title: string, rows: Readonly<Record<string, string>>): void {
-  const lines = [[title, ""], ["---", "---"], ...Object.entries(rows)];
+function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
+  const lines = [head, head.map(() => "---"), ...rows];
   process.stdout.write(`${lines.map((cells) => `| ${cells.join(" | ")} |\n`).join("")}\n`);
 }

@@ -1,31 +1,38 @@
 /** Browser tests of the console's grid: thumbnails, the keyboard, the context menu and drag to move. */
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { test } from "node:test";
 import { crc32, deflateSync } from "node:zlib";
 import type { Locator, Page } from "playwright-core";
-import { cameraPhoto, turnedClockwise } from "./support/camera-photo.ts";
+import { cameraPhoto, withOrientation } from "./support/camera-photo.ts";
 import { ConsoleUser } from "./support/console-user.ts";
 import { waitForThumbnails } from "./support/scroll-through.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
 const markup = "<img src=x onerror=alert(1)>.txt";
+/** By Exif orientation, from 1: the corners of the stored picture that belong at the top left and the top right. */
+const uprightCorners = ["TL TR", "TR TL", "BR BL", "BL BR", "TL BL", "BL TL", "BR TR", "TR BR"];
 
 test("Console: the grid, the context menu and drag to move", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
   const visitor = await ConsoleUser.open(browser, api, {}, "/console#/files/");
   const { page } = visitor;
-  const photo = await cameraPhoto(page, 640, 480);
+  const [photo, tiny] = [await cameraPhoto(page, 1001, 750), await cameraPhoto(page, 8, 6)];
   const files = [
     ...Array.from({ length: 200 }, (_, at) => ({
       name: `many/${at}.jpg`,
-      source: Buffer.concat([photo, Buffer.from(`${at}`)]),
+      source: Buffer.concat([tiny, Buffer.from(`${at}`)]),
     })),
     { name: "mixed/1 huge.png", source: blankPng(9000) },
-    { name: "mixed/2 broken.jpg", source: Buffer.from("<script>alert(1)</script>") },
-    { name: "mixed/3 upright.jpg", source: turnedClockwise(photo) },
-    { name: "mixed/4 untyped.JPG", source: photo, contentType: "application/octet-stream" },
-    ...["a.txt", "b.pdf", "c.zip", markup, "inner/d.txt"].map((name) => ({
+    { name: "mixed/2 huge.jpg", source: withSide(photo, 20_000) },
+    { name: "mixed/3 broken.jpg", source: Buffer.from("<script>alert(1)</script>") },
+    { name: "mixed/4 cut off.jpg", source: photo.subarray(0, 300) },
+    { name: "mixed/5 long header.jpg", source: withLongHeader(photo) },
+    { name: "mixed/6 small.png", source: blankPng(64) },
+    { name: "mixed/7 untyped.JPG", source: photo, contentType: "application/octet-stream" },
+    ...uprightCorners.map((_, at) => ({ name: `mixed/turned ${at + 1}.jpg`, source: withOrientation(photo, at + 1) })),
+    ...["a.txt", "b.pdf", "c.zip", "e.txt", markup, "inner/d.txt"].map((name) => ({
       name: `work/${name}`,
       source: Buffer.from(name),
     })),
@@ -46,9 +53,7 @@ test("Console: the grid, the context menu and drag to move", async (t) => {
   await t.test("pictures get upright thumbnails; broken and huge ones keep their icon", async () => {
     await page.keyboard.press("g");
     await open("mixed/");
-    await entry("4 untyped.JPG").locator("img").waitFor();
-    assert.deepEqual(await looksOf(entry("3 upright.jpg").locator("img")), { size: [240, 320], top: "red" });
-    for (const name of ["1 huge.png", "2 broken.jpg"]) await entry(name).locator("[data-icon=image]").waitFor();
+    await assertMixedThumbnails(page, 160);
     await visitor.assertAccessible();
   });
 
@@ -112,30 +117,41 @@ test("Console: the grid, the context menu and drag to move", async (t) => {
     await focusIs("a.txt");
   });
 
-  await t.test("a selection is dragged onto a folder's tile, and a row onto a breadcrumb", async () => {
+  await t.test("tiles and rows are dragged onto a folder, and onto a breadcrumb", async () => {
     await entry("a.txt").dragTo(entry("inner"));
     await page.getByText("2 of 2 moved").waitFor();
     assert.deepEqual(await namesIn("work/inner/"), ["work/inner/a.txt", "work/inner/b.pdf", "work/inner/d.txt"]);
     await page.getByRole("button", { name: "Show as list" }).click();
     await entry("c.zip").dragTo(page.getByRole("link", { name: "All files" }));
     await page.getByText("1 of 1 moved").waitFor();
+    await link("c.zip").waitFor({ state: "detached" });
     assert.deepEqual(await namesIn("c"), ["c.zip"]);
+    await entry("e.txt").dragTo(entry("inner/"));
+    await link("e.txt").waitFor({ state: "detached" });
+    assert.deepEqual(await namesIn("work/inner/e"), ["work/inner/e.txt"]);
   });
 
-  await t.test("a file from the computer that is dropped on a folder is uploaded there", async () => {
-    const dataTransfer = await page.evaluateHandle(() => {
-      const made = new DataTransfer();
-      made.items.add(new File(["new"], "new.txt"));
-      return made;
-    });
-    await entry("inner/").dispatchEvent("dragover", { dataTransfer });
-    await page.getByText("Drop to upload to work/inner/").waitFor();
-    await entry("inner/").dispatchEvent("drop", { dataTransfer });
-    await page.getByText("1 file uploaded").waitFor();
-    assert.deepEqual(await namesIn("work/inner/n"), ["work/inner/new.txt"]);
+  await t.test("a file from the computer that is dropped on a folder's row or tile is uploaded there", async () => {
+    const input = await page.context().newCDPSession(page);
+    const dropOn = async (folder: Locator, file: string) => {
+      const { x = 0, y = 0 } = (await folder.boundingBox()) ?? {};
+      const data = { items: [], files: [join(import.meta.dirname, file)], dragOperationsMask: 1 };
+      const send = (type: "dragEnter" | "dragOver" | "drop") =>
+        input.send("Input.dispatchDragEvent", { type, x: x + 60, y: y + 20, data });
+      await send("dragEnter");
+      await page.getByText("Drop to upload to work/inner/").waitFor();
+      await send("dragOver");
+      await send("drop");
+      await page.getByText("1 file uploaded").waitFor();
+      assert.equal((await namesIn(`work/inner/${file}`)).length, 1);
+      await page.locator(".deposits").getByRole("button", { name: "Dismiss" }).click();
+    };
+    await dropOn(entry("inner/"), "grid.browser.ts");
+    await page.getByRole("button", { name: "Show as grid" }).click();
+    await dropOn(entry("inner"), "uploads.browser.ts");
   });
 
-  const options = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
+  const options = { viewport: { width: 390, height: 780 }, deviceScaleFactor: 2, hasTouch: true, isMobile: true };
   const phone = await ConsoleUser.open(
     browser,
     api.replace("127.0.0.1", "nas.test"),
@@ -146,8 +162,7 @@ test("Console: the grid, the context menu and drag to move", async (t) => {
 
   await t.test("thumbnails are upright over plain HTTP too, where the browser has fewer decoders", async () => {
     await phone.page.getByRole("button", { name: "Show as grid" }).tap();
-    const image = phone.page.getByTitle("3 upright.jpg").locator("img");
-    assert.deepEqual(await looksOf(image), { size: [240, 320], top: "red" });
+    await assertMixedThumbnails(phone.page, 320);
     await phone.assertAccessible();
   });
 
@@ -173,16 +188,42 @@ function columnsOf(page: Page): Promise<number> {
   });
 }
 
-/** Returns an image's size, and the colour of its top right corner. */
-function looksOf(image: Locator) {
-  return image.evaluate(async (element: HTMLImageElement) => {
-    await element.decode();
-    const { naturalWidth: width, naturalHeight: height } = element;
-    const context = new OffscreenCanvas(width, height).getContext("2d");
-    context?.drawImage(element, 0, 0);
-    const [red = 0, , blue = 0] = context?.getImageData(width - 4, 4, 1, 1).data ?? [];
-    return { size: [width, height], top: red > blue ? "red" : "blue" };
+/** Thumbnails are made in order, so those without a picture have been tried when the last one appears. */
+async function assertMixedThumbnails(page: Page, sidePx: number): Promise<void> {
+  const canvasOf = (name: string) => page.getByTitle(name).locator("canvas");
+  for (const name of ["5 long header.jpg", "6 small.png", "7 untyped.JPG"]) await canvasOf(name).waitFor();
+  for (const [at, corners] of uprightCorners.entries()) {
+    const name = `turned ${at + 1}.jpg`;
+    const size = at < 4 ? [sidePx, 0.75 * sidePx] : [0.75 * sidePx, sidePx];
+    assert.deepEqual(await looksOf(canvasOf(name)), { size, corners }, name);
+  }
+  for (const name of ["1 huge.png", "2 huge.jpg", "3 broken.jpg", "4 cut off.jpg"])
+    await page.getByTitle(name).locator("[data-icon=image]").waitFor();
+}
+
+/** Returns a thumbnail's size, and which corners of `cameraPhoto` are at its top left and its top right. */
+function looksOf(canvas: Locator) {
+  return canvas.evaluate((element: HTMLCanvasElement) => {
+    const corners = [4, element.width - 4].map((x) => {
+      const [red = 0, green = 0, blue = 0] = element.getContext("2d")?.getImageData(x, 4, 1, 1).data ?? [];
+      return (green > 128 ? "B" : "T") + (red > blue ? "L" : "R");
+    });
+    return { size: [element.width, element.height], corners: corners.join(" ") };
   });
+}
+
+/** Changes the size in a JPEG's frame header. Decoders fill in the missing pixels. */
+function withSide(jpeg: Buffer, sidePx: number): Buffer {
+  const changed = Buffer.from(jpeg);
+  const frameAt = changed.indexOf("ffc00011", 0, "hex");
+  for (const offset of [5, 7]) changed.writeUInt16BE(sidePx, frameAt + offset);
+  return changed;
+}
+
+/** Puts 128 KiB of comments before a JPEG's frame header. */
+function withLongHeader(jpeg: Buffer): Buffer {
+  const comment = Buffer.concat([Buffer.from("fffeffff", "hex"), Buffer.alloc(0xffff - 2)]);
+  return Buffer.concat([jpeg.subarray(0, 2), comment, comment, jpeg.subarray(2)]);
 }
 
 /** Returns a black square of one bit for each pixel: a small file that takes much memory when it is decoded. */

@@ -26,7 +26,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
   });
 
   await t.test("shows no gaps during fast scrolling", async () => {
-    const { gaps } = await scrollThrough(page, 31_111);
+    const { gaps } = await scrollThrough(page, { pxPerFrame: 31_111 });
     assert.deepEqual(gaps, []);
   });
 
@@ -54,7 +54,7 @@ test("Console: a folder with thousands of files and folders", async (t) => {
     await page.locator(`[aria-colindex="${files + folders}"] :focus`).waitFor();
     assert.ok((await page.getByRole("gridcell").count()) < 200);
     await page.evaluate(() => scrollTo(0, 0));
-    assert.deepEqual((await scrollThrough(page, 31_111)).gaps, []);
+    assert.deepEqual((await scrollThrough(page, { pxPerFrame: 31_111 })).gaps, []);
   });
 
   visitor.assertNoErrors();

@@ -37,7 +37,7 @@ test("Pictures: a folder of photos with one file open, light and dark", async (t
     await page.getByRole("complementary").locator("img").waitFor();
     await page
       .getByRole("grid")
-      .locator("img")
+      .locator("canvas")
       .nth(photos.length - 1)
       .waitFor();
     await page.evaluate(() => Promise.all([...document.images].map((image) => image.decode())));

@@ -1,7 +1,6 @@
 /** Tests the order, concurrency, cancellation and memory budget of the console's thumbnails. */
 
 import assert from "node:assert/strict";
-import { resolveObjectURL } from "node:buffer";
 import { test } from "node:test";
 import { setImmediate as settled } from "node:timers/promises";
 import { ThumbnailStore } from "../../console/state/files/thumbnail-store.ts";
@@ -20,7 +19,7 @@ function newStore() {
       return job.promise;
     },
   });
-  const files = (etags: string) => [...etags].map((etag) => ({ etag }));
+  const files = (etags: string) => etags.split("").map((etag) => ({ etag }));
   return {
     store,
     want: (etags: string) => store.want(files(etags)),
@@ -28,7 +27,7 @@ function newStore() {
     cancelled: () => jobs.flatMap(({ etag, signal }) => (signal.aborted ? [etag] : [])).join(""),
     ready: () =>
       files("abcdef")
-        .flatMap((file) => (store.urlOf(file) === undefined ? [] : [file.etag]))
+        .flatMap((file) => (store.get(file) === undefined ? [] : [file.etag]))
         .join(""),
     end: async (etag: string, result: Blob | Error | "none" = thumbnail) => {
       const job = jobs.findLast((each) => each.etag === etag);
@@ -74,11 +73,10 @@ test("Console: past the budget, the thumbnail that was in view longest ago is re
   want("ab");
   await end("a");
   await end("b");
-  const url = store.urlOf({ etag: "b" }) ?? "";
-  assert.equal(resolveObjectURL(url)?.size, thumbnail.size);
+  assert.equal(store.get({ etag: "b" }), thumbnail);
   want("ac");
   await end("c");
-  assert.deepEqual([ready(), resolveObjectURL(url)], ["ac", undefined]);
+  assert.equal(ready(), "ac");
 });
 
 test("Console: clearing also drops the thumbnails that are being made", async () => {

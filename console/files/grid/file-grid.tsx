@@ -14,6 +14,7 @@ import { EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } fro
 import { FileIcon } from "../list/file-icon.tsx";
 import { useListKeys } from "../list/keyboard.ts";
 import { directionOf, SelectAll, sortBy, type ViewProps } from "../list/view-parts.tsx";
+import { Thumbnail } from "./thumbnail.tsx";
 import { hasThumbnail, thumbnails } from "./thumbnails.ts";
 import { type GridView, useVirtualTiles } from "./use-virtual-tiles.ts";
 
@@ -119,9 +120,11 @@ function Tile(props: ItemProps) {
 }
 
 function Picture({ entry }: { readonly entry: Entry }) {
-  const url = hasThumbnail(entry) ? thumbnails.urlOf(entry) : undefined;
-  if (url !== undefined) return <img src={url} alt="" draggable={false} />;
-  return <FileIcon name={entry.name} contentType={entry.type === "file" ? entry.contentType : undefined} />;
+  return (
+    <Thumbnail image={hasThumbnail(entry) ? thumbnails.get(entry) : undefined}>
+      <FileIcon name={entry.name} contentType={entry.type === "file" ? entry.contentType : undefined} />
+    </Thumbnail>
+  );
 }
 
 /** A tile has no replica map, so it names a file's state unless that is safe. */

@@ -11,6 +11,8 @@ import type { Scrolling } from "../list/keyboard.ts";
 export interface GridView {
   readonly entries: readonly Entry[];
   readonly shape: GridShape;
+  /** False in the first render, which does not know the width of the grid. */
+  readonly isMeasured: boolean;
   readonly visible: IndexRange;
   /** The browser scrolls ahead of the page's scripts, so this adds one viewport above and one below. */
   readonly rendered: IndexRange;
@@ -32,9 +34,20 @@ export function useVirtualTiles(
     const current = viewOf(shown.current.entries, container.current, shown.current);
     if (keyOf(current) !== keyOf(shown.current)) render(undefined);
   };
+  const wantedIndex = useRef<number>(undefined);
+  const scrollToWanted = () => {
+    const [index, { shape, rendered, isMeasured }] = [wantedIndex.current, shown.current];
+    if (index === undefined || !isMeasured) return;
+    wantedIndex.current = undefined;
+    // A rendered tile scrolls into view when it gets the focus.
+    if (index >= rendered.start && index < rendered.end) return;
+    const topPx = (container.current?.getBoundingClientRect().top ?? 0) + topOf(shape, index);
+    scrollBy(0, topPx - (innerHeight - shape.rowPx) / 2);
+  };
   useLayoutEffect(() => {
     shown.current = view;
     if (view.shiftPx !== 0) scrollTo(0, targetPx);
+    scrollToWanted();
     renderIfStale();
   });
   useLayoutEffect(() => {
@@ -54,11 +67,8 @@ export function useVirtualTiles(
       return { columns, rowsPerPage: Math.max(Math.floor(innerHeight / rowPx) - 1, 1) };
     },
     scrollToEntry: (index) => {
-      const { shape, rendered } = shown.current;
-      // A rendered tile scrolls into view when it gets the focus.
-      if (index >= rendered.start && index < rendered.end) return;
-      const topPx = (container.current?.getBoundingClientRect().top ?? 0) + topOf(shape, index);
-      scrollBy(0, topPx - (innerHeight - shape.rowPx) / 2);
+      wantedIndex.current = index;
+      scrollToWanted();
     },
   };
   return { view, scrolling };
@@ -70,7 +80,7 @@ function viewOf(entries: readonly Entry[], container: HTMLElement | null, previo
   const shiftPx = previous === undefined ? 0 : shiftBetween(previous, entries, shape);
   const within = (marginPx: number) =>
     rangeBetween(shape, entries.length, shiftPx - top - marginPx, shiftPx - top + innerHeight + marginPx);
-  return { entries, shape, shiftPx, visible: within(0), rendered: within(innerHeight) };
+  return { entries, shape, isMeasured: container !== null, shiftPx, visible: within(0), rendered: within(innerHeight) };
 }
 
 function keyOf({ shape, visible, rendered }: GridView): string {

@@ -16,7 +16,7 @@ export interface IndexRange {
 }
 
 /** Tiles stretch or shrink from this width to fill their row. */
-const tilePx = 160;
+export const tilePx = 160;
 /** With fewer columns, the longest listing would exceed the height that browsers can scroll. */
 const minColumns = 3;
 /** The height of a tile without its picture: two lines for the name, one for the size, and padding. */

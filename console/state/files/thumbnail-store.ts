@@ -15,7 +15,7 @@ export interface ThumbnailStoreOptions<File extends Source> {
 }
 
 interface Thumbnail {
-  readonly url: string | undefined;
+  readonly image: Blob | undefined;
   readonly costBytes: number;
 }
 
@@ -35,10 +35,10 @@ export class ThumbnailStore<File extends Source> {
     this.#options = options;
   }
 
-  /** Returns the thumbnail's URL if it is ready. A component that calls this renders again when one arrives. */
-  urlOf({ etag }: Source): string | undefined {
+  /** Returns the thumbnail if it is ready. A component that calls this renders again when one arrives. */
+  get({ etag }: Source): Blob | undefined {
     void this.#changes.value;
-    return this.#cache.get(etag)?.url;
+    return this.#cache.get(etag)?.image;
   }
 
   /** Makes the thumbnails of these files in order, and cancels the work on all others. */
@@ -95,15 +95,14 @@ export class ThumbnailStore<File extends Source> {
   #store(etag: string, blob: Blob | undefined): void {
     const costBytes = overheadBytes + (blob?.size ?? 0);
     this.#evictTo(this.#options.budgetBytes - costBytes);
-    this.#cache.set(etag, { url: blob && URL.createObjectURL(blob), costBytes });
+    this.#cache.set(etag, { image: blob, costBytes });
     this.#cachedBytes += costBytes;
     this.#changes.value++;
   }
 
   #evictTo(limitBytes: number): void {
-    for (const [etag, { url, costBytes }] of this.#cache) {
+    for (const [etag, { costBytes }] of this.#cache) {
       if (this.#cachedBytes <= limitBytes) return;
-      if (url !== undefined) URL.revokeObjectURL(url);
       this.#cache.delete(etag);
       this.#cachedBytes -= costBytes;
     }

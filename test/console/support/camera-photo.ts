@@ -2,7 +2,10 @@
 
 import type { Page } from "playwright-core";
 
-/** Returns a photo that is red at the left and blue at the right, with grain so that it compresses like a real one. */
+/**
+ * Returns a photo that is red at the left, blue at the right and greener at the bottom. It has grain, so that it
+ * compresses like a real one.
+ */
 export async function cameraPhoto(page: Page, width: number, height: number): Promise<Buffer> {
   const url = await page.evaluate(
     (size) => {
@@ -12,7 +15,7 @@ export async function cameraPhoto(page: Page, width: number, height: number): Pr
         const blue = (220 * ((at / 4) % size.width)) / size.width;
         const grain = 16 * Math.random();
         image.data[at] = 220 - blue + grain;
-        image.data[at + 1] = 60 + grain;
+        image.data[at + 1] = (220 * at) / image.data.length + grain;
         image.data[at + 2] = blue + grain;
         image.data[at + 3] = 255;
       }
@@ -24,9 +27,9 @@ export async function cameraPhoto(page: Page, width: number, height: number): Pr
   return Buffer.from(url.slice(url.indexOf(",") + 1), "base64");
 }
 
-/** Marks a photo as taken with the camera upright: a viewer must turn it clockwise, so that its left is at the top. */
-export function turnedClockwise(jpeg: Buffer): Buffer {
-  // An APP1 segment, "Exif", a big-endian TIFF header, and one directory entry: Orientation (0x0112) is 6.
-  const exif = "ffe10022 457869660000 4d4d002a00000008 0001 011200030000000100060000 00000000";
+/** Adds an Exif orientation from 1 to 8. With 6, for example, a viewer must turn the photo clockwise. */
+export function withOrientation(jpeg: Buffer, orientation: number): Buffer {
+  // An APP1 segment, "Exif", a big-endian TIFF header, and one directory entry: Orientation (0x0112).
+  const exif = `ffe10022 457869660000 4d4d002a00000008 0001 0112000300000001000${orientation}0000 00000000`;
   return Buffer.concat([jpeg.subarray(0, 2), Buffer.from(exif.replaceAll(" ", ""), "hex"), jpeg.subarray(2)]);
 }
