@@ -1,13 +1,14 @@
 /** The default transport: sends a request with the runtime's `fetch`, or with one that the caller supplies. */
 
 import { toReadableStream } from "../base/source.ts";
+import { Browser } from "./browser-upload.ts";
 import { isStreamed, type OutgoingRequest, type StreamedBody, type Transport } from "./request.ts";
 
 export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
   return ({ method, url, headers, body, signal }: OutgoingRequest) => {
     const sent: RequestInit & { duplex?: "half" } = isStreamed(body)
       ? { body: toReadableStream(counted(body)), duplex: "half" }
-      : { body: body ?? null };
+      : { body: wholeBody(body) };
     const request: RequestInit = {
       method,
       headers,
@@ -21,6 +22,11 @@ export function fetchTransport(fetch: typeof globalThis.fetch): Transport {
     };
     return fetch(url, request);
   };
+}
+
+/** While its developer tools are attached, a browser copies an array for them, which is ten times slower than a blob. */
+function wholeBody(body: Exclude<OutgoingRequest["body"], StreamedBody>): NonNullable<RequestInit["body"]> | null {
+  return body instanceof Uint8Array && Browser !== undefined ? new Blob([body]) : (body ?? null);
 }
 
 async function* counted({ chunks, onSent }: StreamedBody): AsyncGenerator<Uint8Array> {

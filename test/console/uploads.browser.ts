@@ -2,10 +2,25 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
 import type { Route } from "playwright-core";
-import { ConsoleUser } from "./support/console-user.ts";
+import { DepositoClient } from "../../client/index.ts";
+import { startCluster } from "../support/cluster.ts";
+import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 import { startSingleNode } from "./support/single-node.ts";
+
+const archiveRoute = "**/v1/archive";
+
+function filesOf(prefix: string, count = 12) {
+  return Array.from({ length: count }, (_, at) => ({
+    name: `${prefix}-${at}.txt`,
+    type: "text/plain",
+    bytes: Buffer.from(`${prefix} ${at}`),
+  }));
+}
 
 test("Console: small files upload in batches", async (t) => {
   const { browser, api, credentials, client } = await startSingleNode(t);
@@ -14,15 +29,8 @@ test("Console: small files upload in batches", async (t) => {
   const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");
   await user.signInAsClient(credentials);
   const { page } = user;
-  const filesOf = (prefix: string, count = 12) =>
-    Array.from({ length: count }, (_, at) => ({
-      name: `${prefix}-${at}.txt`,
-      type: "text/plain",
-      bytes: Buffer.from(`${prefix} ${at}`),
-    }));
   const stored = async (prefix: string) => (await client.page({ prefix, limit: 1000 })).records;
   const dismiss = () => page.getByRole("button", { name: "Dismiss" }).click();
-  const archiveRoute = "**/v1/archive";
 
   await t.test("300 files take a few requests, which carry each file's digest, over plain HTTP too", async () => {
     const plainUser = await ConsoleUser.open(browser, plainOrigin, {}, "/console#/files/");
@@ -33,7 +41,7 @@ test("Console: small files upload in batches", async (t) => {
         bodies.push(route.request().postData() ?? "");
         await route.continue();
       });
-      const files = filesOf(prefix, 300);
+      const files = filesOf(`${prefix}/file`, 300);
       await uploader.drop(files);
       await uploader.page.getByText("300 files uploaded").waitFor();
       await uploader.page.unroute(archiveRoute);
@@ -75,6 +83,38 @@ test("Console: small files upload in batches", async (t) => {
     await dismiss();
   });
 
+  await t.test("a file that is deleted or changed after it was picked fails, and is not stored", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "deposito-uploads-"));
+    t.after(() => rmSync(folder, { recursive: true }));
+    const files = [...filesOf("picked"), { name: "picked-empty.txt", bytes: "" }];
+    for (const { name, bytes } of files) writeFileSync(join(folder, name), bytes);
+    const picker = await page.evaluateHandle(() =>
+      document.body.appendChild(Object.assign(document.createElement("input"), { type: "file", multiple: true })),
+    );
+    await picker.setInputFiles(files.map(({ name }) => join(folder, name)));
+    rmSync(join(folder, "picked-2.txt"));
+    await picker.evaluate((input) => input.files?.[3]?.size);
+    writeFileSync(join(folder, "picked-3.txt"), "longer than it was");
+    utimesSync(join(folder, "picked-3.txt"), 1, 1);
+    await picker.evaluate((input) => {
+      const dataTransfer = new DataTransfer();
+      for (const file of input.files ?? []) dataTransfer.items.add(file);
+      input.remove();
+      // Without entries, the page uses the picked files themselves.
+      Object.defineProperty(dataTransfer, "items", { value: [] });
+      document.body.dispatchEvent(new DragEvent("drop", { dataTransfer, bubbles: true }));
+    });
+    await page.getByText("11 of 13 uploaded").waitFor();
+    await page.getByText("2 need attention").waitFor();
+    const sizes = Object.fromEntries((await stored("picked")).map(({ name, size }) => [name, size]));
+    assert.deepEqual(
+      [sizes["picked-2.txt"], sizes["picked-3.txt"], sizes["picked-empty.txt"]],
+      [undefined, undefined, 0],
+    );
+    await page.getByRole("button", { name: "Cancel all" }).click();
+    await dismiss();
+  });
+
   await t.test("files go one by one if a proxy refuses the batch", async () => {
     await page.route(archiveRoute, (route) => route.fulfill({ status: 413, body: "too large" }));
     await user.drop(filesOf("proxy"));
@@ -108,4 +148,30 @@ test("Console: small files upload in batches", async (t) => {
 
   for (const error of user.errors.splice(0)) assert.match(error, /Failed to load resource/);
   user.assertNoErrors();
+});
+
+test("Console: when the leader dies while batches are in flight, every file is stored once", async (t) => {
+  const browser = await openBrowser(t); // opened first so that it closes before the nodes stop
+  const cluster = await startCluster(t, { nodes: 3 });
+  await cluster.waitConnected();
+  const { credentials } = await cluster.registerClient();
+  const leader = await cluster.waitForLeader();
+  const user = await ConsoleUser.open(browser, leader.api, {}, "/console#/files/");
+  await user.signInAsClient(credentials);
+  const dieBeforeResponding = async (route: Route) => {
+    await route.fetch();
+    await leader.kill();
+    await route.abort();
+  };
+  await user.page.route(archiveRoute, dieBeforeResponding, { times: 1 });
+  const files = filesOf("many/file", 600);
+  await user.drop(files);
+  await user.page.getByText("600 files uploaded").waitFor();
+  const client = new DepositoClient({ endpoints: cluster.members.map(({ api }) => api), ...credentials });
+  const { records } = await client.page({ limit: 1000 });
+  assert.deepEqual(
+    Object.fromEntries(records.map(({ name, sha256 }) => [name, sha256])),
+    Object.fromEntries(files.map(({ name, bytes }) => [name, createHash("sha256").update(bytes).digest("hex")])),
+  );
+  for (const { createdAt, updatedAt } of records) assert.equal(updatedAt, createdAt);
 });

@@ -7,6 +7,7 @@ import { hexOf } from "../../../client/base/sha256.ts";
 import { smallBytes } from "../../../client/batch/upload-archive.ts";
 import type { DepositoClient, FileToPut, PutResult } from "../../../client/index.ts";
 import { type Deposit, preconditionOf } from "./deposit-stage.ts";
+import { checkReadable } from "./dropped-files.ts";
 
 /** Fewer files gain little from a batch, and alone each has its own progress and its own Cancel button. */
 const minFiles = 8;
@@ -20,6 +21,8 @@ const minBytes = minFiles * (smallBytes + overheadBytes);
 const targetMs = 2000;
 
 let budgetBytes = minBytes;
+/** Batches are read in turn. Read together, they would also be sent together, and browser and nodes would take turns. */
+let lastReading = Promise.resolve();
 
 /** Returns the deposits to send in the next request: the first of `waiting`, alone or with other small files. */
 export function nextRequest(waiting: readonly Deposit[]): readonly Deposit[] {
@@ -47,7 +50,12 @@ export async function putBatch(
   { signal, onSend }: { readonly signal: AbortSignal; readonly onSend: () => void },
 ): Promise<readonly PutResult[]> {
   const startMs = performance.now();
-  const files = await Promise.all(members.map(read));
+  const reading = lastReading.then(() => read(members));
+  lastReading = reading.then(
+    () => undefined,
+    () => undefined,
+  );
+  const files = await reading;
   signal.throwIfAborted();
   onSend();
   const results: PutResult[] = [];
@@ -59,10 +67,20 @@ export async function putBatch(
   return results;
 }
 
-async function read(deposit: Deposit): Promise<FileToPut> {
-  const { name, file, replicas } = deposit;
-  const source = await file.arrayBuffer();
-  // Web Crypto is faster than the library's own hash, but pages served over plain HTTP do not have it.
-  const digest = await (crypto.subtle as SubtleCrypto | undefined)?.digest("SHA-256", source);
-  return { name, source, replicas, sha256: digest && hexOf(new Uint8Array(digest)), ...preconditionOf(deposit) };
+/** Reads the files as one blob, which costs the browser fewer messages between its processes. */
+async function read(members: readonly Deposit[]): Promise<readonly FileToPut[]> {
+  const parts = members.map(({ file }) => file);
+  const empty = parts.filter(({ size }) => size === 0); // a blob omits these, even if they are unreadable
+  const [buffer] = await Promise.all([new Blob(parts).arrayBuffer(), ...empty.map(checkReadable)]);
+  const all = new Uint8Array(buffer);
+  let offset = 0;
+  const files = members.map(async (deposit): Promise<FileToPut> => {
+    const { name, file, replicas } = deposit;
+    const source = all.subarray(offset, offset + file.size);
+    offset += file.size;
+    // Web Crypto is faster than the library's own hash, but pages served over plain HTTP do not have it.
+    const digest = await (crypto.subtle as SubtleCrypto | undefined)?.digest("SHA-256", source);
+    return { name, source, replicas, sha256: digest && hexOf(new Uint8Array(digest)), ...preconditionOf(deposit) };
+  });
+  return await Promise.all(files);
 }

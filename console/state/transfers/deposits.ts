@@ -37,7 +37,7 @@ import {
   replicationStage,
   stageOf,
 } from "./deposit-stage.ts";
-import type { PickedFile } from "./dropped-files.ts";
+import { checkReadable, type PickedFile } from "./dropped-files.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
 /** The number of concurrent uploads, of a file or a batch. A browser has only six connections to a node for all its requests. */
@@ -241,6 +241,7 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     if (!isStopped()) setStage(id, { type: "sending", sentBytes, bytesPerSecond: 0, retryError: error });
   };
   try {
+    await checkReadable(file);
     const sender = newTransferClient({ onRetry, timeoutMs: resumable ? resumableRetryTimeoutMs : undefined }) ?? api;
     // A slice has no content type. The browser guesses a file's type from its name alone; the node also inspects the
     // bytes.

@@ -23,6 +23,15 @@ export async function droppedFiles(transfer: DataTransfer): Promise<readonly Pic
   return (await Promise.all(entries.map(filesOf))).flat();
 }
 
+/**
+ * Without this check, a changed file fails like a broken connection, and a deleted one is uploaded as empty: it has size
+ * 0, and its slices read without an error.
+ * @throws {DOMException} if the file was changed or deleted after it was picked.
+ */
+export async function checkReadable(file: File): Promise<void> {
+  await (file.size === 0 ? file : file.slice(0, 1)).arrayBuffer();
+}
+
 async function filesOf(entry: FileSystemEntry): Promise<readonly PickedFile[]> {
   if (isFile(entry)) {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, unreadable(entry, reject)));
