@@ -1,6 +1,7 @@
 /** The console's Files page: the toolbar, the contents of one folder, and the details panel of the open file. */
 
 import { useEffect } from "preact/hooks";
+import { readOwnKey } from "../state/access/own-key.ts";
 import { followListing } from "../state/files/listing.ts";
 import { readPublicFolders } from "../state/files/public-folders.ts";
 import { isViewing } from "../state/files/viewer.ts";
@@ -8,6 +9,7 @@ import { route } from "../state/route.ts";
 import { owner } from "../state/session.ts";
 import { FileDetails } from "./details/file-details.tsx";
 import { Viewer } from "./details/viewer.tsx";
+import { KeyNote } from "./key-note.tsx";
 import { FileList } from "./list/file-list.tsx";
 import { Toolbar } from "./toolbar.tsx";
 
@@ -19,10 +21,14 @@ export function FilesView() {
   useEffect(() => {
     void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
   }, [owner.value, folder]);
+  useEffect(() => {
+    void readOwnKey().catch(() => undefined); // without it, the node's refusal names the limit
+  }, [owner.value]);
   return (
     <div class={file === undefined ? "files" : "files with-details"}>
       <div class="files-main">
         <Toolbar folder={folder} />
+        <KeyNote />
         <FileList folder={folder} selected={file} />
       </div>
       {file !== undefined && <FileDetails key={file} name={file} />}

@@ -9,7 +9,7 @@ import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts"
 import { publicCoverage } from "../state/files/public-folders.ts";
 import { navigate, trashLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
-import { newFolder } from "./actions/commands.ts";
+import { commandsFor } from "./actions/commands.ts";
 import { PublishDialog } from "./actions/publish-dialog.tsx";
 
 type FolderDialog = "settings" | "publish";
@@ -19,7 +19,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
   const { toolbar: strings, publish } = text.value;
   const close = () => setDialog(undefined);
   const groups: MenuGroups = [
-    [{ label: newFolder.label(text.value), icon: newFolder.icon, key: newFolder.key, run: () => newFolder.run([]) }],
+    commandsFor([]).map(({ label, icon, key, run }) => ({ label: label(text.value), icon, key, run: () => run([]) })),
     [
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
       { label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") },

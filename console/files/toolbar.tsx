@@ -3,6 +3,7 @@
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
+import { mayAdd } from "../state/access/own-key.ts";
 import { filesLink, search, searchFor } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
@@ -18,19 +19,21 @@ export function Toolbar({ folder }: { readonly folder: string }) {
       <PublicBadge key={`badge ${folder}`} folder={folder} />
       <SearchField label={strings.search} value={search.value} onInput={searchFor} />
       <LayoutSwitch />
-      <button
-        type="button"
-        class="button new-folder"
-        aria-label={newFolder.label(text.value)}
-        title={newFolder.label(text.value)}
-        data-key={newFolder.key}
-        onClick={() => newFolder.run([])}
-      >
-        <Icon name={newFolder.icon} />
-        <span class="caption">{newFolder.label(text.value)}</span>
-      </button>
+      {mayAdd.value && (
+        <button
+          type="button"
+          class="button new-folder"
+          aria-label={newFolder.label(text.value)}
+          title={newFolder.label(text.value)}
+          data-key={newFolder.key}
+          onClick={() => newFolder.run([])}
+        >
+          <Icon name={newFolder.icon} />
+          <span class="caption">{newFolder.label(text.value)}</span>
+        </button>
+      )}
       <FolderMenu key={`menu ${folder}`} folder={folder} />
-      <UploadMenu folder={folder} />
+      {mayAdd.value && <UploadMenu folder={folder} />}
     </div>
   );
 }

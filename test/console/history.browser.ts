@@ -190,16 +190,25 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.ok((await contents("safe/")).includes("safe/later=vault/later"));
   });
 
-  await t.test("a read-only key sees the trash, and is told why it cannot empty it", async () => {
-    const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
-    const reader = await ConsoleUser.open(browser, api);
-    await reader.signInAsClient({ clientId: keyId, secret });
-    await reader.page.goto(`${api}/console#/trash/p/`);
-    await reader.page.getByLabel("Select added").check();
-    await reader.page.getByRole("button", { name: "Delete permanently" }).click();
-    await reader.page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
-    await reader.page.getByRole("alert").getByText("this key may only read").waitFor();
-  });
+  await t.test(
+    "a read-only key is offered no changes to files, and is told why it cannot empty the trash",
+    async () => {
+      const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
+      const reader = await ConsoleUser.open(browser, api);
+      await reader.signInAsClient({ clientId: keyId, secret });
+      await reader.page.getByText("Your key is limited to: read only (p/).").waitFor();
+      assert.equal(await reader.page.getByRole("button", { name: /Upload|New folder/ }).count(), 0);
+      await reader.page.getByRole("link", { name: "p/" }).press("Shift+F10");
+      await reader.page.getByRole("menu").waitFor();
+      assert.deepEqual(await reader.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);
+      await reader.assertAccessible();
+      await reader.page.goto(`${api}/console#/trash/p/`);
+      await reader.page.getByLabel("Select added").check();
+      await reader.page.getByRole("button", { name: "Delete permanently" }).click();
+      await reader.page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
+      await reader.page.getByRole("alert").getByText("this key may only read").waitFor();
+    },
+  );
 
   for (const error of user.errors.splice(0)) assert.match(error, /status of 403/);
   user.assertNoErrors();

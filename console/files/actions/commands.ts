@@ -5,6 +5,7 @@
 
 import { effect, signal } from "@preact/signals";
 import type { IconName } from "../../components/icon.tsx";
+import { mayAdd, mayChange } from "../../state/access/own-key.ts";
 import { isBatchRunning } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { moveEntries, newNames, warningsOf } from "../../state/files/move.ts";
@@ -56,7 +57,7 @@ function withDialog(id: DialogId): Pick<Command, "id" | "run"> {
 
 /** Only one batch runs at a time. */
 function canChange(entries: readonly Entry[]): boolean {
-  return entries.length > 0 && !isBatchRunning.value;
+  return entries.length > 0 && mayChange.value && !isBatchRunning.value;
 }
 
 function isOneFile(entries: readonly Entry[]): boolean {
@@ -74,7 +75,7 @@ export const newFolder: Command = {
   label: ({ actions }) => actions.newFolder.title,
   icon: "new-folder",
   key: "n",
-  appliesTo: (entries) => entries.length === 0,
+  appliesTo: (entries) => entries.length === 0 && mayAdd.value,
 };
 
 const commands: readonly Command[] = [

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { mayChange } from "../../state/access/own-key.ts";
 import { isViewing } from "../../state/files/viewer.ts";
 import { listLink, navigate } from "../../state/route.ts";
 import { downloads } from "../../state/transfers/downloads.ts";
@@ -38,9 +39,11 @@ export function FileActions({ record }: { readonly record: FileRecordJson }) {
       <button type="button" class="button" onClick={() => setSharing(true)}>
         {strings.share}
       </button>
-      <button type="button" class="button" onClick={() => setToDelete(record)}>
-        {strings.delete}
-      </button>
+      {mayChange.value && (
+        <button type="button" class="button" onClick={() => setToDelete(record)}>
+          {strings.delete}
+        </button>
+      )}
       {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
       {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
       {toDelete !== undefined && (

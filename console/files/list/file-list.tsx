@@ -2,6 +2,7 @@
 
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { mayAdd } from "../../state/access/own-key.ts";
 import { connection } from "../../state/cluster.ts";
 import { layout } from "../../state/files/layout.ts";
 import { listing, listingError } from "../../state/files/listing.ts";
@@ -32,7 +33,7 @@ export function FileList({ folder, selected }: FileListProps) {
       <WithContextMenu key={folder}>
         <div class="empty">
           <p>{shown.search === "" ? strings.empty : strings.noMatch(escapeUnprintable(shown.search))}</p>
-          {shown.search === "" && <p class="dim">{strings.drop}</p>}
+          {shown.search === "" && mayAdd.value && <p class="dim">{strings.drop}</p>}
         </div>
       </WithContextMenu>
     );

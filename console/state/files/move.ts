@@ -1,5 +1,6 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
+import { mayChange } from "../access/own-key.ts";
 import { rules } from "../rules/rules.ts";
 import { isBatchRunning, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
@@ -15,7 +16,12 @@ function isWithin(entries: readonly Entry[], folder: string): boolean {
 
 /** Whether `moveEntries` would move anything. A folder cannot be moved into itself. */
 export function canMoveTo(entries: readonly Entry[], folder: string): boolean {
-  return !isBatchRunning.value && !isWithin(entries, folder) && entries.some(({ name }) => parentOf(name) !== folder);
+  return (
+    mayChange.value &&
+    !isBatchRunning.value &&
+    !isWithin(entries, folder) &&
+    entries.some(({ name }) => parentOf(name) !== folder)
+  );
 }
 
 /**
