@@ -49,6 +49,7 @@ function isBad(event: ClusterEvent): boolean {
 function describeEvent(event: ClusterEvent, { events: strings }: Text): string {
   switch (event.type) {
     case "connected":
+      return strings.connected(new URL(event.endpoint).host);
     case "disconnected":
       return strings.disconnected;
     case "leader":

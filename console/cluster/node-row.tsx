@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { ago, atMostSince, count } from "../format.ts";
-import { localNode } from "../state/cluster.ts";
+import { respondingNode } from "../state/cluster.ts";
 import { locale } from "../state/preferences.ts";
 import { operator } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -54,7 +54,7 @@ function detailsOf(node: ClusterNodeJson, { nodes }: ClusterStatusJson): readonl
     differs("role") && strings.roles[role],
     differs("zone") && strings.zone(zone),
     differs("machine") && machine !== undefined && strings.machine(machine),
-    nodes.length > 1 && localNode.value?.id === id && strings.thisNode,
+    nodes.length > 1 && respondingNode.value?.id === id && strings.thisNode,
     version !== null && `deposito ${version}`,
   ].filter((detail) => detail !== false);
 }

@@ -129,6 +129,7 @@ export const clusterEn = {
     emptied: (node: string) => `${node} is empty`,
     files: (files: number) => `Replicas changed for ${count(files)} files`,
     file: (name: string, present: number, wanted: number) => `${name}: ${count(present)} of ${count(wanted)} replicas`,
+    connected: (address: string) => `Connected to ${address}`,
     disconnected: "Connection lost",
   },
 };

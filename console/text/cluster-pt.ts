@@ -136,6 +136,7 @@ export const clusterPt: typeof clusterEn = {
     emptied: (node) => `${node} está vazio`,
     files: (files) => `As réplicas de ${count(files)} arquivos mudaram`,
     file: (name, present, wanted) => `${name}: ${count(present)} de ${count(wanted)} réplicas`,
+    connected: (address) => `Conectado a ${address}`,
     disconnected: "Conexão perdida",
   },
 };

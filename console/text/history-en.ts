@@ -13,8 +13,7 @@ export const historyEn = {
     noDocument: "Download this version to open it.",
     inTrash: "Look in the trash",
     retention: {
-      limited: (period: string) => `Deleted and replaced files are kept for ${period}.`,
-      unlimited: "Deleted and replaced files are kept without a time limit.",
+      kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
       none: "No rule keeps this folder's deleted or replaced files, so they cannot be restored.",
       exceptions: "Some subfolders have their own rule.",
       enable: "Keep deleted files",

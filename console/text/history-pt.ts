@@ -15,8 +15,7 @@ export const historyPt: HistoryText = {
     noDocument: "Baixe esta versão para abri-la.",
     inTrash: "Procurar na lixeira",
     retention: {
-      limited: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
-      unlimited: "Arquivos excluídos e substituídos são mantidos sem limite de tempo.",
+      kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta, por isso eles não podem ser restaurados.",
       exceptions: "Algumas subpastas têm regra própria.",
       enable: "Manter arquivos excluídos",

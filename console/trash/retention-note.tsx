@@ -5,7 +5,6 @@ import { ruleFor } from "../../client/display/folder-rules.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
-import { maxDays } from "../state/rules/settings.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -23,7 +22,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
-  const summary = days === 0 ? strings.none : days >= maxDays ? strings.unlimited : strings.limited(period(days));
+  const summary = days === 0 ? strings.none : strings.kept(period(days));
   const close = () => {
     setOpen(false);
     onChange();

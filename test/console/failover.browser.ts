@@ -39,4 +39,7 @@ test("Console: when its node dies, the page and its uploads continue on another 
   await page.getByRole("complementary", { name: "film" }).getByText("11.4 MiB").waitFor();
   assert.ok((await client.retrieve("n2", "film")).bytes.equals(film));
   await visitor.assertAccessible();
+  await visitor.goTo("Cluster");
+  await page.getByRole("log").getByText("Connected to 127.0.0.1").first().waitFor();
+  await page.getByRole("rowheader", { name: /^n[23].*this node/ }).waitFor();
 });

@@ -37,12 +37,12 @@ test("Trash: a search finds all words in any order and at any depth, ignoring ca
   assert.deepEqual(found("2026/"), ["2026/old/2026 relatorio.pdf"]);
 });
 
-test("Trash: a lock postpones the expiry, and a legal hold or a bucket's default retention has none", () => {
+test("Trash: a lock postpones the expiry, and a legal hold has none", () => {
   const cases = [{ lockedUntil: day(30) }, { lockedUntil: day(2) }, { lockedUntil: null }, { keptUntil: day(36_501) }];
   const files = cases.map((more, index) => deleted(`${index}`, 1, more));
   assert.deepEqual(
     trashRows(files, "", "").map(({ expiresMs }) => expiresMs / dayMs),
-    [30, 8, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY],
+    [30, 8, Number.POSITIVE_INFINITY, 36_501],
   );
 });
 

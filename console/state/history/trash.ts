@@ -17,19 +17,13 @@ export interface TrashRow {
   readonly expiresMs: number;
 }
 
-/** A versioned bucket without a rule keeps versions for 100 years, which stands for "forever". */
-const foreverMs = 36_500 * 86_400_000;
-
 /** Counts the files, without the markers of folders. */
 export function fileCount(entries: readonly { readonly name: string }[]): number {
   return entries.filter(({ name }) => !name.endsWith("/")).length;
 }
 
 function expiryMs(file: FileVersion): number {
-  const keptMs = Date.parse(file.keptUntil ?? "");
-  return keptMs - Date.parse(file.endedAt ?? "") < foreverMs
-    ? Math.max(keptMs, lockEndMs(file))
-    : Number.POSITIVE_INFINITY;
+  return Math.max(Date.parse(file.keptUntil ?? ""), lockEndMs(file));
 }
 
 /** Ignores case and accents, like the search in Files. */
