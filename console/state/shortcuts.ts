@@ -14,6 +14,11 @@ export function listenForShortcuts(): () => void {
   return () => document.removeEventListener("keydown", onKey);
 }
 
+/** Whether no control has the focus, so that the page's list may take the keys. */
+export function isUnfocused(): boolean {
+  return document.activeElement === document.body || document.activeElement?.id === "content";
+}
+
 function onKey(event: KeyboardEvent): void {
   if (event.ctrlKey || event.metaKey || event.altKey || event.defaultPrevented) return;
   // Check for an open dialog rather than for the focus, which a dialog loses while its button is disabled.

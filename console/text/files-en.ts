@@ -123,6 +123,8 @@ export const filesEn = {
       files === 1 ? `Delete 1 file (${size})?` : `Delete ${count(files)} files (${size})?`,
     kept: (period: string) => `You can restore deleted files for ${period}.`,
     notKept: "All replicas will be permanently deleted. This cannot be undone.",
+    partlyKept:
+      "Some of these folders keep no history. Their files will be permanently deleted; the others go to the trash.",
     maybeKept: "This can be undone only if the folder's rules keep deleted files.",
     tooMany: (max: number) => `A ZIP download is limited to ${count(max)} files, unless you select a single folder.`,
     undo: "Undo",

@@ -124,6 +124,8 @@ export const filesPt: FilesText = {
       files === 1 ? `Excluir 1 arquivo (${size})?` : `Excluir ${count(files)} arquivos (${size})?`,
     kept: (period) => `Você pode restaurar os arquivos excluídos por ${period}.`,
     notKept: "Todas as réplicas serão excluídas permanentemente. Esta ação não pode ser desfeita.",
+    partlyKept:
+      "Algumas destas pastas não mantêm histórico. Seus arquivos serão excluídos permanentemente; os outros vão para a lixeira.",
     maybeKept: "Esta ação só pode ser desfeita se as regras da pasta mantiverem os arquivos excluídos.",
     tooMany: (max) =>
       `O download em ZIP é limitado a ${count(max)} arquivos, a menos que você selecione uma única pasta.`,

@@ -1,9 +1,10 @@
 /** The table of the trash and of time travel: files and folders, each with a checkbox, a link and further columns. */
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { FileIcon } from "../files/list/file-icon.tsx";
+import { isUnfocused } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
 
 interface Named {
@@ -37,6 +38,16 @@ const rowsPerStep = 200;
 export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
   const { label, folder, rows, columns, linkOf, onOpen, isPickable = () => true, picked, onPick } = props;
   const [shown, setShown] = useState(rowsPerStep);
+  const table = useRef<HTMLTableElement>(null);
+  useLayoutEffect(() => {
+    const enter = (event: KeyboardEvent) => {
+      if (event.key !== "ArrowDown" || !isUnfocused()) return;
+      event.preventDefault();
+      table.current?.querySelector<HTMLElement>("tbody :is(input, a)")?.focus();
+    };
+    document.addEventListener("keydown", enter);
+    return () => document.removeEventListener("keydown", enter);
+  }, []);
   const { files, selection } = text.value;
   const pickable = rows.filter(isPickable).map(({ name }) => name);
   const toggle = (name: string) =>
@@ -48,7 +59,7 @@ export function PickTable<Row extends Named>(props: PickTableProps<Row>) {
   };
   return (
     <>
-      <table class="pick-table" aria-label={label} onKeyDown={moveFocus}>
+      <table ref={table} class="pick-table" aria-label={label} onKeyDown={moveFocus}>
         <thead>
           <tr>
             <td class="tick">

@@ -130,5 +130,24 @@ test("Console: folders and search", async (t) => {
     await page.getByRole("dialog", { name: "Settings of bills/" }).getByText("Not kept").waitFor();
   });
 
+  await t.test("the keyboard keeps its place after the viewer and after a deletion", async () => {
+    await keyboard.press("Escape");
+    for (const name of ["1", "2", "3", "4"]) await client.put(`k/${name}.txt`, name, { contentType: "text/plain" });
+    await page.goto(`${api}/console#/files/k/`);
+    await page.getByRole("link", { name: "1.txt" }).press("Enter");
+    await page.getByRole("button", { name: "View" }).press("v");
+    await dialog.getByText("1 of 4").waitFor();
+    await keyboard.press("ArrowRight");
+    await dialog.getByText("2 of 4").waitFor();
+    await keyboard.press("Escape");
+    await dialog.waitFor({ state: "detached" });
+    await keyboard.press("Escape");
+    await page.locator("a:focus", { hasText: "2.txt" }).waitFor();
+    await keyboard.press("Delete");
+    await dialog.getByRole("button", { name: "Delete" }).press("Enter");
+    await page.locator("a:focus", { hasText: "3.txt" }).waitFor();
+    assert.deepEqual(await names("k/"), ["k/1.txt", "k/3.txt", "k/4.txt"]);
+  });
+
   user.assertNoErrors();
 });

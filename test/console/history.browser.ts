@@ -78,8 +78,9 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await page.getByLabel("Search the trash").clear();
     await page.getByRole("link", { name: "old/", exact: true }).press("Enter");
     // The rows are deep/, <b>.txt and the invoice: the last deletion comes first.
-    await page.getByLabel("Select deep/").press("ArrowDown");
-    await page.keyboard.press("Space");
+    await page.getByLabel("Select deep/").waitFor();
+    await page.getByRole("main").focus();
+    for (const key of ["ArrowDown", "ArrowDown", "Space"]) await page.keyboard.press(key);
     await user.assertAccessible();
     await button("Restore").press("Enter");
     await page.getByText("1 of 1 restored").waitFor();

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { undoDays } from "../../console/state/files/undo-days.ts";
+import { keepsSome, undoDays } from "../../console/state/files/undo-days.ts";
 
 test("Console: the undo period of a deletion is the shortest retention among the rules that apply", () => {
   const rules = [
@@ -18,6 +18,10 @@ test("Console: the undo period of a deletion is the shortest retention among the
     );
   assert.deepEqual([daysOf("a"), daysOf("photos/a"), daysOf("logs/a"), daysOf("logs/old/a")], [7, 7, 1, 0]);
   assert.deepEqual([daysOf("photos/"), daysOf("logs/"), daysOf("a", "logs/a")], [7, 0, 1]);
+  assert.deepEqual(
+    ["logs/", "logs/old/", "logs/old/a"].map((name) => keepsSome([{ name }], rules)),
+    [true, false, false],
+  );
   assert.equal(undoDays([{ name: "a" }], []), 0);
   assert.equal(undoDays([{ name: "a" }], undefined), undefined, "the rules are unknown");
 });

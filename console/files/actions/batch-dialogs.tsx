@@ -11,7 +11,7 @@ import { maxReplicas } from "../../state/cluster.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
-import { undoDays } from "../../state/files/undo-days.ts";
+import { keepsSome, undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 
@@ -37,8 +37,8 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
   const days = undoDays(entries, rules);
-  const detail =
-    days === undefined ? selection.maybeKept : days === 0 ? selection.notKept : selection.kept(period(days));
+  const notKept = days === 0 && keepsSome(entries, rules ?? []) ? selection.partlyKept : selection.notKept;
+  const detail = days === undefined ? selection.maybeKept : days === 0 ? notKept : selection.kept(period(days));
   return (
     <Confirm
       title={title ?? summary}

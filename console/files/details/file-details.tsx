@@ -31,7 +31,9 @@ export function FileDetails({ name }: { readonly name: string }) {
     // Focus the panel if it was opened with the keyboard. Otherwise it could be hundreds of tab stops away.
     if (consumeKeyboardOpen(name)) details?.focus();
     return () => {
-      if (details?.contains(document.activeElement) === true) focusInList(name);
+      // The focus is on the body if the viewer went on to this file from another one.
+      const focused = document.activeElement;
+      if (focused === document.body || details?.contains(focused) === true) focusInList(name);
     };
   }, [name]);
   const isGone = error instanceof DepositoProblem && error.slug === "file-not-found";
@@ -65,7 +67,7 @@ export function FileDetails({ name }: { readonly name: string }) {
 function focusInList(name: string): void {
   const links = [...document.querySelectorAll<HTMLElement>("a.name")];
   const link = links.find((element) => element.getAttribute("href") === listLink(name));
-  (link ?? document.getElementById("content"))?.focus();
+  (link ?? document.getElementById("content"))?.focus({ preventScroll: true });
 }
 
 function RecordDetails({ record }: { readonly record: FileRecordJson }) {

@@ -4,12 +4,21 @@
  */
 
 import type { RefObject } from "preact";
-import { useEffect, useLayoutEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { Entry } from "../../state/files/entries.ts";
 import { indexAfterKey, type Paging } from "../../state/files/grid-geometry.ts";
 import { rows } from "../../state/files/listing.ts";
-import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
+import {
+  cursor,
+  isEntrySelected,
+  moveCursor,
+  selectedEntries,
+  selectRangeTo,
+  setSelection,
+} from "../../state/files/selection.ts";
 import { listLink, replaceRoute, route } from "../../state/route.ts";
+import { isUnfocused } from "../../state/shortcuts.ts";
+import { commandsFor } from "../actions/commands.ts";
 
 /** Lets the key handler scroll to an entry that is not rendered, and compute the size of a page. */
 export interface Scrolling {
@@ -58,6 +67,7 @@ export function useListKeys(container: RefObject<HTMLElement | null>, scrolling:
       hadFocus = container.current?.contains(document.activeElement) === true;
     };
   }, []);
+  useCursorAfterRemoval();
   useLayoutEffect(applyPendingFocus);
   useEffect(() => {
     // The other layout's scroll position means nothing in this one.
@@ -69,10 +79,24 @@ export function useListKeys(container: RefObject<HTMLElement | null>, scrolling:
   }, []);
 }
 
+/** When the entry under the cursor is deleted or moved, the keyboard continues at the entry that took its place. */
+function useCursorAfterRemoval(): void {
+  const lastIndex = useRef(-1);
+  const [entries, name] = [rows.value, cursor.value];
+  useLayoutEffect(() => {
+    const index = name === undefined ? -1 : entries.findIndex((entry) => entry.name === name);
+    const isGone = name !== undefined && index === -1 && lastIndex.current !== -1;
+    const next = isGone ? entries[Math.min(lastIndex.current, entries.length - 1)] : undefined;
+    lastIndex.current = index;
+    if (next === undefined) return;
+    moveCursor(next);
+    if (isUnfocused()) focusRow(next);
+  }, [entries, name]);
+}
+
 function onKey(event: KeyboardEvent, { scrollToEntry, paging }: Scrolling): void {
   const focused = document.activeElement;
-  const isUnfocused = focused === document.body || focused?.id === "content";
-  if (event.altKey || !(isUnfocused || focused?.closest(".entries"))) return;
+  if (event.altKey || !(isUnfocused() || focused?.closest(".entries"))) return;
   const entries = rows.value;
   if (event.ctrlKey || event.metaKey) {
     if (event.key !== "a") return;
@@ -87,6 +111,13 @@ function onKey(event: KeyboardEvent, { scrollToEntry, paging }: Scrolling): void
   if (event.key === " " && isOnName && current !== undefined) {
     event.preventDefault();
     return setSelection([current], !isEntrySelected(current));
+  }
+  // With a selection, the selection tray's buttons have these keys.
+  const target = isOnName && current !== undefined && selectedEntries.value.length === 0 ? [current] : undefined;
+  const command = target && commandsFor(target).find(({ key }) => key === event.key);
+  if (target !== undefined && command !== undefined) {
+    event.preventDefault();
+    return command.run(target);
   }
   const index = indexAfterKey(event.key, currentIndex, entries.length, paging());
   if (index === undefined) return;

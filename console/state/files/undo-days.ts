@@ -1,5 +1,6 @@
 /** Computes from the folder rules how long a deletion can be undone, for the delete confirmation dialog. */
 
+import { ruleFor } from "../../../client/display/folder-rules.ts";
 import type { FolderRulesJson } from "../../../client/index.ts";
 import type { Entry } from "./entries.ts";
 
@@ -23,4 +24,14 @@ export function undoDays(
     return nearest.length === 0 ? 0 : Math.min(...days);
   };
   return entries.length === 0 ? 0 : Math.min(...new Set(entries.map(daysOf)));
+}
+
+/** Whether a rule keeps at least some of `entries` after deletion. */
+export function keepsSome(entries: readonly Pick<Entry, "name">[], rules: readonly FolderRulesJson[]): boolean {
+  const keeps = ({ keepVersionsDays = 0 }: FolderRulesJson) => keepVersionsDays > 0;
+  return entries.some(
+    ({ name }) =>
+      (ruleFor(rules, name, "keepVersionsDays")?.value ?? 0) > 0 ||
+      (name.endsWith("/") && rules.some((rule) => rule.folder.startsWith(name) && keeps(rule))),
+  );
 }

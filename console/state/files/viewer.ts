@@ -3,6 +3,7 @@
 import { computed, effect, signal } from "@preact/signals";
 import { listLink, replaceRoute, route } from "../route.ts";
 import { rows } from "./listing.ts";
+import { moveCursor } from "./selection.ts";
 
 /** Whether the open file is shown in the viewer. */
 export const isViewing = signal(false);
@@ -24,5 +25,7 @@ export const viewerPosition = computed(() => ({
 /** Opens the next (1) or previous (-1) file in the list, if there is one. */
 export function viewNext(step: 1 | -1): void {
   const next = viewerPosition.value.index === -1 ? undefined : files.value[viewerPosition.value.index + step];
-  if (next !== undefined) replaceRoute(listLink(next.name));
+  if (next === undefined) return;
+  moveCursor(next);
+  replaceRoute(listLink(next.name));
 }
