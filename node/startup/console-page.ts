@@ -6,7 +6,7 @@ import { extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import mimeTypes from "mime-types";
-import type { PageFile, PageFiles } from "../api/http/pages/page-files.ts";
+import type { PageFile, PageFiles } from "../api/pages/page-files.ts";
 import { defaultMediaType } from "../base/media-type.ts";
 
 /**

@@ -9,13 +9,13 @@ import { DepositoError } from "../../base/errors.ts";
 import { ClientAccess } from "../admission/client-access.ts";
 import { HttpMetrics } from "../observability/http-metrics.ts";
 import { type ApiOptions, createAdmissionControl } from "../options.ts";
+import type { PageOptions } from "../pages/page-files.ts";
 import { createApiServer } from "../server/server.ts";
 import { apiRoutes } from "./api-routes.ts";
 import { Authenticator } from "./authenticator.ts";
 import { EventStreams } from "./event-streams.ts";
 import { httpProtocol } from "./http-protocol.ts";
 import { mountRoutes } from "./mount-routes.ts";
-import type { PageOptions } from "./pages/page-files.ts";
 import { ProblemHandler } from "./problems/problem-handler.ts";
 import type { Route } from "./route.ts";
 

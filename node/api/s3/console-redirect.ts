@@ -2,8 +2,8 @@
 
 import { baseUrlOf, isLoopback, isWildcardAddress } from "../../base/addresses.ts";
 import type { Exchange } from "../exchange.ts";
-import { sendPlainPage, standalonePage } from "../http/pages/plain-page.ts";
 import type { ApiOptions } from "../options.ts";
+import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { sendEmpty } from "./response/send.ts";
 
 type Options = Pick<ApiOptions, "config" | "self" | "endpoints" | "s3">;

@@ -1,6 +1,6 @@
 /** Renders the OpenAPI document as the HTML reference page served at `/docs`. */
 
-import { escapeHtml, pageLayout } from "../pages/plain-page.ts";
+import { escapeHtml, pageLayout } from "../../pages/plain-page.ts";
 import type { ApiDocument, Content, Operation, Parameter, ResponseSpec, Schema } from "./document-types.ts";
 
 /** One method of one path. */

@@ -8,7 +8,7 @@ import { sizeText } from "../../../../client/display/sizes.ts";
 import { mayList, mayRead, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { ListPage } from "../../../service/read/list-types.ts";
-import { escapeHtml, standalonePage } from "../../http/pages/plain-page.ts";
+import { escapeHtml, standalonePage } from "../../pages/plain-page.ts";
 import { lastModified } from "../operations/object/list-objects.ts";
 
 export const entriesPerPage = 500;

@@ -2,7 +2,7 @@
 
 import { escapeUnprintable } from "../../../../client/display/invisible-characters.ts";
 import type { Exchange } from "../../exchange.ts";
-import { escapeHtml, standalonePage } from "../../http/pages/plain-page.ts";
+import { escapeHtml, standalonePage } from "../../pages/plain-page.ts";
 import type { S3Error } from "../errors.ts";
 
 /** The page reveals no more than the XML error, so a private file still looks like a missing one. */

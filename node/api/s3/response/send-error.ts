@@ -6,7 +6,7 @@ import { InvariantError } from "../../../base/invariant.ts";
 import { addOnlyMessage } from "../../../service/request/permissions.ts";
 import type { Exchange } from "../../exchange.ts";
 import { isPageRequest } from "../../headers/browser-display.ts";
-import { sendPlainPage } from "../../http/pages/plain-page.ts";
+import { sendPlainPage } from "../../pages/plain-page.ts";
 import { send } from "../../response.ts";
 import type { FormatRawError } from "../../server/parser-errors.ts";
 import { S3Error, toS3Error } from "../errors.ts";

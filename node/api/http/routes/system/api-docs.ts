@@ -4,9 +4,9 @@ import { z } from "zod";
 import { clientAddressOf } from "../../../admission/attempt-limit.ts";
 import { largeResponseBytes, type RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
+import { sendPlainPage } from "../../../pages/plain-page.ts";
 import { sendCompressedJson } from "../../../response.ts";
 import type { ApiDocument } from "../../openapi/document-types.ts";
-import { sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
 
 /** `GET /openapi.json` and `GET /docs` for `routes`. Their code is loaded on first use, since few nodes ever need it. */

@@ -7,10 +7,10 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
 import type { Exchange } from "../../../exchange.ts";
+import type { PageFile, PageOptions } from "../../../pages/page-files.ts";
+import { plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { send, sendEmpty, varyBy } from "../../../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts";
-import type { PageFile, PageOptions } from "../../pages/page-files.ts";
-import { plainPage, sendPlainPage } from "../../pages/plain-page.ts";
 import type { Route } from "../../route.ts";
 import { type S3UrlOptions, s3Url, shareUrl } from "../../s3-url.ts";
 

@@ -5,7 +5,7 @@
 
 import { z } from "zod";
 import { DepositoError } from "../../../../base/errors.ts";
-import { escapeHtml, plainPage, sendPlainPage } from "../../pages/plain-page.ts";
+import { escapeHtml, plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { isProblemCode, type ProblemCode, problemCodes, problems } from "../../problems/problems.ts";
 import type { Route } from "../../route.ts";
 

@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import type { OutgoingHttpHeaders } from "node:http";
 import helmet from "helmet";
-import type { Exchange } from "../../exchange.ts";
-import { sendCompressed } from "../../response.ts";
+import type { Exchange } from "../exchange.ts";
+import { sendCompressed } from "../response.ts";
 import { pageStyle } from "./page-style.ts";
 
 /** Renders a self-contained page without scripts. `body` is HTML; `title` is plain text. */
