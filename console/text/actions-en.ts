@@ -18,6 +18,8 @@ export const actionsEn = {
     held: "Locked by a legal hold",
     refused: "Not changed, because they are locked:",
   },
+  bucketsStay:
+    "These folders are empty, but stay because they have settings or are S3 buckets. Reset their settings, or remove them with an S3 tool, such as aws s3 rb:",
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {
     becomesPublic: "The destination is public, so anyone will be able to read these files.",

@@ -19,6 +19,8 @@ export const actionsPt: ActionsText = {
     held: "Bloqueado por retenção legal",
     refused: "Não alterados, porque estão bloqueados:",
   },
+  bucketsStay:
+    "Estas pastas estão vazias, mas ficam porque têm configurações ou são buckets S3. Redefina as configurações ou remova-as com uma ferramenta S3, como aws s3 rb:",
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {
     becomesPublic: "O destino é público, por isso qualquer pessoa poderá ler estes arquivos.",

@@ -130,8 +130,15 @@ test("Console: folders and search", async (t) => {
     await page.getByRole("dialog", { name: "Settings of bills/" }).getByText("Not kept").waitFor();
   });
 
-  await t.test("the keyboard keeps its place after the viewer and after a deletion", async () => {
+  await t.test("a deleted folder that stays because of its settings is named", async () => {
     await keyboard.press("Escape");
+    await page.getByRole("link", { name: "bills" }).press("Delete");
+    await dialog.getByRole("button", { name: "Delete" }).press("Enter");
+    await page.getByRole("list", { name: "stay because they have settings" }).getByText("bills/").waitFor();
+    assert.deepEqual(await names("bills/"), []);
+  });
+
+  await t.test("the keyboard keeps its place after the viewer and after a deletion", async () => {
     for (const name of ["1", "2", "3", "4"]) await client.put(`k/${name}.txt`, name, { contentType: "text/plain" });
     await page.goto(`${api}/console#/files/k/`);
     await page.getByRole("link", { name: "1.txt" }).press("Enter");

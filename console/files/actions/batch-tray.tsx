@@ -16,7 +16,7 @@ export function BatchTray() {
   const job = batchProgress.value;
   const { selection, deposits, actions } = text.value;
   if (job === undefined) return null;
-  const { task, total, done, refused, locked, error, undo, isFinished } = job;
+  const { task, total, done, refused, locked, buckets, error, undo, isFinished } = job;
   const dismiss = () => {
     batchProgress.value = undefined;
   };
@@ -39,6 +39,7 @@ export function BatchTray() {
       <ErrorMessage error={error} />
       <Skipped reason={selection.refused[task.type]} names={refused} />
       <Skipped reason={actions.locks.refused} names={locked} />
+      <Skipped reason={actions.bucketsStay} names={buckets} />
     </section>
   );
 }

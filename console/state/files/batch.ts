@@ -7,6 +7,7 @@ import { batch, computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson } from "../../../client/index.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
+import { remainingBuckets } from "./folders.ts";
 import { applyChange, refreshListing } from "./listing.ts";
 import { lockEndMs } from "./lock-end.ts";
 import { parentOf } from "./names.ts";
@@ -40,6 +41,8 @@ export interface BatchProgress {
   readonly refused: readonly string[];
   /** The names of the files whose lock forbids the task. */
   readonly locked: readonly string[];
+  /** The top-level folders that were emptied, but that exist without files. */
+  readonly buckets: readonly string[];
   /** The error that stopped the task. */
   readonly error: unknown;
   /** Reverses the finished task. Undefined if that is not possible. */
@@ -77,9 +80,12 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const initialOwner = owner.value;
   if (api === undefined || isBatchRunning.value) return;
   const { signal: stopped } = (controller = new AbortController());
+  const empties = task.type === "remove" || task.type === "move";
   const done: Target[] = [];
   const refused: string[] = [];
   const locked: string[] = [];
+  let buckets: readonly string[] = [];
+  let emptied: readonly FolderEntry[] = [];
   /** The original names of the files in `done`. */
   const doneNames: string[] = [];
   /** The files in `done` without the markers of folders, which `total` does not include either. */
@@ -93,7 +99,16 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     // A task on empty folders has only their markers to count.
     const doneCount = total === 0 ? done.length : fileCount;
     const counts = { done: doneCount, total: Math.max(total || refused.length + doneCount, doneCount) };
-    batchProgress.value = { task, ...counts, refused: [...refused], locked: [...locked], error, undo, isFinished };
+    batchProgress.value = {
+      task,
+      ...counts,
+      refused: [...refused],
+      locked: [...locked],
+      buckets,
+      error,
+      undo,
+      isFinished,
+    };
   };
   report(false);
   try {
@@ -110,15 +125,16 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       }
       report(false);
     }
+    if (empties && refused.length + locked.length === 0 && !stopped.aborted) emptied = selection.filter(isFolder);
+    buckets = await remainingBuckets(api, emptied);
   } catch (thrown) {
     error ??= thrown;
   }
   batch(() => {
-    if (task.type === "remove" || task.type === "move") {
-      const folders = refused.length + locked.length > 0 || stopped.aborted ? [] : selection.filter(isFolder);
-      for (const { name } of folders) applyChange(name, undefined);
+    if (empties) {
+      for (const { name } of emptied) if (!buckets.includes(name)) applyChange(name, undefined);
       // A file that is restored later must not be selected again.
-      deselectNames(new Set([...doneNames, ...folders.map(({ name }) => name)]));
+      deselectNames(new Set([...doneNames, ...emptied.map(({ name }) => name)]));
     }
     report(true);
   });

@@ -3,10 +3,11 @@
  * a marker, an empty file with the folder's own name, which S3 tools also show as a folder.
  */
 
-import { DepositoProblem } from "../../../client/index.ts";
+import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { client } from "../session.ts";
 import { byName, type Entry, folderEntry, sortEntries } from "./entries.ts";
 import { applyChange } from "./listing.ts";
+import { parentOf } from "./names.ts";
 
 /** The type that s3fs and Hadoop give their markers. */
 const markerType = "application/x-directory";
@@ -36,4 +37,15 @@ export async function readSubfolders(folder: string, signal: AbortSignal): Promi
     after = page?.next ?? null;
   }
   return sortEntries(found, byName);
+}
+
+/** Returns those of the emptied folders that are still listed. A top-level folder also exists through its settings. */
+export async function remainingBuckets(api: DepositoClient, emptied: readonly Entry[]): Promise<readonly string[]> {
+  const remaining: string[] = [];
+  for (const { name } of emptied) {
+    if (parentOf(name) !== "") continue;
+    const { prefixes } = await api.page({ prefix: name.slice(0, -1), delimiter: "/", limit: 1000 });
+    if (prefixes.includes(name)) remaining.push(name);
+  }
+  return remaining;
 }
