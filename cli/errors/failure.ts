@@ -1,5 +1,6 @@
 /** Converts any error thrown by a CLI command into a `Failure`: the message and hint to print, and the exit reason. */
 
+import { isOverQuota } from "../../client/display/over-quota.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import type { Texts } from "../texts/texts.ts";
 import { CommandError } from "./command-error.ts";
@@ -52,7 +53,7 @@ function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undef
   // The usual hint is about credentials, but no credentials override a lock.
   if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
     return undefined;
-  if (slug === "not-enough-space" && detail.includes("the client may store")) return texts.overQuotaHint;
+  if (isOverQuota({ slug, detail })) return texts.overQuotaHint;
   // A key limited to a folder is not told whether the disks or the quota are full.
   if (slug === "not-enough-space" && detail.includes("the client's quota")) return texts.noSpaceOrQuotaHint;
   return texts.hints[slug];

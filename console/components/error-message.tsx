@@ -1,6 +1,7 @@
 /** Displays an error in the console. An API error also gets its request id and a link to the page that explains it. */
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { isOverQuota } from "../../client/display/over-quota.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import { text } from "../text/text.ts";
 
@@ -14,7 +15,7 @@ interface ErrorMessageProps {
 export function ErrorMessage({ error, message }: ErrorMessageProps) {
   if (error === undefined) return null;
   const { requestId, helpLink } = text.value;
-  if (message !== undefined || !(error instanceof DepositoProblem)) {
+  if (message !== undefined || !(error instanceof DepositoProblem) || isOverQuota(error)) {
     return (
       <p class="problem" role="alert">
         {message ?? escapeUnprintable(describeError(error))}
@@ -43,7 +44,8 @@ export function ErrorMessage({ error, message }: ErrorMessageProps) {
 }
 
 function describeError(error: unknown): string {
-  const { unreachable, digest, unexpected } = text.value.problems;
+  const { unreachable, digest, overQuota, unexpected } = text.value.problems;
+  if (error instanceof DepositoProblem && isOverQuota(error)) return overQuota;
   if (error instanceof NodesUnreachable) return unreachable;
   if (error instanceof DigestMismatch) return digest;
   return error instanceof Error ? `${unexpected} ${error.message}` : unexpected;

@@ -89,6 +89,7 @@ export const en = {
   problems: {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",
+    overQuota: "This would exceed your quota. Delete files or earlier versions, or ask an operator to raise it.",
     unexpected: "Something went wrong.",
   },
 };

@@ -88,6 +88,7 @@ export const pt: Text = {
   problems: {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",
+    overQuota: "Isto excederia sua cota. Exclua arquivos ou versões anteriores, ou peça a um operador que a aumente.",
     unexpected: "Algo deu errado.",
   },
 };

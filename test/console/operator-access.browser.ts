@@ -49,6 +49,11 @@ test("Console: an operator sets a quota and invites a machine, and a new key com
     await page.getByRole("row", { name: /laptop .* 1\.5 KiB, 133% used/ }).waitFor();
     await operator.assertAccessible();
     assert.equal((await client.account()).quotaBytes, 1536);
+    const user = await ConsoleUser.open(browser, api);
+    await user.signInAsClient(credentials);
+    await user.drop([{ name: "two.jpg", type: "", bytes: Buffer.from("two") }]);
+    await user.page.getByText("This would exceed your quota.").waitFor();
+    await user.page.context().close();
     await edit.press("Enter");
     await dialog.getByRole("textbox").fill("");
     await page.keyboard.press("Enter");
