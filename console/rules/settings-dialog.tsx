@@ -32,10 +32,12 @@ const maxExceptionsShown = 3;
 interface SettingsProps {
   /** Empty for all files. It ends with `/`, unless it is the prefix of an S3 lifecycle rule. */
   readonly folder: string;
+  /** The setting whose form is open at first. */
+  readonly initial?: SettingKind;
   readonly onClose: () => void;
 }
 
-export function SettingsDialog({ folder, onClose }: SettingsProps) {
+export function SettingsDialog({ folder, initial, onClose }: SettingsProps) {
   const { data: remotes, error } = useQuery(owner.value ?? "", async (signal) => {
     await readSettings(signal);
     // A node that reports no `canChange` is from before remotes.
@@ -48,7 +50,7 @@ export function SettingsDialog({ folder, onClose }: SettingsProps) {
         <ErrorMessage error={error} />
         {remotes === undefined && error === undefined && <p role="status">{loading}</p>}
         {remotes !== undefined && rules.value !== undefined && (
-          <Settings all={rules.value} folder={folder} remotes={remotes} />
+          <Settings all={rules.value} folder={folder} remotes={remotes} initial={initial} />
         )}
         <div class="dialog-actions">
           <button type="button" class="button" onClick={onClose}>
@@ -64,10 +66,11 @@ interface PanelProps {
   readonly all: AllRules;
   readonly folder: string;
   readonly remotes: readonly string[];
+  readonly initial: SettingKind | undefined;
 }
 
-function Settings({ all: { folders, canChange }, folder, remotes }: PanelProps) {
-  const [open, setOpen] = useState<string>();
+function Settings({ all: { folders, canChange }, folder, remotes, initial }: PanelProps) {
+  const [open, setOpen] = useState<string | undefined>(canChange === false ? undefined : initial);
   const strings = text.value.rules;
   const effective = effectiveRules(folders, folder);
   const own = ownKinds(folders, folder);

@@ -130,7 +130,8 @@ export const filesEn = {
     undo: "Undo",
     rename: "Rename",
     renameTitle: (name: string) => `Rename ${name}`,
-    renameDetail: "An existing file with the new name will not be replaced.",
+    renameDetail:
+      "An existing file with the new name will not be replaced. Earlier versions stay under the old name, where time travel finds them.",
     newName: "New name",
     move: "Move",
     moveTitle: (files: number, size: string) =>

@@ -132,7 +132,8 @@ export const filesPt: FilesText = {
     undo: "Desfazer",
     rename: "Renomear",
     renameTitle: (name) => `Renomear ${name}`,
-    renameDetail: "Se já existir um arquivo com o novo nome, ele não será substituído.",
+    renameDetail:
+      "Se já existir um arquivo com o novo nome, ele não será substituído. As versões anteriores ficam com o nome antigo, onde a viagem no tempo as encontra.",
     newName: "Novo nome",
     move: "Mover",
     moveTitle: (files, size) =>

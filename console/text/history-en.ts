@@ -11,7 +11,6 @@ export const historyEn = {
     older: "Show older versions",
     more: (rows: number) => `Show more (${count(rows)} left)`,
     noDocument: "Download this version to open it.",
-    inTrash: "Look in the trash",
     retention: {
       kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
       none: "No rule keeps this folder's deleted or replaced files, so they cannot be restored.",

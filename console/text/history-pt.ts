@@ -13,7 +13,6 @@ export const historyPt: HistoryText = {
     older: "Mostrar versões mais antigas",
     more: (rows) => `Mostrar mais (faltam ${count(rows)})`,
     noDocument: "Baixe esta versão para abri-la.",
-    inTrash: "Procurar na lixeira",
     retention: {
       kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
       none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta, por isso eles não podem ser restaurados.",

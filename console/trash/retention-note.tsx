@@ -35,7 +35,7 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
       <button type="button" class={days === 0 ? "button" : "button quiet"} onClick={() => setOpen(true)}>
         {days === 0 ? strings.enable : strings.change}
       </button>
-      {isOpen && <SettingsDialog folder={folder} onClose={close} />}
+      {isOpen && <SettingsDialog folder={folder} initial="keepVersionsDays" onClose={close} />}
     </div>
   );
 }

@@ -52,8 +52,10 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await page.getByText("No rule keeps this folder's deleted").waitFor();
     await user.assertAccessible();
     await button("Keep deleted files").click();
-    await dialog.waitFor();
-    await client.rules.set({ folder: "", keepVersionsDays: 1.5 });
+    await dialog.getByLabel("Period").fill("36");
+    await dialog.getByLabel("Unit").selectOption("hour");
+    await dialog.getByRole("button", { name: "Apply" }).click();
+    await dialog.getByText("Kept for 36 hours").waitFor();
     await page.keyboard.press("Escape");
     await page.getByText("Deleted and replaced files are kept for 36 hours.").waitFor();
   });
@@ -108,6 +110,16 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.equal(await downloaded(page), name);
     await dialog.getByRole("button", { name: "Restore" }).click();
     await page.locator(".details pre").getByText(name).waitFor();
+  });
+
+  await t.test("a renamed file's earlier versions are found under its old name", async () => {
+    for (const text of ["first", "second"]) await put("draft.txt", text);
+    await client.edit("draft.txt", { name: "final.txt" });
+    await open("files/draft.txt");
+    await page.getByText("Moved to final.txt").waitFor();
+    await page.getByRole("button", { name: "Restore" }).last().click();
+    await page.locator(".details pre").getByText("first").waitFor();
+    for (const error of user.errors.splice(0)) assert.match(error, /status of 404/);
   });
 
   await t.test("time travel shows what differs, and restores some of it, then all", async () => {

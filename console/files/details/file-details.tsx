@@ -11,7 +11,7 @@ import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/r
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
 import { lockEndMs } from "../../state/files/lock-end.ts";
-import { filesLink, listLink, search, trashLink } from "../../state/route.ts";
+import { filesLink, listLink, search } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
 import { consumeKeyboardOpen } from "../list/keyboard.ts";
 import { LockNote } from "../lock-note.tsx";
@@ -51,9 +51,10 @@ export function FileDetails({ name }: { readonly name: string }) {
         </p>
       )}
       {isGone ? (
-        <p>
-          {strings.missing} <a href={trashLink(name)}>{text.value.versions.inTrash}</a>
-        </p>
+        <>
+          <p>{strings.missing}</p>
+          <VersionHistory name={name} version={undefined} />
+        </>
       ) : (
         <ErrorMessage error={error} />
       )}
@@ -87,7 +88,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         <ReplicaCountEditor key={record.replicas} record={record} />
         <Placement record={record} />
       </section>
-      <VersionHistory record={record} />
+      <VersionHistory name={record.name} version={record.version} />
       <section>
         <h3>{strings.details}</h3>
         {record.description !== undefined && <p>{escapeUnprintable(record.description)}</p>}

@@ -5,7 +5,7 @@
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
-import type { FileRecordJson, FileVersion, HistoryEvent } from "../../../client/index.ts";
+import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { useAction, useQuery } from "../../components/async-hooks.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Time } from "../../components/time.tsx";
@@ -23,7 +23,13 @@ const entriesPerStep = 20;
 /** When the entry's version became current. */
 const sinceOf = (entry: Entry) => ("type" in entry ? (entry.since ?? entry.at) : entry.since);
 
-export function VersionHistory({ record: { name, version } }: { readonly record: FileRecordJson }) {
+interface VersionHistoryProps {
+  readonly name: string;
+  /** The current version. Undefined if the file was deleted or moved. */
+  readonly version: number | undefined;
+}
+
+export function VersionHistory({ name, version }: VersionHistoryProps) {
   const { isBusy, error, run } = useAction();
   const [limit, setLimit] = useState(entriesPerStep);
   const [viewed, setViewed] = useState<Entry>();
