@@ -51,7 +51,10 @@ export const folderRules = z
     lock: z
       .object({ retention: z.object({ mode: lockMode, days: z.number() }).optional().meta(retentionMeta) })
       .optional()
-      .meta({ description: "Present if S3 Object Lock is enabled" }),
+      .meta({
+        description:
+          "Present if S3 Object Lock is enabled. `PATCH` reports it, and `versioned`, only if the request has a `lock`",
+      }),
   })
   .meta({ id: "FolderRules" });
 export type FolderRulesJson = z.infer<typeof folderRules>;
@@ -59,7 +62,15 @@ export type FolderRulesJson = z.infer<typeof folderRules>;
 /** The response to `GET /v1/rules`. */
 export const allRules = z
   .object({
-    folders: z.array(folderRules),
+    folders: z.array(folderRules).meta({
+      description: "Without `versioned` and `lock`, so that sending an entry back to `PATCH` never turns on a lock",
+    }),
+    buckets: z
+      .array(folderRules.pick({ folder: true, versioned: true, lock: true }))
+      .optional()
+      .meta({
+        description: "Those of `folders` that have S3 versioning or a lock. Omitted by older nodes",
+      }),
     defaultReplicas: replicas.optional().meta({
       description: "The replica count of a new file to which no rule gives one. Omitted by older nodes",
     }),

@@ -19,11 +19,20 @@ export class Rules {
 
   /** Lists every folder that has rules. */
   async list(options: Abortable = {}): Promise<readonly FolderRulesJson[]> {
-    return (await this.overview(options)).folders;
+    return (await this.#read(options)).folders;
   }
 
-  /** Like `list`, with the replica count that applies without a rule, and whether this key may change rules. */
-  overview(options: Abortable = {}): Promise<AllRules> {
+  /**
+   * Like `list`, with each folder's `lock` and `versioned`, the replica count that applies without a rule, and whether
+   * this key may change rules.
+   */
+  async overview(options: Abortable = {}): Promise<Omit<AllRules, "buckets">> {
+    const { folders, buckets = [], ...rest } = await this.#read(options);
+    const byFolder = new Map(buckets.map((bucket) => [bucket.folder, bucket]));
+    return { folders: folders.map((rules) => ({ ...rules, ...byFolder.get(rules.folder) })), ...rest };
+  }
+
+  #read(options: Abortable): Promise<AllRules> {
     return this.#connection.requestJson({ method: "GET", path: "/v1/rules", ...options }, allRules);
   }
 

@@ -330,10 +330,11 @@ export class Comparison {
 
   async #rules(): Promise<void> {
     const model = this.#model;
-    const listed = (await this.#json<{ folders: Record<string, unknown>[] }>("rules")).folders;
+    const all = await this.#json<Record<"folders" | "buckets", Record<string, unknown>[]>>("rules");
+    const listed = all.folders;
     for (const folder of folders) {
       const kinds = ["replicas", "later", "deleteAfterDays", "keepVersionsDays", "remote"] as const;
-      const rules = listed.find((each) => each["folder"] === folder);
+      const [rules, reported] = [listed, all.buckets].map((list) => list.find((each) => each["folder"] === folder));
       // A versioned bucket may show its default.
       const shown = kinds.map((kind) => (rules?.[kind] === 36_500 ? undefined : rules?.[kind]));
       assertSame(
@@ -346,7 +347,7 @@ export class Comparison {
       assertSame(
         "versioning and lock in the rules",
         folder,
-        [rules?.["versioned"] === true, rules?.["lock"]],
+        [reported?.["versioned"] === true, reported?.["lock"]],
         [status === "Enabled", lock && { retention: retain && { mode: retain.mode.toLowerCase(), days: retain.days } }],
       );
     }

@@ -119,7 +119,7 @@ export function addRule(program: Command): void {
   ).action((options: CommonOptions) =>
     inSession(options, async (session) => {
       const { output, signal } = session;
-      const folders = await session.client().rules.list({ signal });
+      const { folders } = await session.client().rules.overview({ signal });
       if (output.isJson) for (const entry of folders) output.result(entry, "");
       else output.result(folders, await tableOf(folders, output));
     }),
@@ -169,7 +169,7 @@ async function remove(
   if (unknown !== undefined)
     throw new CommandError("usage", `unknown kind of rule: ${unknown}`, `use one of ${Object.keys(kinds).join(", ")}`);
   // An S3 lifecycle rule may have a prefix that does not end with a slash, so an exact match comes first.
-  const existing = await session.client().rules.list({ signal: session.signal });
+  const { folders: existing } = await session.client().rules.overview({ signal: session.signal });
   const prefix = existing.some((entry) => entry.folder === folder) ? folder : toFolderPrefix(folder);
   const fields = removed.map((name) => kinds[name as keyof typeof kinds]);
   await change(session, removalOf(existing, prefix, fields), options);
@@ -195,7 +195,9 @@ async function change(
     if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
   }
   const changed = await rules.set(edit, { signal });
-  output.result(changed, await tableOf([changed], output));
+  // The response leaves out a lock that the request did not change.
+  const withLock = (await rules.overview({ signal })).folders.find(({ folder }) => folder === changed.folder);
+  output.result(changed, await tableOf([withLock ?? changed], output));
   const { remote = noRemote, replicas, later } = changed;
   if (remote !== noRemote && (replicas === 1 || later?.replicas === 1))
     output.note(output.texts.remotes.coldRule(remote));

@@ -24,9 +24,6 @@ export async function readSettings(signal?: AbortSignal): Promise<void> {
 }
 
 export async function changeRules(edit: RulesEdit): Promise<void> {
-  const changed = await client.peek()?.rules.set(edit);
-  const before = rules.peek();
-  if (changed === undefined || before === undefined) return;
-  const others = before.folders.filter(({ folder }) => folder !== changed.folder);
-  rules.value = { ...before, folders: Object.keys(changed).length > 1 ? [...others, changed] : others };
+  await client.peek()?.rules.set(edit);
+  await readSettings();
 }

@@ -53,10 +53,11 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
         },
       },
       async handle(exchange, grant) {
-        const folders = (await service.rules.visibleTo(grant)).map(rulesJson);
+        const visible = await service.rules.visibleTo(grant);
         // Omit folders that have only S3 bucket settings; the S3 API reports those.
         const json: AllRules = {
-          folders: folders.filter((rules) => Object.keys(rules).length > 1),
+          folders: visible.map(rulesJson).filter(hasFields),
+          buckets: visible.map(bucketJson).filter(hasFields),
           defaultReplicas: service.rules.defaultReplicas(),
           canChange: grant.hasFullAccess,
         };
@@ -105,7 +106,10 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           operation: "set",
           fingerprint,
         });
-        if (!dryRun) return sendJson(exchange, 200, rulesJson(await service.rules.set(grant, folder, change, context)));
+        if (!dryRun) {
+          const changed = await service.rules.set(grant, folder, change, context);
+          return sendJson(exchange, 200, { ...rulesJson(changed), ...(edit.lock && bucketJson(changed)) });
+        }
         // A dry run scans every file in the folder, so it can be slow.
         await respondWithKeepAlive(exchange, service.rules.plan(grant, folder, change, context).then(planJson), {
           headers: jsonHeaders,
@@ -152,7 +156,7 @@ function msOf<T extends number | null | undefined>(days: T): T {
 function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly RemoteName[]): FolderRulesJson {
   // A rule that names a removed remote acts like `none`.
   const remote = rules.remote && (remotes.find(({ id }) => id === rules.remote)?.name ?? noRemote);
-  const { replicas, later, removeAfterMs, endUploadsMs, hasLocks, retention } = rules;
+  const { replicas, later, removeAfterMs, endUploadsMs } = rules;
   // While S3 versioning is suspended, the rules of the enclosing folders decide how long newly noncurrent versions are
   // kept.
   const appliesToNewVersions = rules.s3Versions !== "suspended" || !keepsOnlyVersions(rules);
@@ -165,7 +169,17 @@ function folderRulesJson({ folder, ...rules }: FolderRules, remotes: readonly Re
     ...(keepFormerMs !== undefined && { keepVersionsDays: keepFormerMs / dayMs }),
     ...(endUploadsMs !== undefined && { endUploadsAfterDays: endUploadsMs / dayMs }),
     ...(remote !== undefined && { remote }),
-    ...(rules.s3Versions === "enabled" && { versioned: true }),
+  };
+}
+
+function hasFields(rules: FolderRulesJson): boolean {
+  return Object.keys(rules).length > 1;
+}
+
+function bucketJson({ folder, s3Versions, hasLocks, retention }: FolderRules): FolderRulesJson {
+  return {
+    folder,
+    ...(s3Versions === "enabled" && { versioned: true }),
     ...(hasLocks && { lock: retention ? { retention: { mode: retention.mode, days: retention.forMs / dayMs } } : {} }),
   };
 }

@@ -45,9 +45,25 @@ test("Rules: a lock is S3's Object Lock, and binds the versions that are deposit
   await client.rules.set({ folder: "vault/", lock: {} });
   await client.put("vault/after", "x");
 
-  assert.deepEqual(await client.rules.list(), [{ ...versioned, lock: {} }]);
+  assert.deepEqual((await client.rules.overview()).folders, [{ ...versioned, lock: {} }]);
   const isLocked = async (name: string) => (await client.stat(`vault/${name}`)).lockedUntil !== undefined;
   assert.deepEqual(await Promise.all(["before", "during", "after"].map(isLocked)), [false, true, false]);
+});
+
+test("Rules: a program can send a locked bucket's rules back, or give them to another folder without locking it", async () => {
+  const { client } = await setUp();
+  await client.rules.set({ folder: "vault/", lock });
+  const [listed = { folder: "" }] = await client.rules.list();
+  const changed = await client.rules.set({ ...listed, replicas: 1 });
+  await client.rules.set({ ...changed, folder: "work/" });
+  const { folders } = await client.rules.overview();
+  assert.deepEqual(
+    folders.map((rules) => [rules.folder, rules.replicas, rules.lock]),
+    [
+      ["vault/", 1, lock],
+      ["work/", 1, undefined],
+    ],
+  );
 });
 
 test("Rules: only a top-level folder can have a lock, and it cannot be removed", async () => {
