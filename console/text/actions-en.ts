@@ -46,6 +46,7 @@ export const actionsEn = {
     moveTitle: (number: number) => `Move ${folders(number)}`,
   },
   batched: "uploading",
+  unreadable: "The file cannot be read. It may have been changed or deleted after you chose it. Choose it again.",
 };
 
 export type ActionsText = typeof actionsEn;

@@ -46,4 +46,5 @@ export const actionsPt: ActionsText = {
     moveTitle: (number) => `Mover ${folders(number)}`,
   },
   batched: "enviando",
+  unreadable: "Não é possível ler o arquivo. Ele pode ter sido alterado ou excluído após a escolha. Escolha-o de novo.",
 };

@@ -6,11 +6,10 @@ import { mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import type { Route } from "playwright-core";
-import { DepositoClient } from "../../client/index.ts";
+import type { Request, Route } from "playwright-core";
+import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { startCluster } from "../support/cluster.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
-import { startSingleNode } from "./support/single-node.ts";
 
 const archiveRoute = "**/v1/archive";
 
@@ -23,7 +22,12 @@ function filesOf(prefix: string, count = 12) {
 }
 
 test("Console: small files upload in batches", async (t) => {
-  const { browser, api, credentials, client } = await startSingleNode(t);
+  const browser = await openBrowser(t); // opened first so that it closes before the node stops
+  const cluster = await startCluster(t, { nodes: 1 });
+  const { api } = cluster.node("n1");
+  const credentials = await DepositoClient.register({ endpoints: [api] });
+  const client = new DepositoClient({ endpoints: [api], ...credentials });
+  const operator = new OperatorClient({ endpoints: [api], adminToken: cluster.secrets.admin });
   // A host name other than localhost makes the page insecure, so it has no Web Crypto.
   const plainOrigin = api.replace("127.0.0.1", "node.test");
   const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");
@@ -106,12 +110,33 @@ test("Console: small files upload in batches", async (t) => {
     });
     await page.getByText("11 of 13 uploaded").waitFor();
     await page.getByText("2 need attention").waitFor();
+    await page.getByRole("alert").getByText("changed or deleted after you chose it").waitFor();
     const sizes = Object.fromEntries((await stored("picked")).map(({ name, size }) => [name, size]));
     assert.deepEqual(
       [sizes["picked-2.txt"], sizes["picked-3.txt"], sizes["picked-empty.txt"]],
       [undefined, undefined, 0],
     );
     await page.getByRole("button", { name: "Cancel all" }).click();
+    await dismiss();
+  });
+
+  await t.test("files above the quota share one message, and are retried in a batch", async () => {
+    const requests: string[] = [];
+    const record = (request: Request) => requests.push(request.method());
+    page.on("request", record);
+    await operator.editClient(credentials.clientId, { quotaBytes: 1 });
+    await user.drop(filesOf("quota"));
+    await page.getByText("12 need attention").waitFor();
+    assert.equal(await page.locator(".deposits").getByRole("alert").count(), 1);
+    await user.assertAccessible();
+    await operator.editClient(credentials.clientId, { quotaBytes: null });
+    await page.getByRole("button", { name: "Retry all" }).click();
+    await page.getByText("12 files uploaded").waitFor();
+    page.off("request", record);
+    assert.deepEqual(
+      requests.filter((method) => method !== "GET"),
+      ["POST", "POST"],
+    );
     await dismiss();
   });
 

@@ -4,6 +4,7 @@
  */
 
 import { signal } from "@preact/signals";
+import { Fragment } from "preact";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { DepositoProblem } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
@@ -45,6 +46,9 @@ export function DepositTray() {
   const failures = all.filter(({ stage }) => stage.type === "failed");
   const undecided = conflicts.length + failures.length;
   const stoppable = all.filter(canStop);
+  const shown = all
+    .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
+    .slice(0, maxShown);
   const isCollapsed = isCollapsedByUser.value ?? (finishedCount === all.length || innerHeight < minExpandedHeightPx);
   return (
     <section class="tray deposits" aria-labelledby="deposits-title">
@@ -95,12 +99,14 @@ export function DepositTray() {
       <progress max={all.length} value={finishedCount} aria-labelledby="deposits-title" />
       {/* `tabIndex` lets keyboard users scroll the list. */}
       <ul id={listId} aria-labelledby="deposits-title" tabIndex={0} hidden={isCollapsed}>
-        {all
-          .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
-          .slice(0, maxShown)
-          .map((deposit) => (
-            <DepositRow key={deposit.id} deposit={deposit} />
-          ))}
+        {[...Map.groupBy(shown, problemOf)].map(([problem, group]) => (
+          <Fragment key={problem}>
+            <Problem stage={group[0]?.stage} />
+            {group.map((deposit) => (
+              <DepositRow key={deposit.id} deposit={deposit} />
+            ))}
+          </Fragment>
+        ))}
         {all.length > maxShown && <li class="dim">{strings.others(all.length - maxShown)}</li>}
       </ul>
     </section>
@@ -118,6 +124,28 @@ function summarize(all: readonly Deposit[], { deposits: strings }: Text): string
     ...(stopped > 0 ? [strings.allStopped(stopped)] : []),
   ];
   return parts.join(", ");
+}
+
+/** Files that failed for the same reason are listed together, below one message. */
+function problemOf({ stage }: Deposit): string {
+  if (stage.type !== "failed") return stage.type === "exists" ? "exists" : "none"; // conflicts stay first
+  const { error } = stage;
+  if (isUnreadable(error)) return "unreadable";
+  return error instanceof DepositoProblem ? `${error.title}: ${error.detail}` : String(error);
+}
+
+function Problem({ stage }: { readonly stage: DepositStage | undefined }) {
+  if (stage?.type !== "failed") return null;
+  const { error } = stage;
+  return (
+    <li>
+      <ErrorMessage error={error} message={isUnreadable(error) ? text.value.actions.unreadable : undefined} />
+    </li>
+  );
+}
+
+function isUnreadable(error: unknown): boolean {
+  return error instanceof DOMException && ["NotFoundError", "NotReadableError"].includes(error.name);
 }
 
 function DepositRow({ deposit }: { readonly deposit: Deposit }) {
@@ -140,7 +168,6 @@ function DepositRow({ deposit }: { readonly deposit: Deposit }) {
         <>
           <RowButton label={strings.retry} displayName={displayName} onClick={() => retry([deposit])} />
           <RowButton label={strings.giveUp} displayName={displayName} onClick={() => stop([deposit])} />
-          <ErrorMessage error={stage.error} />
         </>
       )}
       {isInFlight && <RowButton label={strings.stop} displayName={displayName} onClick={() => stop([deposit])} />}

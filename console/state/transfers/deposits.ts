@@ -1,6 +1,6 @@
 /**
- * The console's upload queue. It keeps a few requests in flight, batches small files, resumes after outages, asks the user before replacing
- * a file, and tracks each file until all its replicas exist.
+ * The console's upload queue. It keeps a few requests in flight, batches small files, resumes after outages, asks the
+ * user before replacing a file, and tracks each file until all its replicas exist.
  */
 
 import { computed, effect, signal, untracked } from "@preact/signals";
@@ -40,7 +40,7 @@ import {
 import { checkReadable, type PickedFile } from "./dropped-files.ts";
 import { warnBeforeUnload } from "./warn-before-unload.ts";
 
-/** The number of concurrent uploads, of a file or a batch. A browser has only six connections to a node for all its requests. */
+/** The number of files or batches in flight. A browser has only six connections to a node for all its requests. */
 const maxSending = 3;
 /** Files of this size or more are sent in parts, so that an interrupted transfer resumes where it stopped. */
 const resumableThresholdBytes = 8 * 1024 * 1024;
@@ -125,7 +125,8 @@ export function retry(targets: readonly Deposit[]): void {
     const { id, stage } = deposit;
     if (!ids.has(id) || (stage.type !== "exists" && stage.type !== "failed")) return deposit;
     const replaces = stage.type === "exists" ? stage.etag : deposit.replaces;
-    return { ...deposit, replaces, outages: 0, stage: { type: "waiting" }, controller: new AbortController() };
+    const controller = new AbortController();
+    return { ...deposit, replaces, outages: 0, isAlone: false, stage: { type: "waiting" }, controller };
   });
   sendNext();
 }
@@ -210,9 +211,9 @@ async function afterBatchFailures(failures: readonly Failure[], api: DepositoCli
   const cutOff = failedWith(isOutage);
   const expired = failures.find(({ error }) => isUnauthenticated(error));
   if (transferClient.value === api) signOutIfUnauthenticated(expired?.error);
-  // The batch itself may be the cause: a proxy may refuse its size. Alone, each file succeeds or gets its own error.
-  const others = failedWith((error) => !isConflict(error) && !isOutage(error));
-  updateAll(others, { stage: { type: "waiting" }, isAlone: expired === undefined });
+  updateAll(failedWith(isUnauthenticated), { stage: { type: "waiting" } });
+  const others = failures.filter(({ error }) => !isConflict(error) && !isOutage(error) && !isUnauthenticated(error));
+  updateMany(new Map(afterRefusals(others)));
   updateAll(conflicts, { stage: { type: "comparing" } });
   updateAll(cutOff, { stage: { type: "cut-off" } });
   for (const { name, controller } of cutOff) {
@@ -227,6 +228,22 @@ async function afterBatchFailures(failures: readonly Failure[], api: DepositoCli
     const unstopped = compared.filter(([{ controller }]) => !controller.signal.aborted);
     updateMany(new Map(unstopped.map(([{ id }, changes]) => [id, changes])));
   }
+}
+
+/**
+ * A file that the node refused has an error of its own. Files that share an error go again alone, because the batch may
+ * be the cause: a proxy may refuse its size.
+ */
+function afterRefusals(failures: readonly Failure[]): readonly (readonly [number, Partial<Deposit>])[] {
+  const byError = Map.groupBy(failures, ({ error }) => error);
+  return failures
+    .filter(({ deposit }) => !deposit.controller.signal.aborted)
+    .map(({ deposit: { id }, error }) => [
+      id,
+      byError.get(error)?.length === 1
+        ? { stage: { type: "failed", error } }
+        : { stage: { type: "waiting" }, isAlone: true },
+    ]);
 }
 
 async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
