@@ -27,7 +27,7 @@ test("Console: small files upload in batches", async (t) => {
   const { api } = cluster.node("n1");
   const credentials = await DepositoClient.register({ endpoints: [api] });
   const client = new DepositoClient({ endpoints: [api], ...credentials });
-  const operator = new OperatorClient({ endpoints: [api], adminToken: cluster.secrets.admin });
+  const operator = new OperatorClient({ endpoints: [api], adminToken: cluster.secrets.DEPOSITO_ADMIN_TOKEN });
   // A host name other than localhost makes the page insecure, so it has no Web Crypto.
   const plainOrigin = api.replace("127.0.0.1", "node.test");
   const user = await ConsoleUser.open(browser, api, {}, "/console#/files/");

@@ -16,6 +16,8 @@ import { text } from "../../text/text.ts";
 
 /** There may be thousands of deposits. Those that need a decision are listed first. */
 const maxShown = 50;
+/** The other rows change with every batch, and laying them out takes time from the upload. */
+const maxOthersShown = 10;
 const stageOrder: readonly DepositStage["type"][] = [
   "exists",
   "failed",
@@ -48,7 +50,7 @@ export function DepositTray() {
   const stoppable = all.filter(canStop);
   const shown = all
     .toSorted((one, other) => stageOrder.indexOf(one.stage.type) - stageOrder.indexOf(other.stage.type))
-    .slice(0, maxShown);
+    .slice(0, Math.min(undecided + maxOthersShown, maxShown));
   const isCollapsed = isCollapsedByUser.value ?? (finishedCount === all.length || innerHeight < minExpandedHeightPx);
   return (
     <section class="tray deposits" aria-labelledby="deposits-title">
@@ -107,7 +109,7 @@ export function DepositTray() {
             ))}
           </Fragment>
         ))}
-        {all.length > maxShown && <li class="dim">{strings.others(all.length - maxShown)}</li>}
+        {all.length > shown.length && <li class="dim">{strings.others(all.length - shown.length)}</li>}
       </ul>
     </section>
   );
