@@ -24,7 +24,7 @@ import { sum } from "./usage.ts";
 const usage = `node bench/console.ts [--only grid|list|upload] [OPTIONS]
 
   --photos COUNT    photos of 12 megapixels in the grid (5000). Each takes about 2 MiB in the temporary folder
-  --stops COUNT     how often the grid stops to wait for its thumbnails (20)
+  --stops COUNT     how often the grid stops to wait for its thumbnails (15)
   --files COUNT     files in the list (100000)
   --against DIR     also measures the list of another checkout, with its dependencies installed
   --uploads COUNT   files of 1 to 20 KiB to upload (3000)
@@ -44,7 +44,7 @@ const { values } = readOptions(usage, {
 });
 const countOf = (name: keyof typeof values, fallback: number) =>
   integerOption(usage, name, values[name], { from: 1 }) ?? fallback;
-const [photos, stops, files] = [countOf("photos", 5000), countOf("stops", 20), countOf("files", 100_000)];
+const [photos, stops, files] = [countOf("photos", 5000), countOf("stops", 15), countOf("files", 100_000)];
 const [uploads, rounds] = [countOf("uploads", 3000), countOf("rounds", 3)];
 // The grid comes last, because its photos keep the disk busy.
 const parts = { upload: measureUpload, list: measureList, grid: measureGrid };
@@ -132,7 +132,7 @@ async function listRound(page: Page, browser: Browser): Promise<Record<string, n
     await until("a.name.file");
   });
   const restMs = await timeMs(() => until(`[aria-rowcount="${files + 1}"]`));
-  const { gaps, framesMs } = await scrollThrough(page, { pxPerFrame: Math.ceil((36 * files) / 300) }); // 300 frames
+  const { gaps, framesMs } = await scrollThrough(page, { pxPerFrame: Math.ceil((36 * files) / 200) }); // 200 frames
   const sortMs = await timeMs(async () => {
     await page.getByRole("button", { name: "Size", exact: true }).click();
     await until(".size[aria-sort]");
@@ -236,10 +236,22 @@ async function inConsole<Result>(
     user.page.setDefaultTimeout(120_000);
     await user.signInAsClient(nodes);
     await stopRecordingRequests(user.page);
-    await delay(pauseMs);
+    await untilIdle(browser);
     return await action(user.page, browser);
   } finally {
     await browser.close();
+  }
+}
+
+/** A new Chromium works for some seconds on its own pages. Waits until it uses less than 5 % of a core, or 10 seconds. */
+async function untilIdle(browser: Browser): Promise<void> {
+  const session = await browser.newBrowserCDPSession();
+  const cpuSeconds = async () =>
+    sum((await session.send("SystemInfo.getProcessInfo")).processInfo.map(({ cpuTime }) => cpuTime));
+  for (let second = 0; second < 10; second++) {
+    const before = await cpuSeconds();
+    await delay(1000);
+    if ((await cpuSeconds()) - before < 0.05) return;
   }
 }
 

@@ -168,7 +168,8 @@ function sendNext(): void {
     void (members.length > 1 ? sendBatch(members, api) : send(first, api)).finally(() => {
       usedSlots -= 1;
       sendNext();
-      refreshSoon();
+      // Batches end several times a second, and each refresh takes time from them.
+      if (members.length === 1 || usedSlots === 0) refreshSoon();
     });
   }
 }
