@@ -1,14 +1,14 @@
 /** Virtual scrolling for the file list: only the rows near the viewport are rendered, however long the list is. */
 
-import { observeWindowOffset, observeWindowRect, Virtualizer, windowScroll } from "@tanstack/virtual-core";
+import { observeWindowOffset, observeWindowRect, type Range, Virtualizer, windowScroll } from "@tanstack/virtual-core";
 import type { RefObject } from "preact";
 import { useCallback, useLayoutEffect, useReducer, useRef, useState } from "preact/hooks";
 import type { Entry } from "../../state/files/entries.ts";
 
 /** The estimated height of a single-line row. Taller rows are measured. */
 const defaultRowPx = 36;
-/** The number of extra rows rendered above and below the viewport. */
-const overscanRows = 15;
+/** The extra rows rendered outside the viewport: ahead in the direction of scrolling, and behind. */
+const overscanRows = { ahead: 15, behind: 4 };
 /** Shorter lists are rendered in full, so that the browser's find-in-page sees every name. */
 const minVirtualizedRows = 500;
 
@@ -21,11 +21,12 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
   const [topPx, setTopPx] = useState(0);
   // Memoized, because a new function would make the virtualizer measure all rows again.
   const getItemKey = useCallback((index: number) => rows[index]?.name ?? index, [rows]);
+  const rangeExtractor = useRangeExtractor();
   const options = {
     count: rows.length,
     getItemKey,
     estimateSize: () => defaultRowPx,
-    overscan: rows.length < minVirtualizedRows ? minVirtualizedRows : overscanRows,
+    rangeExtractor,
     scrollMargin: topPx,
     getScrollElement: () => window,
     observeElementRect: observeWindowRect,
@@ -38,7 +39,7 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
   virtualizer.setOptions(options);
   useLayoutEffect(() => virtualizer._didMount(), []);
   useLayoutEffect(() => virtualizer._willUpdate());
-  // Measuring on every render would force a second layout. The overscan rows absorb small shifts above the list.
+  // Measuring on every render would force a second layout. The extra rows absorb small shifts above the list.
   useLayoutEffect(() => {
     const head = container.current?.querySelector("thead");
     if (container.current && head)
@@ -57,6 +58,20 @@ export function useVirtualRows(rows: readonly Entry[], container: RefObject<HTML
       paging: () => ({ columns: 1, rowsPerPage: Math.max(Math.floor(innerHeight / defaultRowPx) - 3, 1) }),
     },
   };
+}
+
+/** Returns a function that chooses the indexes to render, given the visible ones. */
+function useRangeExtractor(): (visible: Range) => number[] {
+  const last = useRef({ startIndex: 0, isUp: false });
+  return useCallback(({ startIndex, endIndex, count }: Range) => {
+    if (count < minVirtualizedRows) return Array.from({ length: count }, (_, index) => index);
+    if (startIndex !== last.current.startIndex)
+      last.current = { startIndex, isUp: startIndex < last.current.startIndex };
+    const { ahead, behind } = overscanRows;
+    const [above, below] = last.current.isUp ? [ahead, behind] : [behind, ahead];
+    const [start, end] = [Math.max(startIndex - above, 0), Math.min(endIndex + 1 + below, count)];
+    return Array.from({ length: end - start }, (_, offset) => start + offset);
+  }, []);
 }
 
 /** Keeps the visible rows in place when rows are inserted above them. */
