@@ -37,13 +37,12 @@ async function make({ name, etag }: FileEntry, signal: AbortSignal): Promise<Blo
     await retrieval?.stream.cancel();
     throw new Error("the listing is out of date");
   }
+  // Do not free these bytes early. They trigger the garbage collections that also free the browser's own copies.
   const bytes = await retrieval.bytes();
   const sidePx = devicePixelRatio > 1 ? 2 * tilePx : tilePx;
   const decoding = lastDecoding
     .then(() => (signal.aborted ? undefined : shrinkPicture(bytes, sidePx)))
     .catch(() => undefined);
   lastDecoding = decoding;
-  const thumbnail = await decoding;
-  bytes.buffer.transfer(0); // frees the memory without waiting for the garbage collector
-  return thumbnail;
+  return await decoding;
 }
