@@ -45,11 +45,6 @@ export function FileDetails({ name }: { readonly name: string }) {
           <span aria-hidden="true">✕</span>
         </a>
       </header>
-      {search.value !== "" && (
-        <p class="in-folder">
-          <a href={filesLink(name)}>{text.value.actions.showInFolder}</a>
-        </p>
-      )}
       {isGone ? (
         <>
           <p>{strings.missing}</p>
@@ -76,6 +71,11 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
   return (
     <>
       <FileActions record={record} />
+      {search.value !== "" && (
+        <p class="in-folder">
+          <a href={filesLink(record.name)}>{text.value.actions.showInFolder}</a>
+        </p>
+      )}
       <LockNote endMs={lockEndMs(record)} />
       <Preview key={record.etag} record={record} />
       <section>
