@@ -12,7 +12,7 @@ test("Command line: a folder is published with its index and error pages, listed
   assert.match(stderr, /No node has S3 enabled/);
   const pages = { indexPage: "index.html", errorPage: "404.html" };
   assert.deepEqual(await client.publicFolders(), [
-    { folder: "pages/", name: "site", url: null, files: "all", list: true, ...pages },
+    { folder: "pages/", name: "site", url: null, frontPage: "listing", files: "all", list: true, ...pages },
   ]);
   assert.match((await run(["publish"])).stdout, /^pages\/ +site +all files, the list of names$/m);
   assert.equal((await run(["unpublish", "pages"])).code, 0);
