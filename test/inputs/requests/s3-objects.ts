@@ -202,10 +202,12 @@ const multipart = [
 ];
 
 const boundary = "boundary-of-the-form";
+/** Each anonymous form names another unknown id. A repeated one would reach the limit on guesses, which answers 503. */
+let unknownIds = 0;
 
 /** Builds a form whose policy allows all its fields. The policy is signed after bad values are inserted. */
 function form(fields: Fields, credentials: Credentials, { bucket }: Account, version: "v4" | "v2"): Rest {
-  const { id, secret } = credentials.type === "key" ? credentials : { id: "nobody", secret: "" };
+  const { id, secret } = credentials.type === "key" ? credentials : { id: `nobody-${++unknownIds}`, secret: "" };
   const scope = { date: compactNow().slice(0, 8), region: "us-east-1" };
   const names = new Set<string>();
   const write = (pairs: Pairs) =>
