@@ -101,7 +101,10 @@ export function listLink(name: string | undefined, text = search.value): string 
 
 /** Searches the open folder. An empty text ends the search. */
 export function searchFor(text: string): void {
-  const link = listLink(undefined, text);
+  const file = route.value.view === "files" ? route.value.file : undefined;
+  // Without a search, an open file in a subfolder would lead there.
+  const staysOpen = text !== "" || parsePath([file ?? ""]).folder === folder.value;
+  const link = listLink(staysOpen ? file : undefined, text);
   replaceRoute(link);
   // `hashchange` comes later. Until then, rendering would put the previous text back into the field.
   route.value = parseRoute(link);
