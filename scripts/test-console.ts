@@ -36,7 +36,7 @@ function main(): number {
   const all = values.pictures ? "test/console/pictures.ts" : "test/console/*.browser.ts";
   const files = positionals.length > 0 ? positionals : globSync(all, { cwd: root });
   return (
-    spawnSync(process.execPath, ["--test", "--test-concurrency=1", ...files], { cwd: root, stdio: "inherit" }).status ??
+    spawnSync(process.execPath, ["--test", "--test-concurrency=2", ...files], { cwd: root, stdio: "inherit" }).status ??
     1
   );
 }
