@@ -194,10 +194,11 @@ async function change(
     const mustAsk = warnings.length > 0 || effects.some(isRisky);
     if (mustAsk && !(await confirm(session, [...lines, output.texts.confirmRules].join("\n")))) return;
   }
+  // The response leaves out a lock that stays as it is. It is read first, so that a failure cannot hide a done change.
+  const before = output.isJson ? [] : (await rules.overview({ signal })).folders;
+  const lock = before.find(({ folder }) => folder === edit.folder)?.lock;
   const changed = await rules.set(edit, { signal });
-  // The response leaves out a lock that the request did not change.
-  const withLock = (await rules.overview({ signal })).folders.find(({ folder }) => folder === changed.folder);
-  output.result(changed, await tableOf([withLock ?? changed], output));
+  output.result(changed, await tableOf([{ lock, ...changed }], output));
   const { remote = noRemote, replicas, later } = changed;
   if (remote !== noRemote && (replicas === 1 || later?.replicas === 1))
     output.note(output.texts.remotes.coldRule(remote));
