@@ -3,10 +3,11 @@
  */
 
 import type { ComponentChildren } from "preact";
-import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { useId, useLayoutEffect } from "preact/hooks";
 import { text } from "../text/text.ts";
 import { useAction } from "./async-hooks.ts";
 import { ErrorMessage } from "./error-message.tsx";
+import { useModal } from "./use-modal.ts";
 
 interface DialogProps {
   readonly title: string;
@@ -18,14 +19,8 @@ interface DialogProps {
 
 /** A modal dialog. The browser traps the focus inside it, and restores the focus when it closes. */
 export function Dialog({ title, isBusy = false, onClose, children }: DialogProps) {
-  const element = useRef<HTMLDialogElement>(null);
+  const element = useModal();
   const titleId = useId();
-  // Close the dialog before its element is removed. Removal alone does not restore the focus.
-  useLayoutEffect(() => {
-    const dialog = element.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   // The submit button loses the focus while it is disabled, so focus it again afterwards.
   useLayoutEffect(() => {
     if (!isBusy && document.activeElement === document.body)

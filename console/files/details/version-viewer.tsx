@@ -1,10 +1,11 @@
 /** Shows an earlier or deleted version of a file in the full window, so that it can be checked before it is restored. */
 
-import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { useId } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../../client/index.ts";
 import { useQuery } from "../../components/async-hooks.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { useModal } from "../../components/use-modal.ts";
 import { bytes, dateTime } from "../../format.ts";
 import { client } from "../../state/session.ts";
 import { download, downloadKey, downloads } from "../../state/transfers/downloads.ts";
@@ -24,13 +25,8 @@ interface VersionViewerProps {
 }
 
 export function VersionViewer({ entry: { name, version, since }, content, onRestore, onClose }: VersionViewerProps) {
-  const element = useRef<HTMLDialogElement>(null);
+  const element = useModal();
   const titleId = useId();
-  useLayoutEffect(() => {
-    const dialog = element.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   const key = downloadKey(name, version);
   const { data, error } = useQuery(key, async (signal): Promise<Content | undefined> => {
     if (content !== undefined) return content;

@@ -15,13 +15,10 @@ export function undoDays(
   if (rules === undefined) return undefined;
   const versioned = rules.filter(({ keepVersionsDays }) => keepVersionsDays !== undefined);
   const daysOf = ({ name }: Pick<Entry, "name">) => {
-    // The rule with the longest prefix applies to a file. A folder may also contain subfolders with a shorter
-    // retention.
-    const ancestors = versioned.filter(({ folder }) => name.startsWith(folder));
-    const nearest = ancestors.toSorted((one, other) => other.folder.length - one.folder.length).slice(0, 1);
+    // A folder may contain subfolders with a shorter retention.
     const inside = name.endsWith("/") ? versioned.filter(({ folder }) => folder.startsWith(name)) : [];
-    const days = [...nearest, ...inside].map(({ keepVersionsDays = 0 }) => keepVersionsDays);
-    return nearest.length === 0 ? 0 : Math.min(...days);
+    const own = ruleFor(rules, name, "keepVersionsDays")?.value ?? 0;
+    return Math.min(own, ...inside.map(({ keepVersionsDays = 0 }) => keepVersionsDays));
   };
   return entries.length === 0 ? 0 : Math.min(...new Set(entries.map(daysOf)));
 }
