@@ -12,10 +12,11 @@ import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm test [-- [--all | --rest] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
+const usage = `npm test [-- [--all | --rest] [--except GLOB] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
 
   --all            every test, in its long form
   --rest           only the slow tests that the default run skips, and the long forms of the others
+  --except GLOB    leaves out this file, folder or glob; can be repeated
   --name PATTERN   only tests whose title matches the regular expression
   --parallel N     number of processes at a time (default: 3)
 `;
@@ -45,6 +46,7 @@ const { values, positionals } = readOptions(usage, {
   options: {
     all: { type: "boolean", default: false },
     rest: { type: "boolean", default: false },
+    except: { type: "string", multiple: true, default: [] },
     name: { type: "string", multiple: true, default: [] },
     parallel: { type: "string" },
   },
@@ -159,7 +161,9 @@ function toPattern(argument: string): string {
 }
 
 async function main(): Promise<number> {
-  const files = chooseFiles();
+  const leftOut = new Set(values.except.flatMap(filesOf));
+  const files = chooseFiles().filter((file) => !leftOut.has(file));
+  if (files.length === 0) exitWithUsage(usage, "--except leaves no test file to run.");
   const startedAt = performance.now();
   const reporter = new PassThrough({ objectMode: true });
   const printed = new Promise((resolve) =>

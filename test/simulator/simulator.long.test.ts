@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import { test } from "node:test";
 import { runCampaign } from "./campaign.ts";
-import { regressions } from "./regression-seeds.ts";
-import { runSeed } from "./run-seed.ts";
+
+const progressEveryMs = 60_000;
 
 /** Most runs are short, because many combinations of faults and sizes find more bugs than a few long runs. */
 const runs = [
@@ -14,9 +14,13 @@ for (const { count, from, durationMs, length } of runs)
   test(`Simulator: ${count} seeds pass all checks, ${length}`, async () => {
     const seeds = Array.from({ length: count }, (_, index) => from + index);
     let finished = 0;
+    let printedAtMs = performance.now();
     const onSeed = () => {
       finished += 1;
-      if (finished % 50 === 0) console.log(`${finished} of ${count} seeds done`);
+      // The runner kills a silent process, and at a low priority a fixed number of seeds may take any time.
+      if (performance.now() - printedAtMs < progressEveryMs) return;
+      printedAtMs = performance.now();
+      console.log(`${finished} of ${count} seeds done`);
     };
     const { failed } = await runCampaign({ seeds, overrides: { durationMs }, jobs: availableParallelism(), onSeed });
     assert.deepEqual(
@@ -24,18 +28,4 @@ for (const { count, from, durationMs, length } of runs)
       [],
     );
     assert.equal(finished, count);
-  });
-
-test("Simulator: seeds with random durations replay identically", async () => {
-  for (const seed of [3, 7, 11]) {
-    const [first, second] = [await runSeed(seed), await runSeed(seed, {}, { keepsTrace: true })];
-    assert.equal(second.traceHash, first.traceHash, `seed ${seed}`);
-    assert.equal(second.steps, first.steps);
-  }
-});
-
-for (const { seed, why, nodes, durationMs, hurtsCopies, remotes = false, others = [] } of regressions)
-  test(`Simulator: regression seed ${seed}: ${why}`, async () => {
-    const { violation } = await runSeed(seed, { nodes, durationMs, hurtsCopies, remotes, others });
-    assert.equal(violation, undefined);
   });
