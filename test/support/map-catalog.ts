@@ -8,7 +8,8 @@ import type { CatalogSnapshot } from "../../node/storage/types.ts";
 export class MapCatalog implements CatalogReader {
   readonly commands = new CommandIndex();
   readonly #rows = new Map<string, { readonly key: Uint8Array; readonly value: Uint8Array }>();
-  #sorted: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[] | undefined;
+  /** The keys of `#rows` in order. Their texts have one character per byte, so they sort like the bytes. */
+  #sorted: readonly string[] | undefined;
   /** How many rows `range` has returned, to measure the cost of a read. */
   rowsRead = 0;
   /** How many times `get` was called. */
@@ -20,11 +21,10 @@ export class MapCatalog implements CatalogReader {
   }
 
   async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
-    this.#sorted ??= [...this.#rows.values()].sort((a, b) => Buffer.compare(a.key, b.key));
-    const inside = this.#sorted.filter(
-      ({ key }) => Buffer.compare(key, bounds.from) >= 0 && Buffer.compare(key, bounds.before) < 0,
-    );
-    const rows = inside.slice(0, bounds.limit);
+    const sorted = (this.#sorted ??= [...this.#rows.keys()].sort());
+    const start = countBelow(sorted, keyText(bounds.from));
+    const end = Math.min(countBelow(sorted, keyText(bounds.before)), start + bounds.limit);
+    const rows = sorted.slice(start, end).flatMap((text) => this.#rows.get(text) ?? []);
     this.rowsRead += rows.length;
     return rows;
   }
@@ -43,4 +43,14 @@ export class MapCatalog implements CatalogReader {
     }
     this.#sorted = undefined;
   }
+}
+
+function countBelow(sorted: readonly string[], text: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle] ?? "") < text) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
