@@ -109,4 +109,5 @@ export const regressions: readonly Regression[] = [
   { seed: 20_006, remotes: true, why: "a replica stays on its remote while the node that should take it over is lost" },
   { seed: 20_187, remotes: true, why: "a replica that is leaving its remote keeps its file safe" },
   { seed: 20_094, remotes: true, why: "an upload finishes and the count is raised in one batch" },
+  { seed: 232, remotes: true, why: "the backups on a remote whose drain is blocked hold only the objects they list" },
 ];

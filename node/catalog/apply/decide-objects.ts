@@ -87,6 +87,7 @@ export function decideFinishObject(draft: Draft, index: LogIndex, command: Comma
     sizeBytes,
     liveBlobs,
     liveBytes,
+    storedAtIndex: index,
     deadAtIndex,
     verifiedAt: at,
   });

@@ -147,7 +147,9 @@ function noteBackup(
     return refuse("precondition-failed", "the backup expired before it was finished");
   if (overtakenBackups(kept).some(({ id }) => id === finish?.id))
     return refuse("precondition-failed", "later backups have overtaken this one: see deposito remote ls");
-  const backups = kept.map((backup) => (backup.id === finish?.id ? { ...backup, ...finish } : backup));
+  const backups = kept.map((backup) =>
+    backup.id === finish?.id ? { ...backup, ...finish, finishedAtIndex: index } : backup,
+  );
   if (begin !== undefined && !backups.some(({ id }) => id === begin.id)) {
     if (remote.state !== "active") return refuse("precondition-failed", `the remote ${remote.name} is being removed`);
     if (backups.length >= maxRemoteBackups)

@@ -55,6 +55,8 @@ export interface RemoteBackup {
   readonly id: string;
   /** The backup contains at least the log entries up to this one. */
   readonly index: LogIndex;
+  /** It contains no entry from this one on. Undefined while it is being written, or if another cluster wrote it. */
+  readonly finishedAtIndex?: LogIndex | undefined;
   readonly at: number;
   /** Undefined while the backup is being written. */
   readonly sizeBytes: number | undefined;
@@ -109,6 +111,8 @@ export interface RemoteObject {
   /** The part of `sizeBytes` that files refer to. It counts sealed bytes, so it equals `sizeBytes` until a blob dies. */
   readonly liveBytes: number;
   readonly liveBlobs: number;
+  /** The log entry before which no file referred to the object. Set once it is stored. */
+  readonly storedAtIndex?: LogIndex | undefined;
   /** The log entry after which no file referred to the stored object. */
   readonly deadAtIndex?: LogIndex | undefined;
   readonly createdAt: number;

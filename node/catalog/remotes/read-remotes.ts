@@ -10,6 +10,7 @@ import { type Field, integer, logIndex } from "../codec/layouts.ts";
 import type {
   ObjectEntry,
   ObjectId,
+  RemoteBackup,
   RemoteId,
   RemoteLocation,
   RemoteObject,
@@ -124,14 +125,16 @@ export function overtakenBackups(backups: RemoteRecord["backups"]): RemoteRecord
 }
 
 /** Whether a backup that is retained or being written may refer to the object, which must then not be deleted. */
-export function isNeededByBackup(view: CatalogView, { remoteId, deadAtIndex }: RemoteObject): boolean {
-  if (deadAtIndex === undefined) return false;
+export function isNeededByBackup(view: CatalogView, object: RemoteObject): boolean {
+  const { remoteId, storedAtIndex = 0, deadAtIndex } = object;
+  if (deadAtIndex === undefined || deadAtIndex === storedAtIndex) return false;
+  // A remote that is down or draining keeps its backups for long. They must not hold the objects stored since.
+  const mayRefer = ({ index, finishedAtIndex }: RemoteBackup) =>
+    index < deadAtIndex && (finishedAtIndex === undefined || storedAtIndex < finishedAtIndex);
   const remotes = readRemotes(view).filter(({ state }) => state !== "lost");
   // A remote that is being removed waits for its own backups only: those on other remotes could delay it for weeks.
   const isRemoved = readRemote(view, remoteId)?.state !== "active";
-  return remotes.some(
-    ({ id, backups }) => (id === remoteId || !isRemoved) && backups.some(({ index }) => index < deadAtIndex),
-  );
+  return remotes.some(({ id, backups }) => (id === remoteId || !isRemoved) && backups.some(mayRefer));
 }
 
 function decode<T>(field: Field<T>, value: Uint8Array, subject: string): T {

@@ -83,6 +83,7 @@ export const remoteInfoLayout: Layout<RemoteInfo> = {
 const backupField = rowOf<RemoteBackup>({
   id: remoteText,
   index: logIndex,
+  finishedAtIndex: optional(logIndex),
   at: integer,
   sizeBytes: optional(integer),
   fingerprint: optional(remoteText),
@@ -106,6 +107,7 @@ export const objectRow = rowOf<Omit<RemoteObject, "remoteId" | "objectId">>({
   blobId: optional(blobIdField),
   liveBytes: integer,
   liveBlobs: integer,
+  storedAtIndex: optional(logIndex),
   deadAtIndex: optional(logIndex),
   createdAt: integer,
   verifiedAt: optional(integer),

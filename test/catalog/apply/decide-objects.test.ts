@@ -208,6 +208,18 @@ test("Objects: a dead object waits for the older backups of all remotes, includi
   checkCatalog(catalog);
 });
 
+test("Objects: a backup holds the objects stored before it was finished, and no later one", () => {
+  const { catalog, remoteId } = start();
+  const other = withRemote(catalog, "other");
+  applyAll(catalog, { type: "note-backup", remoteId: other, begin: { id: "old", at: 1 } });
+  upload(catalog, remoteId, 1, 1);
+  applyAll(catalog, { type: "note-backup", remoteId: other, finish: { id: "old", sizeBytes: 1 } });
+  upload(catalog, remoteId, 2, 2);
+  applyAll(catalog, remove(), remove({ name: "b" }), retire(remoteId, second));
+  assert.equal(refusal(catalog.apply(retire(remoteId, first))), "precondition-failed");
+  checkCatalog(catalog);
+});
+
 test("Objects: a draining remote waits only for its own backups", () => {
   const { catalog, remoteId } = start();
   upload(catalog, remoteId, 1, 1);

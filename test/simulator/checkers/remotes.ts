@@ -2,7 +2,7 @@
 
 import type { BlobId, NodeId } from "../../../node/base/ids.ts";
 import { decodeProposal } from "../../../node/catalog/commands/proposal-codec.ts";
-import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
+import type { RemoteBackup, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { CatalogView, FileRecord, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { rulesOfVersion } from "../../../node/catalog/remotes/follow-rule.ts";
 import { readRemotes, remoteByRule } from "../../../node/catalog/remotes/read-remotes.ts";
@@ -120,6 +120,12 @@ export class RemoteChecks {
     }
   }
 
+  /** Whether a file pointed into the object at a time at which the backup's snapshot may have been taken. */
+  mayList({ index, finishedAtIndex }: RemoteBackup, key: string): boolean {
+    const { from = 0, to = -1 } = this.#referenced.get(key) ?? {};
+    return from < (finishedAtIndex ?? Number.POSITIVE_INFINITY) && index <= to;
+  }
+
   /** An object must stay while it has the last intact copy of a file, or a retained backup needs it. */
   beforeDelete(bucket: SimulatedBucket, key: string): void {
     if (!this.#isCurrent || !bucket.memory.objects.has(key)) return;
@@ -129,14 +135,13 @@ export class RemoteChecks {
       const isLast = this.hasIntactCopy(blob.blobId) && this.#world.holdersOf(blob.blobId).length === 0;
       throw new Violation(isLast ? "LastCopy" : "RemoteObjectsStay", `${key} is deleted, but ${name} points to it`);
     }
-    const { from = 0, to = -1 } = this.#referenced.get(key) ?? {};
     // The removal of a remote does not wait for the backups on other remotes.
     for (const { name, backups } of this.records.filter(
       (record) => record.bucket === bucket.name || !bucket.wasDrained,
     ))
-      for (const { index } of backups)
-        assertCheck("BackupsComplete", index < from || index > to, () => {
-          return `${key} is deleted although the backup of index ${index} on ${name} needs it`;
+      for (const backup of backups)
+        assertCheck("BackupsComplete", !this.mayList(backup, key), () => {
+          return `${key} is deleted although the backup of index ${backup.index} on ${name} needs it`;
         });
     const record = this.records.find((each) => each.bucket === bucket.name && each.state === "active");
     const newest = record?.backups.findLast(({ sizeBytes }) => sizeBytes !== undefined);
@@ -145,7 +150,7 @@ export class RemoteChecks {
       bucket.wasDrained || key !== `${backupsPrefix}${newest?.id}`,
       () => `${key}, the newest backup, is deleted`,
     );
-    if (to >= 0) this.#world.coverage.count("remote objects collected");
+    if (this.#referenced.has(key)) this.#world.coverage.count("remote objects collected");
   }
 
   #update(record: FileRecord, index: number): void {

@@ -37,8 +37,8 @@ export const remoteMutants: readonly Mutant[] = [
     edits: [
       {
         file: "catalog/remotes/read-remotes.ts",
-        from: "backups.some(({ index }) => index < deadAtIndex)",
-        to: "backups.slice(-1).some(({ index }) => index < deadAtIndex)",
+        from: "backups.some(mayRefer)",
+        to: "backups.slice(-1).some(mayRefer)",
       },
     ],
   },

@@ -195,7 +195,13 @@ function garbageIn(world: World, { memory }: SimulatedBucket): readonly string[]
   const { remotes } = world.checks;
   const backups = remotes.records.flatMap((record) => record.backups.map(({ id }) => backupsPrefix + id));
   const keys = [...memory.objects.keys(), ...[...memory.uploads.values()].map(({ key }) => key)];
-  return keys.filter((key) => isCollectable(key) && !backups.includes(key) && remotes.filesIn(key).length === 0);
+  // An active remote must replace its backups to free their objects. A drain that waits for a lost node keeps them.
+  const frozen = world.nodes.some(({ isLost }) => isLost)
+    ? remotes.records.flatMap((record) => (record.state === "draining" ? record.backups : []))
+    : [];
+  const isNeeded = (key: string) =>
+    backups.includes(key) || remotes.filesIn(key).length > 0 || frozen.some((backup) => remotes.mayList(backup, key));
+  return keys.filter((key) => isCollectable(key) && !isNeeded(key));
 }
 
 /** Leaves out the owner, and the test object of a few bytes that stays if `remote add` breaks off. */
