@@ -46,6 +46,7 @@ export type {
   FolderRevertResult,
   FolderRevertSums,
   PastOptions,
+  PurgeOptions,
   PurgeSums,
   Versions,
 } from "./operations/versions.ts";

@@ -196,6 +196,7 @@ export const purgeRequest = z
       example: "photos/",
     }),
     after: z.string().optional().meta({ description: "The `next` value of the previous response" }),
+    upTo: version.optional().meta({ description: "Keep the versions that are newer than this" }),
   })
   .meta({ id: "PurgeRequest" });
 

@@ -41,6 +41,11 @@ export interface PastOptions extends Abortable {
   readonly changed?: boolean | undefined;
 }
 
+export interface PurgeOptions extends Abortable {
+  /** Keep the versions that are newer than this one, such as those written after a user confirmed the deletion. */
+  readonly upTo?: number | undefined;
+}
+
 export type PurgeSums = Omit<Purged, "next">;
 
 const nameLists = ["revertedNames", "deletedNames", "lostNames", "busyNames"] as const;
@@ -134,20 +139,41 @@ export class Versions {
   }
 
   /** Permanently deletes one noncurrent version of a file, or all of them. The current file stays. */
-  async remove(name: string, { version, signal }: Abortable & { readonly version?: number } = {}): Promise<void> {
-    const query = version === undefined ? "" : `?version=${version}`;
-    const path = `${pathOf(name)}${query}`;
-    await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
+  async remove(name: string, options: PurgeOptions & { readonly version?: number } = {}): Promise<void> {
+    const { version, upTo, signal } = options;
+    const query = Object.entries({ version, upTo }).flatMap(([key, value]) =>
+      value === undefined ? [] : `${key}=${value}`,
+    );
+    const path = query.length === 0 ? pathOf(name) : `${pathOf(name)}?${query.join("&")}`;
+    try {
+      await this.#connection.requestNoContent({ method: "DELETE", path, isChange: true, signal });
+    } catch (error) {
+      if (upTo === undefined || version !== undefined || slugOf(error) !== "invalid-query") throw error;
+      await this.#removeEach(name, upTo, signal);
+    }
+  }
+
+  /** For older nodes, which do not know `upTo`. As a node does, it reports a refusal after deleting the rest. */
+  async #removeEach(name: string, upTo: number, signal: AbortSignal | undefined): Promise<void> {
+    const refusals: unknown[] = [];
+    for await (const { version, ended } of this.history(name, { signal })) {
+      if (ended === null || version > upTo) continue;
+      await this.remove(name, { version, signal }).catch((error: unknown) => {
+        if (slugOf(error) === "forbidden") refusals.push(error);
+        else if (slugOf(error) !== "file-not-found") throw error;
+      });
+    }
+    if (refusals.length > 0) throw refusals[0];
   }
 
   /**
    * Permanently deletes the histories of all names that start with `prefix`. Current files and locked versions stay.
    */
-  async purge({ prefix, signal }: Abortable & { readonly prefix: string }): Promise<PurgeSums> {
+  async purge({ prefix, upTo, signal }: PurgeOptions & { readonly prefix: string }): Promise<PurgeSums> {
     const sums = { versions: 0, bytes: 0, locked: 0 };
     try {
       for (let after: string | null | undefined; after !== null; ) {
-        const request = { method: "POST", path: "/v1/purges", json: { prefix, after }, isChange: true, signal };
+        const request = { method: "POST", path: "/v1/purges", json: { prefix, after, upTo }, isChange: true, signal };
         const part: Purged = await this.#connection.requestJson(request, purged);
         addTo(sums, part);
         after = part.next;
@@ -157,17 +183,18 @@ export class Versions {
       sums.locked = 0; // the fallback for older nodes counts them again
       const histories = groupByName(this.list({ prefix, signal }));
       for await (const batch of inBatches(histories, { maxItems: purgeConcurrency, maxBytes: 0, bytesOf: () => 0 }))
-        for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, signal))))
+        for (const part of await Promise.all(batch.map((history) => this.#purgeName(history, { upTo, signal }))))
           addTo(sums, part);
     }
     return sums;
   }
 
-  async #purgeName([name, versions]: NameVersions, signal: AbortSignal | undefined): Promise<PurgeSums> {
-    const remaining = await this.remove(name, { signal }).then(
+  async #purgeName([name, listed]: NameVersions, options: PurgeOptions): Promise<PurgeSums> {
+    const versions = listed.filter(({ version }) => version <= (options.upTo ?? version));
+    const remaining = await this.remove(name, options).then(
       () => [],
       (error: unknown) => {
-        const slug = error instanceof DepositoProblem ? error.slug : undefined;
+        const slug = slugOf(error);
         if (slug === "file-not-found") return [];
         if (slug !== "forbidden" || !versions.some(isLocked)) throw error;
         return versions.filter(isLocked);
@@ -208,6 +235,10 @@ async function* groupByName(versions: AsyncIterable<FileVersion>): AsyncGenerato
     group[1].push(version);
   }
   if (group !== undefined) yield group;
+}
+
+function slugOf(error: unknown): string | undefined {
+  return error instanceof DepositoProblem ? error.slug : undefined;
 }
 
 function isLocked({ lockedUntil }: FileVersion): boolean {

@@ -102,6 +102,28 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.deepEqual(kept, [name]);
   });
 
+  await t.test("a version that is written and deleted while the deletion is on its way stays", async () => {
+    const name = "race/a.txt";
+    await put(name, "seen");
+    await client.remove(name);
+    await open("trash/race/");
+    await row("a.txt").waitFor();
+    await page.route(/\/v1\/versions\/race/, async (route) => {
+      if (route.request().method() === "DELETE") {
+        await put(name, "not seen");
+        await client.remove(name);
+      }
+      await route.continue();
+    });
+    await page.getByLabel("Select all").check();
+    const deleted = page.waitForResponse((response) => response.request().method() === "DELETE");
+    await purge();
+    assert.equal((await deleted).status(), 204);
+    const sizes = await Array.fromAsync(client.versions.history(name), ({ size }) => size);
+    assert.deepEqual(sizes, ["not seen".length]);
+    await page.unrouteAll();
+  });
+
   await t.test("an earlier version is previewed and downloaded before it is restored", async () => {
     const name = "t/old/Invoice 1 2026.txt";
     await open(`files/${name}`);

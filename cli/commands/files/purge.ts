@@ -33,7 +33,8 @@ export async function purgeFolder(
   }
   // Purging the whole prefix would also delete the histories of remaining files, and unconfirmed versions.
   if (!isAllConfirmed) return await purgeNames(session, versions.list({ prefix, signal }), purge);
-  const { locked } = await versions.purge({ prefix, signal });
+  const upTo = Number.isFinite(purge.confirmedUpTo) ? purge.confirmedUpTo : undefined;
+  const { locked } = await versions.purge({ prefix, upTo, signal });
   if (locked > 0) {
     session.setExitReason("refused");
     for await (const version of versions.list({ prefix, signal })) {
@@ -70,19 +71,19 @@ export async function purgeNames(
     session.attempt(name, async () => {
       if ((await unlessNotFound(session.client().stat(name, { signal }))) !== undefined) return;
       if (version > confirmedUpTo) throw concurrentChangeError({ name });
-      const isPurged = await unlessNotFound(removeVersions(session, name));
+      const isPurged = await unlessNotFound(removeVersions(session, name, version));
       if (isPurged === true && removed?.has(name) !== true) reportRemoved(session, name);
     }),
   );
 }
 
 /**
- * Deletes a name's versions. If some are locked, reports that and returns false, because throwing the 403 would stop
+ * Deletes a name's versions, or those up to the one that was seen. If some are locked, reports that and returns false, because throwing the 403 would stop
  * the whole command.
  */
-export async function removeVersions(session: Session, name: string): Promise<boolean> {
+export async function removeVersions(session: Session, name: string, upTo: number | undefined): Promise<boolean> {
   try {
-    await session.client().versions.remove(name, { signal: session.signal });
+    await session.client().versions.remove(name, { upTo, signal: session.signal });
     return true;
   } catch (error) {
     if (!isForbidden(error)) throw error;

@@ -143,7 +143,7 @@ async function tally(
 /** Removes a file only if it is unchanged since it was listed. Otherwise reports the failure and returns false. */
 async function removeListed(
   session: Session,
-  record: Pick<FileRecordJson, "name" | "etag" | "lockedUntil">,
+  record: Pick<FileRecordJson, "name" | "etag" | "version" | "lockedUntil">,
   { ifMatch, forever }: RmOptions,
   client: Remover,
 ): Promise<boolean> {
@@ -175,7 +175,7 @@ type Remover = Pick<DepositoClient, "remove">;
 
 async function removeOne(
   session: Session,
-  { name, ...more }: Pick<FileRecordJson, "name" | "lockedUntil">,
+  { name, ...more }: Pick<FileRecordJson, "name" | "lockedUntil"> & { readonly version?: number },
   { ifMatch, forever }: RmOptions,
   client: Remover = session.client(),
 ): Promise<void> {
@@ -185,7 +185,8 @@ async function removeOne(
   else {
     const existed = await didRemove(removal);
     // If the file existed, finding no noncurrent versions is not an error.
-    const versions = removeVersions(session, name);
+    // Only with `ifMatch` is the removed file known to be the one that was seen.
+    const versions = removeVersions(session, name, ifMatch === undefined ? undefined : more.version);
     if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;
   }
   const lock = lockText(more, output.texts);

@@ -98,7 +98,7 @@ async function applyTo(
   if (newest !== undefined && (newest.ended === null || newest.version > version)) return { name, reason: "taken" };
   if (newest?.version !== version) return { name, reason: "gone" };
   try {
-    await (action === "restore" ? versions.revert(name, version) : versions.remove(name));
+    await (action === "restore" ? versions.revert(name, version) : versions.remove(name, { upTo: version }));
     return undefined;
   } catch (error) {
     const slug = error instanceof DepositoProblem ? error.slug : undefined;

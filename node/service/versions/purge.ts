@@ -29,6 +29,8 @@ interface PurgeRequest extends Pick<RequestContext, "grant" | "isAborted"> {
    * Set if the request may be retried. A retry then removes nothing that entered the history after the first attempt.
    */
   readonly idempotency?: BatchIdempotency | undefined;
+  /** The newest version that the client has seen. Newer ones are kept, with the markers and moves of their names. */
+  readonly upTo?: Version | undefined;
 }
 
 export interface PurgeNameRequest extends PurgeRequest {
@@ -134,7 +136,8 @@ class Purger {
     maxEntries: number,
     catalog: CatalogReader = this.#options.replication.catalog,
   ): Promise<FileName | undefined> {
-    const { clientId } = this.#request.grant;
+    const { grant, upTo } = this.#request;
+    const { clientId } = grant;
     const reader = new HistoryReader(
       { ...historySourceOf(this.#options), catalog },
       {
@@ -144,7 +147,10 @@ class Purger {
         tables: "noncurrent",
       },
     );
-    // An S3 delete marker hides the older versions, so it is removed only after all of them.
+    // An S3 delete marker hides the older versions, so it is removed only after all of them. With `upTo`, any marker
+    // or move may belong to a version that stays.
+    const goesLast = (entry: HistoryEntry) =>
+      entry.type !== "version" && (upTo !== undefined || (entry.type === "marker" && isS3Version(entry)));
     const markers: HistoryEntry[] = [];
     let last: FileName | undefined;
     let newer = 0;
@@ -157,8 +163,9 @@ class Purger {
       // A version became noncurrent at the position of the next newer entry.
       const endedBy = Math.max(entry.position, entry.type === "marker" ? 0 : newer);
       [last, newer] = [entry.name, entry.position];
-      if (endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
-      else if (entry.type === "marker" && isS3Version(entry)) markers.push(entry);
+      const isUnseen = entry.type === "version" && entry.position > (upTo ?? Number.POSITIVE_INFINITY);
+      if (isUnseen || endedBy > (this.#since ?? Number.POSITIVE_INFINITY)) this.#kept.add(entry.name);
+      else if (goesLast(entry)) markers.push(entry);
       else this.#add(entry);
       if (this.#pending.length === commandsPerBatch) await this.#flush();
     }

@@ -263,6 +263,14 @@ const settings = [
     await replaceFile(account);
     return { ...fileParams(account), query: { version: optional(account.version) } };
   }),
+  route(
+    "DELETE /v1/versions/{name}",
+    async (account) => {
+      await replaceFile(account);
+      return { ...fileParams(account), query: { upTo: optional(account.version) } };
+    },
+    { name: "up to a version" },
+  ),
   route("GET /v1/past", async (account) => {
     const at = new Date().toISOString();
     await replaceFile(account);
@@ -281,7 +289,8 @@ const settings = [
   }),
   route("POST /v1/purges", async (account) => {
     await replaceFile(account);
-    return withJson({ prefix: `${account.bucket}/`, after: optional(`${account.bucket}/a`) });
+    const upTo = optional(Number(account.version));
+    return withJson({ prefix: `${account.bucket}/`, after: optional(`${account.bucket}/a`), upTo });
   }),
   route("GET /v1/public-folders"),
   route("PUT /v1/public-folders/{name}", (account) =>

@@ -69,3 +69,42 @@ test("rm: -r --forever keeps the history of a file that was replaced concurrentl
   };
   assert.deepEqual([(await run(["rm", "-rf", "--forever", "docs/"])).code, await versions()], [5, ["docs/busy"]]);
 });
+
+test("rm: --forever --if-match keeps a version that is written and deleted just before the purge arrives", async () => {
+  const { api, client, run } = await startWithDeleted("docs/gone");
+  await client.put("docs/here", "one");
+  const { versions } = api.service;
+  const listed = async () => Array.fromAsync(client.versions.list(), ({ size }) => size);
+  api.service.versions = {
+    ...versions,
+    async remove(request) {
+      await client.put(request.name, "unseen text");
+      await client.remove(request.name);
+      return await versions.remove(request);
+    },
+  };
+  const { etag } = await client.stat("docs/here");
+  const { code, stderr } = await run(["rm", "--forever", "--if-match", etag, "docs/here"]);
+  assert.deepEqual([code, await listed()], [0, ["deleted".length, "unseen text".length]], stderr);
+});
+
+for (const isOlderNode of [false, true])
+  test(`Purge: upTo keeps newer versions, and counts the locked ones among the rest${isOlderNode ? ", on an older node" : ""}`, async () => {
+    const user = await startWithDeleted("docs/a", "docs/b");
+    const { api, client, versions } = user;
+    await client.put("docs/a", "held");
+    await setLegalHold(user, "docs/a");
+    const { version: upTo } = await client.put("docs/a", "seen");
+    for (const text of ["newer", "current"]) await client.put("docs/a", text);
+    const current = api.service.versions;
+    const refuse = (code: "no-such-route" | "invalid-query") => Promise.reject(new DepositoError(code, "unknown"));
+    if (isOlderNode)
+      api.service.versions = {
+        ...current,
+        purgeFolder: () => refuse("no-such-route"),
+        remove: (request) => (request.upTo === undefined ? current.remove(request) : refuse("invalid-query")),
+      };
+    assert.deepEqual(await client.versions.purge({ prefix: "docs/", upTo }), { versions: 3, bytes: 18, locked: 1 });
+    assert.deepEqual(await versions(), ["docs/a", "docs/a"]);
+    await assert.rejects(client.versions.remove("docs/a", { upTo, version: upTo }), { slug: "invalid-query" });
+  });

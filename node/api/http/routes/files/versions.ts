@@ -24,6 +24,7 @@ import {
   versionsQuery,
 } from "../../../../../client/versions-wire.ts";
 import { editQuery, fileRecord } from "../../../../../client/wire.ts";
+import { DepositoError } from "../../../../base/errors.ts";
 import { version } from "../../../../base/ids.ts";
 import { parseFileName } from "../../../../catalog/model/names.ts";
 import { recordTag } from "../../../../catalog/model/preconditions.ts";
@@ -60,6 +61,7 @@ import { readQuery } from "../../validation.ts";
 const path = "/v1/versions/{name}";
 const removalQuery = z.strictObject({
   version: versionNumber.optional().meta({ type: "integer", description: "Delete only this version" }),
+  upTo: versionNumber.optional().meta({ type: "integer", description: "Keep the versions that are newer than this" }),
 });
 
 /** `GET /v1/versions`; `GET`, `POST` and `DELETE /v1/versions/{name}`; `GET /v1/past`; `POST /v1/reverts`; `POST /v1/purges`. */
@@ -152,8 +154,10 @@ function removeRoute({ service }: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const name = fileNameOf(exchange, "/v1/versions/");
-      const { version: one } = readQuery(exchange, removalQuery);
-      await service.versions.remove({ ...batchContextOf(exchange, grant, { one }), name, version: one });
+      const { version: one, upTo } = readQuery(exchange, removalQuery);
+      if (one !== undefined && upTo !== undefined)
+        throw new DepositoError("invalid-query", "give either `version` or `upTo`, not both");
+      await service.versions.remove({ ...batchContextOf(exchange, grant, { one, upTo }), name, version: one, upTo });
       sendEmpty(exchange, 204);
     },
   };
@@ -284,11 +288,12 @@ function purgeRoute({ service, config }: ApiOptions): Route {
       problems: ["invalid-name", "invalid-header"],
     },
     async handle(exchange, grant) {
-      const { prefix, after } = await readJson(exchange, purgeRequest, config.limits);
-      const context = batchContextOf(exchange, grant, [prefix, after]);
+      const { prefix, after, upTo } = await readJson(exchange, purgeRequest, config.limits);
+      const context = batchContextOf(exchange, grant, [prefix, after, upTo]);
       const work = service.versions.purgeFolder({
         ...context,
         prefix,
+        upTo: upTo === undefined ? undefined : version(upTo),
         after: after === undefined ? undefined : parseFileName(after),
       });
       const result = work.then(({ next, ...counts }): Purged => ({ ...counts, next: next ?? null }));
