@@ -148,6 +148,23 @@ const faults: Readonly<Record<string, readonly Step[]>> = {
     ),
     { operation: "revertFolder", folder: "alpha/", back: 1 },
   ],
+  "a new content type resets a file's age": [
+    { operation: "put", name: "alpha/a", size: 10 },
+    { operation: "rule", folder: "alpha/", rules: { deleteAfterDays: 2 } },
+    { operation: "wait", hours: 49 },
+    { operation: "edit", name: "alpha/a", html: true },
+    { operation: "wait", hours: 49 },
+  ],
+  "a purge up to a version keeps the newer ones hidden behind their delete marker": [
+    { operation: "createBucket", bucket: "alpha" },
+    { operation: "versioning", bucket: "alpha", status: "Enabled" },
+    { operation: "s3Put", name: "alpha/a", size: 10 },
+    { operation: "s3Put", name: "alpha/a", size: 20 },
+    { operation: "s3Put", name: "alpha/a", size: 30 },
+    { operation: "s3Delete", name: "alpha/a" },
+    { operation: "purgeFile", name: "alpha/a", version: 1, isBound: true },
+    { operation: "purgeFolder", folder: "alpha/", upTo: { name: "alpha/a", version: 0 } },
+  ],
   "a revert does not move a file away from a name that it reports as lost": [
     { operation: "rule", folder: "", rules: { keepVersionsDays: 2 } },
     { operation: "put", name: "alpha/a", size: 10 },
@@ -169,6 +186,20 @@ for (const [claim, steps] of Object.entries(faults))
     const failure = await run(startNodes, steps);
     assert.equal(failure && describe(failure), undefined);
   });
+
+test("Model: a cold S3 version that is deposited again gets the default lock instead of its expired one", async () => {
+  const failure = await run(
+    () => startNodes({ hasRemote: true }),
+    [
+      { operation: "rule", folder: "alpha/", rules: { remote: "far", later: { afterDays: 1, replicas: 1 } } },
+      { operation: "lockFolder", folder: "alpha/", retain: { mode: "GOVERNANCE", days: 1 } },
+      { operation: "put", name: "alpha/a", size: 10 },
+      { operation: "wait", hours: 49 },
+      { operation: "put", name: "alpha/a", size: 10 },
+    ],
+  );
+  assert.equal(failure && describe(failure), undefined);
+});
 
 test("Model: a deposit of the bytes that a cold S3 version has makes a new version", async () => {
   const failure = await run(

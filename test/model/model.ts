@@ -225,21 +225,21 @@ export class Model extends Store {
       case "revertFolder":
         return revert(this, step, this.snapshot(step.back), response);
       case "purgeFile": {
-        if (step.version === undefined) {
-          const noncurrent = () => this.history(step.name).filter(({ endedAt }) => endedAt !== undefined);
-          if (noncurrent().length === 0) this.#outcome = "idle";
-          this.#purge(step.name);
-          if (noncurrent().length > 0) this.#outcome = "partly locked";
+        const { name, version, isBound } = step;
+        if (version === undefined || isBound) {
+          this.#outcome = this.#purge(name, this.#numberOf(version === undefined ? undefined : { name, version }));
           return;
         }
-        const entry = this.pick("http", step.name, step.version);
+        const entry = this.pick("http", name, version);
         refuseIf(entry?.kind !== "version" || entry.endedAt === undefined, "no such version");
         refuseIf(entry?.kind === "version" && this.isLocked(entry), "locked");
         return entry && this.destroy(entry);
       }
-      case "purgeFolder":
-        for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name);
+      case "purgeFolder": {
+        const upTo = this.#numberOf(step.upTo);
+        for (const name of names) if (name.startsWith(step.folder) && canAccess(by, name)) this.#purge(name, upTo);
         return;
+      }
       case "publish":
         state.published[step.folder] = { pattern: "*", list: step.list === true };
         return;
@@ -327,8 +327,17 @@ export class Model extends Store {
       return void this.addVersion(name, edited);
     // A deposit does not rely on a remote, so it stores the bytes of a cold file again. An S3 version cannot change them.
     if (this.isCold(file) && this.#isS3Version(file) && by !== "adder" && !isOntoItself)
-      return void this.addVersion(name, { ...file, ...content });
+      return void this.addVersion(name, { ...file, retention: this.#strongerThanDefault(file), ...content });
     this.#renew(file, content);
+  }
+
+  /** The version's retention, unless the bucket's default for a new version gives at least as much. */
+  #strongerThanDefault({ name, retention }: Version): Version["retention"] {
+    const { retain } = this.bucket(name);
+    if (retain === undefined || retention === undefined) return retention;
+    if (retention.until <= this.now) return undefined;
+    const isStricter = retention.mode === "COMPLIANCE" && retain.mode === "GOVERNANCE";
+    return isStricter || retention.until > this.now + retain.days * dayMs ? retention : undefined;
   }
 
   #renew(file: Version, content: Content): void {
@@ -360,12 +369,22 @@ export class Model extends Store {
     if (wasLatest && latest?.kind === "version") Object.assign(latest, { endedAt: undefined, ended: undefined });
   }
 
-  #purge(name: Name): void {
+  #numberOf(target: { readonly name: Name; readonly version: number } | undefined): number | undefined {
+    return target && (this.pick("http", target.name, target.version)?.number ?? 1);
+  }
+
+  #purge(name: Name, upTo: number | undefined): "ok" | "idle" | "partly locked" {
     const noncurrent = this.history(name).filter(({ endedAt }) => endedAt !== undefined);
-    const locked = noncurrent.filter((entry) => entry.kind === "version" && this.isLocked(entry));
-    // Without its delete markers, a locked version would become current again.
-    for (const entry of noncurrent)
-      if (entry.kind === "marker" ? locked.length === 0 : !locked.includes(entry)) this.destroy(entry);
+    const versions = noncurrent.filter((entry) => entry.kind === "version");
+    const unseen = versions.filter(({ number = 0 }) => upTo !== undefined && number > upTo);
+    const locked = versions.filter((entry) => !unseen.includes(entry) && this.isLocked(entry));
+    const kept: readonly Entry[] = [...unseen, ...locked];
+    // Without its delete markers, a version that stays would become current again.
+    const staysWithVersions = ({ kind }: Entry) => kind === "marker" || (kind === "moved" && upTo !== undefined);
+    const purged = noncurrent.filter((entry) => (staysWithVersions(entry) ? kept.length === 0 : !kept.includes(entry)));
+    for (const entry of purged) this.destroy(entry);
+    if (locked.length > 0) return "partly locked";
+    return purged.length > 0 ? "ok" : "idle";
   }
 
   #deleteBucket(bucket: BucketName): void {

@@ -6,9 +6,10 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import type { ReplicaReport } from "../../node/catalog/commands/command-types.ts";
 import type { ObjectId, RemoteTask } from "../../node/catalog/model/remote-types.ts";
+import { mayRelease } from "../../node/catalog/remotes/follow-rule.ts";
 import { remoteTaskOfRow } from "../../node/catalog/remotes/read-remotes.ts";
 import { taskRange } from "../../node/catalog/tables/keys.ts";
-import { taskOfRow } from "../../node/catalog/tables/read-rows.ts";
+import { readFileByBlob, taskOfRow } from "../../node/catalog/tables/read-rows.ts";
 import { remoteTaskRange } from "../../node/catalog/tables/remote-keys.ts";
 import { newestKey } from "../../node/remote/format/keyring.ts";
 import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
@@ -36,8 +37,13 @@ export async function addRemote(cluster: InProcessCluster): Promise<() => Promis
     (await replication.catalog.range({ ...remoteTaskRange(record.id, state), limit: 1000 })).map(remoteTaskOfRow);
   return async () => {
     for (const node of cluster.nodes) await reconcile(node);
-    const blobIds = (await tasks("leaving")).map(({ blobId }) => blobId);
-    if (blobIds.length > 0) await replication.propose({ type: "release-remote", remoteId: record.id, blobIds, at: 0 });
+    const at = cluster.clock.wallMs();
+    // As the real job does. Proposing a release that changes nothing would keep the cluster from ever coming to rest.
+    const blobIds = (await tasks("leaving")).flatMap(({ blobId }) => {
+      const file = readFileByBlob(replication.catalog, blobId);
+      return file !== undefined && mayRelease(replication.catalog, file, at) ? blobId : [];
+    });
+    if (blobIds.length > 0) await replication.propose({ type: "release-remote", remoteId: record.id, blobIds, at });
     for (const blob of await tasks("missing")) {
       const object = { remoteId: record.id, objectId: randomUUID() as ObjectId, at: 0 };
       const sealed = await collect(sealBlob(key, object.objectId, blob, [Buffer.from(bytesOf(blob.sizeBytes))]));

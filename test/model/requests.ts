@@ -124,11 +124,15 @@ export function requestFor(step: Exclude<Step, { operation: "wait" }>, model: Mo
     case "revertFolder":
       return http("POST", "reverts", { prefix: step.folder, to: iso(model.snapshot(step.back).at) });
     case "purgeFile": {
-      const query = step.version === undefined ? "" : `?version=${numberOf(step.name, step.version)}`;
+      const parameter = step.isBound ? "upTo" : "version";
+      const query = step.version === undefined ? "" : `?${parameter}=${numberOf(step.name, step.version)}`;
       return http("DELETE", `versions/${step.name}${query}`);
     }
     case "purgeFolder":
-      return http("POST", "purges", { prefix: step.folder });
+      return http("POST", "purges", {
+        prefix: step.folder,
+        upTo: step.upTo && numberOf(step.upTo.name, step.upTo.version),
+      });
     case "publish":
       return http("PUT", `public-folders/${step.folder}`, { name: publicNames[step.folder], list: step.list });
     case "unpublish":

@@ -73,8 +73,9 @@ interface Operations {
   /** Reverts to the state `back` changes ago. */
   revertFile: { name: Name; back: number };
   revertFolder: { folder: Folder; back: number };
-  purgeFile: Target;
-  purgeFolder: { folder: Folder };
+  /** With `isBound`, the version is the newest to purge, instead of the only one. */
+  purgeFile: Target & { isBound?: true };
+  purgeFolder: { folder: Folder; upTo?: Required<Target> };
   publish: { folder: PublicFolder; list?: true };
   unpublish: { folder: PublicFolder };
   rule: { folder: Folder; rules: Rules };
@@ -157,8 +158,8 @@ function kinds(has: (topic: Topic) => boolean, hasRemote = false): Record<Operat
     restore: [4, "history", { name, version }],
     revertFile: [2, "history", { name, back }],
     revertFolder: [5, "history", { folder, back }],
-    purgeFile: [1, "history", target],
-    purgeFolder: [1, "buckets", { folder }],
+    purgeFile: [2, "history", { ...target, isBound: flag(2) }],
+    purgeFolder: [1, "buckets", { folder, upTo: sometimes(2, fc.record({ name, version })) }],
     publish: [1, "public", { folder: publicFolder, list: flag(2) }],
     unpublish: [2, "public", { folder: publicFolder }],
     rule: [hasRemote ? 8 : 4, hasRemote ? "files" : "rules", { folder, rules }],

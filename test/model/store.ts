@@ -345,7 +345,7 @@ export class Store {
   #applyRules(name: Name): void {
     const file = this.current(name);
     if (file === undefined) return;
-    const isOlder = (days: number) => this.#isOlder(file.depositedAt, days);
+    const isOlder = (days: number) => this.#isOlder(Math.max(file.depositedAt, file.modifiedAt), days);
     const [days = 0, later] = [this.rule(name, "deleteAfterDays"), this.rule(name, "later")];
     if (days > 0 && isOlder(days)) return this.remove(name);
     const wanted = later !== undefined && isOlder(later.afterDays) ? later.replicas : this.rule(name, "replicas");
