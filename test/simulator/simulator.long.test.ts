@@ -10,7 +10,14 @@ const runs = [
   { count: 294, from: 7, durationMs: 4000, length: "running 4 s each" },
   { count: 40, from: 961, durationMs: undefined, length: "with random durations" },
 ];
-for (const { count, from, durationMs, length } of runs)
+/** Runs only the first seeds of each kind. All of them take eleven minutes of CPU time, which CI does not have. */
+const percent = Number(process.env["DEPOSITO_SIMULATOR_PERCENT"] ?? 100);
+assert.ok(percent > 0 && percent <= 100, "DEPOSITO_SIMULATOR_PERCENT must be above 0, and at most 100");
+
+for (const { count: allCount, from, durationMs, length } of runs) {
+  const count = Math.ceil((allCount * percent) / 100);
+  if (count < allCount)
+    test(`Simulator: ${allCount - count} more seeds, ${length}`, { skip: "NOT RUN: `npm run test:all` runs them" });
   test(`Simulator: ${count} seeds pass all checks, ${length}`, async () => {
     const seeds = Array.from({ length: count }, (_, index) => from + index);
     let finished = 0;
@@ -29,3 +36,4 @@ for (const { count, from, durationMs, length } of runs)
     );
     assert.equal(finished, count);
   });
+}
