@@ -3,12 +3,16 @@ import { randomBytes, randomUUID } from "node:crypto";
 import { test } from "node:test";
 import type { ClusterId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
+import type { RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import { readBackupObject, writeBackupObject } from "../../../node/maintenance/remote-backup/backup-object.ts";
 import { BackupSchedule } from "../../../node/maintenance/remote-backup/schedule.ts";
 import { newestKey } from "../../../node/remote/format/keyring.ts";
 import { checkOwner, readOwner } from "../../../node/remote/owner.ts";
 import { chunksOf, collect } from "../../support/in-process-cluster.ts";
 import { clusterWithRemote, intervalMs, signal } from "./support.ts";
+
+/** The listed backups as `backUp` returns them, which is without the index of the entry that finished them. */
+const listed = ({ backups }: RemoteRecord) => backups.map((backup) => ({ ...backup, finishedAtIndex: undefined }));
 
 test("Remote backup: it is in the catalog before it is sent, shows no name, and the oldest are deleted", async (t) => {
   const { cluster, store, record, backUp, storedIds } = await clusterWithRemote(t);
@@ -21,7 +25,8 @@ test("Remote backup: it is in the catalog before it is sent, shows no name, and 
 
   const [, ...kept] = [await backUp(), await backUp(), await backUp()];
 
-  assert.deepEqual(record().backups, kept);
+  assert.deepEqual(listed(record()), kept);
+  assert.ok(record().backups.every(({ index, finishedAtIndex }) => Number(finishedAtIndex) > index));
   assert.deepEqual(storedIds(), [...kept.map(({ id }) => id), "readme"].sort());
   assert.ok(store.objects.values().every((bytes) => !bytes.includes("telling")));
 });
@@ -35,10 +40,10 @@ test("Remote backup: one that does not read back replaces none, and such attempt
 
   for (let count = 0; count < 5; count++) await assert.rejects(backUp(), { code: "remote-damaged" });
 
-  assert.deepEqual([record().backups[0], record().backups.length, storedIds().length], [good, 4, 4]);
+  assert.deepEqual([listed(record())[0], record().backups.length, storedIds().length], [good, 4, 4]);
   store.beforeCall = undefined;
   const next = await backUp();
-  assert.deepEqual([record().backups, storedIds()], [[next], [next.id]]);
+  assert.deepEqual([listed(record()), storedIds()], [[next], [next.id]]);
 });
 
 test("Remote backup: one that later attempts may delete cannot finish, and so replaces none", async (t) => {
@@ -52,7 +57,7 @@ test("Remote backup: one that later attempts may delete cannot finish, and so re
 
   await assert.rejects(backUp(), /overtaken/);
 
-  assert.deepEqual(record().backups[0], good);
+  assert.deepEqual(listed(record())[0], good);
   assert.ok(storedIds().includes(good.id));
 });
 
