@@ -46,6 +46,7 @@ export function createApi(options: ApiOptions & PageOptions): Api {
   const routes = apiRoutes(options, metrics, { streams, largeRequests: admission.largeRequests, authenticator });
   const app = mountRoutes(routes, {
     clock: options.clock,
+    config: options.config,
     authenticator,
     access: new ClientAccess({ ...options, admission }),
     problems,

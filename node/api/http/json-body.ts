@@ -4,6 +4,7 @@ import type { z } from "zod";
 import { DepositoError } from "../../base/errors.ts";
 import type { Exchange } from "../exchange.ts";
 import { declaredDigests } from "../headers/repr-digest.ts";
+import { hasBody } from "../transfer/unused-body.ts";
 import { UploadBody } from "../transfer/upload-body.ts";
 import { describeIssues, plainMessages } from "./validation.ts";
 
@@ -35,10 +36,8 @@ interface JsonBodyOptions {
  */
 export async function readJson<T>(exchange: Exchange, schema: z.ZodType<T>, options: JsonBodyOptions): Promise<T> {
   const { request } = exchange;
-  const hasBody =
-    request.headers["transfer-encoding"] !== undefined || Number(request.headers["content-length"] ?? 0) > 0;
-  if (!hasBody && options.isOptional === true) return validate(schema, {});
-  if (!hasBody) throw new DepositoError("invalid-body", "a JSON object is expected, but there is no body");
+  if (!hasBody(request) && options.isOptional === true) return validate(schema, {});
+  if (!hasBody(request)) throw new DepositoError("invalid-body", "a JSON object is expected, but there is no body");
   if (!request.is(["application/json", "application/merge-patch+json"])) {
     throw new DepositoError("unsupported-media-type", "the body must be sent as Content-Type: application/json");
   }

@@ -13,14 +13,16 @@ import { conditionHeaders } from "../headers/conditions.ts";
 import type { ApiOptions } from "../options.ts";
 import { requestTarget } from "../request-target.ts";
 import { sendEmpty } from "../response.ts";
+import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import type { Authenticator } from "./authenticator.ts";
 import type { ProblemHandler } from "./problems/problem-handler.ts";
-import { type Route, refusesConditions } from "./route.ts";
+import { isChange, type Route, refusesConditions } from "./route.ts";
 import { noQuery, readQuery } from "./validation.ts";
 
 /** The dependencies of the mounted routes. */
 export interface MountOptions {
   readonly clock: ApiOptions["clock"];
+  readonly config: ApiOptions["config"];
   readonly authenticator: Pick<Authenticator, "authenticate" | "authenticateOptimistically">;
   readonly access: ClientAccess;
   readonly problems: ProblemHandler;
@@ -51,7 +53,8 @@ export function mountRoutes(routes: readonly Route[], options: MountOptions): ex
   return app;
 }
 
-async function handle(route: Route, { authenticator, access, clock }: MountOptions, exchange: Exchange): Promise<void> {
+async function handle(route: Route, options: MountOptions, exchange: Exchange): Promise<void> {
+  const { authenticator, access, clock, config } = options;
   const { request, response } = exchange;
   // A client's other writes need no such wait: they first read a body or pass the read barrier, which takes longer.
   const isFast = route.auth === "client" ? route.method === "delete" : route.method !== "get";
@@ -61,9 +64,11 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (refusesConditions(route)) refuseConditions(request);
   if (route.auth === "none") return route.handle(exchange);
   const reauthenticate = () => authenticator.authenticate(request, response, "client");
+  const hasUnusedBody = isChange(route) && route.doc.request?.body === undefined && hasBody(request);
   if ("handleOptimistically" in route) {
     const { grant, confirm } = await authenticator.authenticateOptimistically(request, response);
     access.admit(grant, response, reauthenticate);
+    if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
     return route.handleOptimistically(exchange, {
       grant,
       confirm: () => confirm().then(() => access.throttleAfterBarrier()),
@@ -80,6 +85,7 @@ async function handle(route: Route, { authenticator, access, clock }: MountOptio
   if (grant !== undefined) access.admit(grant, response, reauthenticate);
   const root = caller.type === "operator" ? caller.grant : undefined;
   if (root !== undefined) access.admitRoot(root, response, reauthenticate);
+  if (hasUnusedBody) await skipBody(exchange, config.limits.uploadIdleMs);
   if (route.auth !== "client") return route.handle(exchange, grant, root);
   invariant(grant !== undefined, () => `${route.path} requires a client, but admitted ${caller.type}`);
   return route.handle(exchange, grant);

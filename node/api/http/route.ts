@@ -64,7 +64,13 @@ export type Route = RouteBase &
  * Whether a route refuses conditional headers. Writes that do not evaluate them refuse them, except under `/v1/clients`
  * and `/v1/cluster`, where released versions accept and ignore them.
  */
-export function refusesConditions({ method, path, readsConditions }: Route): boolean {
-  const isChange = method !== "get" && method !== "head" && method !== "options";
-  return isChange && readsConditions !== true && !path.startsWith("/v1/clients") && !path.startsWith("/v1/cluster");
+export function refusesConditions(route: Route): boolean {
+  const { path, readsConditions } = route;
+  return (
+    isChange(route) && readsConditions !== true && !path.startsWith("/v1/clients") && !path.startsWith("/v1/cluster")
+  );
+}
+
+export function isChange({ method }: Route): boolean {
+  return method !== "get" && method !== "head" && method !== "options";
 }

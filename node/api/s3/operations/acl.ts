@@ -7,6 +7,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
 import { forbidden } from "../../../service/request/permissions.ts";
+import { hasBody } from "../../transfer/unused-body.ts";
 import { requireAddObject, requireChangeBucket } from "../auth/rights.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
@@ -19,7 +20,7 @@ import {
   requireUnblocked,
 } from "../public/bucket-publication.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
-import { hasBody, readDocument } from "../xml/read-document.ts";
+import { readDocument } from "../xml/read-document.ts";
 import { documentShape, group, list, type Parsed, text } from "../xml/shape.ts";
 import { bucketSettingsOf } from "./bucket/settings.ts";
 

@@ -18,10 +18,6 @@ const maxDocumentBytes = 4 * 1024 * 1024;
 /** A document up to this size does not wait for a memory reservation. */
 const smallDocumentBytes = 64 * 1024;
 
-export function hasBody({ headers }: S3Exchange["request"]): boolean {
-  return (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
-}
-
 /**
  * Parses the request's XML. Permissions are checked before the body is read, and the shape is checked as it arrives.
  * @throws any error from `requireRights`, `xmlReader` or the body

@@ -5,11 +5,12 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { type Ownership, ownerships, publicBlocks } from "../../../../catalog/folders/folder.ts";
+import { hasBody } from "../../../transfer/unused-body.ts";
 import { requireChangeBucket } from "../../auth/rights.ts";
 import { type S3Code, S3Error } from "../../errors.ts";
 import { type Operation, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
-import { hasBody, readDocument } from "../../xml/read-document.ts";
+import { readDocument } from "../../xml/read-document.ts";
 import { type DocumentShape, documentShape, flag, group, text, unsupported } from "../../xml/shape.ts";
 import type { XmlFields } from "../../xml/writer.ts";
 import { unsupportedSubresource } from "../unsupported.ts";
