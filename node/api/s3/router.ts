@@ -4,6 +4,7 @@
  */
 
 import type { IncomingMessage } from "node:http";
+import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import { invalidBucketName, S3Error } from "./errors.ts";
 import type { Operation, S3Exchange } from "./exchange.ts";
 import { completeUpload } from "./multipart/complete.ts";
@@ -120,14 +121,14 @@ const objectRoutes = buildRoutes("/{bucket}/{key}", {
   "PUT ": withLockAndAclChecks((options, exchange) =>
     exchange.request.headers["x-amz-copy-source"] === undefined
       ? putObject(options, exchange)
-      : copyObject(options, exchange),
+      : withoutBody(copyObject)(options, exchange),
   ),
   "DELETE ": deleteObject,
-  "POST uploads": withLockAndAclChecks(createUpload),
+  "POST uploads": withLockAndAclChecks(withoutBody(createUpload)),
   "PUT uploadId": (options, exchange) =>
     exchange.request.headers["x-amz-copy-source"] === undefined
       ? putPart(options, exchange)
-      : copyPart(options, exchange),
+      : withoutBody(copyPart)(options, exchange),
   "GET uploadId": getParts,
   "POST uploadId": completeUpload,
   "DELETE uploadId": abortUpload,
@@ -145,8 +146,9 @@ const objectRoutes = buildRoutes("/{bucket}/{key}", {
 
 function buildRoutes(path: string, operations: Operations): ReadonlyMap<string, RoutedOperation> {
   return new Map(
-    Object.entries(operations).map(([routeKey, run]) => {
+    Object.entries(operations).map(([routeKey, operation]) => {
       const [method, subresource] = routeKey.split(" ");
+      const run = method === "DELETE" ? withoutBody(operation) : operation;
       const route = `s3 ${method} ${path}${subresource === "" ? "" : `?${subresource}`}`;
       const checked: Operation = async (options, exchange) => {
         refuseUnsupportedHeaders(exchange.request.headers, supportedHeaders[route]);
@@ -174,6 +176,14 @@ const subresources = new Set(
 /** Whether a query parameter is a subresource that has a route. */
 export function isSubresource(name: string): boolean {
   return subresources.has(name);
+}
+
+/** For a change that reads no body. */
+function withoutBody(operation: Operation): Operation {
+  return async (options, exchange) => {
+    if (hasBody(exchange.request)) await skipBody(exchange, options.config.limits.uploadIdleMs);
+    await operation(options, exchange);
+  };
 }
 
 function withLockAndAclChecks(operation: Operation): Operation {

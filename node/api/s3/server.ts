@@ -19,7 +19,6 @@ import { type AdmissionControl, createAdmissionControl } from "../options.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
-import { hasBody, skipBody } from "../transfer/unused-body.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifySigner } from "./auth/verify-signer.ts";
@@ -150,8 +149,6 @@ class S3Protocol implements Protocol {
     this.#admit(grant, response);
     Object.assign(request.headers, toHeaders(query, presignedHeaderPattern));
     requireOwner(request, grant);
-    if (request.method === "DELETE" && hasBody(request))
-      await skipBody(exchange, this.#options.config.limits.uploadIdleMs);
     if (key === "" && request.method === "GET") {
       await this.#admission.largeRequests.acquire(grant.clientId, response, largeResponseBytes);
       await this.#admission.transfers.next();

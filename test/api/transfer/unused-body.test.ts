@@ -30,15 +30,20 @@ test("A change that needs no body waits for a declared one, and does nothing if 
   }
 });
 
-test("S3: a deletion waits for a declared body, and does nothing if it breaks off", async () => {
+test("S3: a copy and a deletion wait for a declared body, and do nothing if it breaks off", async () => {
   const { cluster, s3 } = await startS3Server();
   await s3.request("PUT", "/photos");
   await s3.request("PUT", "/photos/a", { body: "bytes" });
-  const read = async () => (await s3.request("GET", "/photos/a")).status;
-  const { port } = s3;
-  const key = { clientId: cluster.client, secret: cluster.secret, nowMs: cluster.clock.wallMs() };
-  const headers = signRequest({ ...key, method: "DELETE", url: "/photos/a", body: "{}", port });
-  const lines = ["DELETE /photos/a HTTP/1.1", ...Object.entries(headers).map(([name, value]) => `${name}: ${value}`)];
-  assert.deepEqual([await send(port, lines, "{"), await read()], [400, 200]);
-  assert.deepEqual([await send(port, lines, "{}"), await read()], [204, 404]);
+  const read = async () => (await s3.request("GET", "/photos/b")).status;
+  for (const [method, headers, accepted, readAfter] of [
+    ["PUT", { "x-amz-copy-source": "/photos/a" }, 200, 200],
+    ["DELETE", {}, 204, 404],
+  ] as const) {
+    const key = { clientId: cluster.client, secret: cluster.secret, nowMs: cluster.clock.wallMs() };
+    const signed = signRequest({ ...key, method, url: "/photos/b", headers, body: "{}", port: s3.port });
+    const lines = [`${method} /photos/b HTTP/1.1`, ...Object.entries(signed).map((field) => field.join(": "))];
+    const readBefore = await read();
+    assert.deepEqual([await send(s3.port, lines, "{"), await read()], [400, readBefore]);
+    assert.deepEqual([await send(s3.port, lines, "{}"), await read()], [accepted, readAfter]);
+  }
 });
