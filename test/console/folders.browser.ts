@@ -95,11 +95,14 @@ test("Console: folders and search", async (t) => {
     );
     await search.fill("1 2025");
     await page.getByRole("link", { name: "Invoice 1 2025.pdf" }).waitFor();
+    // The list is refreshed for as long as the search is shown, and each refresh is refused first.
+    await search.fill("");
+    await page.getByRole("link", { name: "work" }).waitFor();
+    await page.unrouteAll({ behavior: "wait" });
     for (const error of user.errors.splice(0)) assert.match(error, /status of 400/);
   });
 
   await t.test("a folder is not offered as its own destination", async () => {
-    await search.fill("");
     await page.getByLabel(/^Select work\/?$/).check();
     await keyboard.press("m");
     await dialog.getByRole("button", { name: "bills" }).waitFor();
