@@ -19,7 +19,7 @@ interface DialogProps {
 
 /** A modal dialog. The browser traps the focus inside it, and restores the focus when it closes. */
 export function Dialog({ title, isBusy = false, onClose, children }: DialogProps) {
-  const element = useModal();
+  const element = useModal(onClose, isBusy);
   const titleId = useId();
   // The submit button loses the focus while it is disabled, so focus it again afterwards.
   useLayoutEffect(() => {
@@ -27,13 +27,7 @@ export function Dialog({ title, isBusy = false, onClose, children }: DialogProps
       element.current?.querySelector<HTMLElement>("[type=submit]")?.focus();
   }, [isBusy]);
   return (
-    <dialog
-      ref={element}
-      class="dialog"
-      aria-labelledby={titleId}
-      onCancel={(event) => isBusy && event.preventDefault()}
-      onClose={onClose}
-    >
+    <dialog ref={element} class="dialog" aria-labelledby={titleId}>
       <h2 id={titleId}>{title}</h2>
       {children}
     </dialog>

@@ -3,14 +3,34 @@
 import type { RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 
-/** Returns the ref for the dialog's element. */
-export function useModal(): RefObject<HTMLDialogElement | null> {
+/**
+ * Returns the ref for the dialog's element. `onClose` is called once if the user dismisses the dialog, and must unmount
+ * it. `isBusy` refuses a dismissal, as far as the browser allows.
+ */
+export function useModal(onClose: () => void, isBusy = false): RefObject<HTMLDialogElement | null> {
   const element = useRef<HTMLDialogElement>(null);
-  // Close the dialog before its element is removed. Removal alone does not restore the focus.
+  const latest = useRef({ onClose, isBusy });
+  latest.current = { onClose, isBusy };
   useLayoutEffect(() => {
     const dialog = element.current;
-    dialog?.showModal();
-    return () => dialog?.close();
+    if (dialog === null) return;
+    const listening = new AbortController();
+    const dismiss = (event: Event) => {
+      // The `cancel` event of a file input bubbles.
+      if (event.target !== dialog) return;
+      if (latest.current.isBusy && event.cancelable) return event.preventDefault();
+      listening.abort();
+      latest.current.onClose();
+    };
+    // `close` comes up to a frame after `cancel`, when the next key may have opened another dialog. It serves only the
+    // browsers that skip `cancel` on a repeated Escape.
+    for (const type of ["cancel", "close"]) dialog.addEventListener(type, dismiss, { signal: listening.signal });
+    dialog.showModal();
+    return () => {
+      listening.abort();
+      // Removing the element would not restore the focus.
+      dialog.close();
+    };
   }, []);
   return element;
 }

@@ -1,6 +1,6 @@
 /** The console's root component. It shows the sign-in page, or the header and the page that the route names. */
 
-import { useEffect } from "preact/hooks";
+import { useEffect, useLayoutEffect } from "preact/hooks";
 import { AccessView } from "../access/access-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -25,7 +25,7 @@ import { ShortcutsDialog } from "./shortcuts-dialog.tsx";
 import { SignIn } from "./sign-in.tsx";
 
 export function App() {
-  useEffect(listenForShortcuts, []);
+  useLayoutEffect(listenForShortcuts, []);
   const isSignedIn = statusClient.value !== undefined;
   useEffect(() => {
     // After a sign-out the next user starts at their own landing page. After an expiry the same user continues.

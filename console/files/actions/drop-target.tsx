@@ -4,7 +4,7 @@
  * anywhere else go to the current folder, or to the root folder if the Files page is not open.
  */
 
-import { useEffect, useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { canMoveTo } from "../../state/files/move.ts";
@@ -27,7 +27,7 @@ interface Drop {
 export function DropTarget() {
   const [destination, setDestination] = useState<string>();
   const [error, setError] = useState<unknown>();
-  useEffect(() => {
+  useLayoutEffect(() => {
     let marked: HTMLElement | undefined;
     const show = (drop: Drop | undefined) => {
       marked?.removeAttribute("data-drop");

@@ -25,7 +25,7 @@ interface VersionViewerProps {
 }
 
 export function VersionViewer({ entry: { name, version, since }, content, onRestore, onClose }: VersionViewerProps) {
-  const element = useModal();
+  const element = useModal(onClose);
   const titleId = useId();
   const key = downloadKey(name, version);
   const { data, error } = useQuery(key, async (signal): Promise<Content | undefined> => {
@@ -37,7 +37,7 @@ export function VersionViewer({ entry: { name, version, since }, content, onRest
   const { versions: strings, history, close } = text.value;
   const state = downloads.value.get(key);
   return (
-    <dialog ref={element} class="viewer" aria-labelledby={titleId} onCancel={onClose}>
+    <dialog ref={element} class="viewer" aria-labelledby={titleId}>
       <header>
         <h2 id={titleId}>{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
         <span class="dim">

@@ -1,8 +1,8 @@
 /** The full-window file viewer. The left and right arrow keys go to the previous and next file in the list. */
 
-import { useEffect, useRef } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
+import { useModal } from "../../components/use-modal.ts";
 import { isViewing, viewerPosition, viewNext } from "../../state/files/viewer.ts";
 import { text } from "../../text/text.ts";
 import { DownloadButton } from "../actions/download-button.tsx";
@@ -10,26 +10,18 @@ import { Preview } from "./preview.tsx";
 import { useRecord } from "./use-record.ts";
 
 export function Viewer({ name }: { readonly name: string }) {
-  const element = useRef<HTMLDialogElement>(null);
+  const element = useModal(closeViewer);
   const { record, error } = useRecord(name);
   const { viewer: strings, close } = text.value;
   const { index, total } = viewerPosition.value;
-  useEffect(() => {
-    const dialog = element.current;
-    dialog?.showModal();
-    return () => dialog?.close();
-  }, []);
   const onKey = (event: KeyboardEvent) => {
     // A media player uses the arrow keys to seek.
     if (event.target instanceof HTMLMediaElement) return;
     if (event.key === "ArrowRight") viewNext(1);
     if (event.key === "ArrowLeft") viewNext(-1);
   };
-  const closeViewer = () => {
-    isViewing.value = false;
-  };
   return (
-    <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey} onClose={closeViewer}>
+    <dialog ref={element} class="viewer" aria-labelledby="viewer-title" onKeyDown={onKey}>
       {/* `aria-disabled` keeps the focus on a button. With `disabled`, key presses would go to a PDF's iframe. */}
       <header>
         <h2 id="viewer-title">{escapeUnprintable(name.slice(name.lastIndexOf("/") + 1))}</h2>
@@ -61,4 +53,8 @@ export function Viewer({ name }: { readonly name: string }) {
       {record?.name === name && <Preview key={record.etag} record={record} isFullSize />}
     </dialog>
   );
+}
+
+function closeViewer(): void {
+  isViewing.value = false;
 }

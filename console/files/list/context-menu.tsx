@@ -5,7 +5,7 @@
 
 import { computed, signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { Menu, type MenuGroups } from "../../components/menu.tsx";
 import type { Entry } from "../../state/files/entries.ts";
 import { rows } from "../../state/files/listing.ts";
@@ -49,7 +49,7 @@ function close(): void {
 /** Gives the context menu to the entries inside it, and to the space around them. */
 export function WithContextMenu({ children }: { readonly children: ComponentChildren }) {
   const longPress = useLongPress();
-  useEffect(() => close, []);
+  useLayoutEffect(() => close, []);
   const onContextMenu = (event: MouseEvent) => {
     event.preventDefault();
     open(event.target, { x: event.clientX, y: event.clientY });

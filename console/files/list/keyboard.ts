@@ -73,6 +73,9 @@ export function useListKeys(container: RefObject<HTMLElement | null>, scrolling:
     // The other layout's scroll position means nothing in this one.
     const index = rows.value.findIndex(({ name }) => name === cursor.value);
     if (index !== -1) scrolling.scrollToEntry(index);
+  }, []);
+  // `useEffect` would lose the keys that are pressed before the next frame.
+  useLayoutEffect(() => {
     const listen = (event: KeyboardEvent) => onKey(event, scrolling);
     document.addEventListener("keydown", listen);
     return () => document.removeEventListener("keydown", listen);
