@@ -78,8 +78,8 @@ export async function purgeNames(
 }
 
 /**
- * Deletes a name's versions, or those up to the one that was seen. If some are locked, reports that and returns false, because throwing the 403 would stop
- * the whole command.
+ * Deletes a name's versions, or those up to the one that was seen. If some are locked, reports that and returns false,
+ * because throwing the 403 would stop the whole command.
  */
 export async function removeVersions(session: Session, name: string, upTo: number | undefined): Promise<boolean> {
   try {

@@ -184,9 +184,9 @@ async function removeOne(
   if (forever !== true) await removal;
   else {
     const existed = await didRemove(removal);
-    // If the file existed, finding no noncurrent versions is not an error.
     // Only with `ifMatch` is the removed file known to be the one that was seen.
     const versions = removeVersions(session, name, ifMatch === undefined ? undefined : more.version);
+    // If the file existed, finding no noncurrent versions is not an error.
     if ((await (existed ? unlessNotFound(versions) : versions)) === false) return;
   }
   const lock = lockText(more, output.texts);
