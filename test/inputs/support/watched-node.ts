@@ -63,7 +63,15 @@ export class WatchedNode {
     });
     const node = new WatchedNode(cluster, port, probe);
     scope.after(async () => closeSync(node.#log));
-    await node.check({ type: "report" }); // discards the stall caused by loading the code
+    // Discards the stalls that happen once and depend on no input: loading the code, and building the API reference.
+    await exchange(node.ports.http, {
+      protocol: "http",
+      method: "GET",
+      target: "/docs",
+      headers: [["host", "a"]],
+      body: "",
+    });
+    await node.check({ type: "report" });
     return node;
   }
 

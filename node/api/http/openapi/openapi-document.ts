@@ -1,7 +1,6 @@
 /** Generates the OpenAPI 3.1 document served at `/openapi.json` from the routes and the table of problems. */
 
 import { OpenAPIRegistry, OpenApiGeneratorV31, type ResponseConfig } from "@asteasolutions/zod-to-openapi";
-import { z } from "zod";
 import { problemDocument } from "../../../../client/wire.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { bodyProblems } from "../json-body.ts";
@@ -34,6 +33,8 @@ const security: Readonly<Record<AuthRule, Record<string, string[]>[]>> = {
   operator: [{ operator: [] }, { root: [] }],
   either: [{ client: [] }, { operator: [] }],
 };
+
+const problemContent = { [problemMediaType]: { schema: { $ref: "#/components/schemas/Problem" } } };
 
 /** The sections of the document. A route belongs to the first section whose prefix matches its path. */
 const sections = [
@@ -85,12 +86,12 @@ export function openApiDocument(routes: readonly Route[]): Document {
       security: security[auth],
       ...(doc.request && { request: doc.request }),
       responses: {
-        ...problemResponses(codes, method === "head" ? undefined : { [problemMediaType]: { schema: problemDocument } }),
+        ...problemResponses(codes, method === "head" ? undefined : problemContent),
         ...doc.responses,
       },
     });
   }
-  const document = new OpenApiGeneratorV31(registry.definitions).generateDocument({
+  const document = new OpenApiGeneratorV31([problemDocument, ...registry.definitions]).generateDocument({
     openapi: "3.1.0",
     info: {
       title: "deposito",
@@ -120,7 +121,10 @@ function impliedProblems(route: Route): readonly ProblemCode[] {
   ];
 }
 
-/** Returns one response per status, listing all problems that share it. */
+/**
+ * Returns one response per status, listing all problems that share it. They are plain OpenAPI objects, because there are
+ * hundreds, and converting Zod schemas for each would block the event loop.
+ */
 function problemResponses(
   codes: readonly ProblemCode[],
   content: ResponseConfig["content"],
@@ -140,14 +144,14 @@ function problemResponses(
   );
 }
 
-function responseHeaders(codes: readonly ProblemCode[]): z.ZodObject {
-  const header = (description: string): z.ZodType => z.string().meta({ description });
+function responseHeaders(codes: readonly ProblemCode[]): NonNullable<ResponseConfig["headers"]> {
+  const header = (description: string, required: boolean) =>
+    ({ schema: { type: "string", description }, required, description }) as const;
   const isRetried = (code: ProblemCode) => problems[code].retryAfterSeconds !== undefined;
-  const retryAfter = codes.every(isRetried) ? header("Seconds") : header("Seconds").optional();
-  return z.object({
-    "X-Request-Id": header("The id that the client sent, or a generated one"),
-    ...(codes.some(isRetried) ? { "Retry-After": retryAfter } : {}),
-  });
+  return {
+    "X-Request-Id": header("The id that the client sent, or a generated one", true),
+    ...(codes.some(isRetried) ? { "Retry-After": header("Seconds", codes.every(isRetried)) } : {}),
+  };
 }
 
 function operationId(method: string, path: string): string {
