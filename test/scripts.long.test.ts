@@ -92,9 +92,11 @@ test("Scripts: .ci/run puts the installed programs on PATH, passes without the o
   const { write, runCi } = emptyProject(t);
   write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8"));
   write(".ci/chromium", "#!/bin/sh\nexit 1\n");
-  write(".ci/programs", '#!/bin/sh\nln -s /bin/true "$1/provided"\nexit 1\n');
+  write(".ci/programs", '#!/bin/sh\nsleep 0.5\nln -s /bin/true "$1/provided"\nexit 1\n');
   write("bin/node", "#!/bin/sh\n");
-  write("bin/npm", '#!/bin/sh\nprovided && echo "  ﹣ a backup (0.5ms) # NOT RUN: there is no rclone"\n');
+  // The simulator needs no program, and starts while they are being installed.
+  const otherSteps = 'provided && echo "  ﹣ a backup (0.5ms) # NOT RUN: there is no rclone"';
+  write("bin/npm", `#!/bin/sh\ncase "$4" in\ntest/simulator/*) ;;\n*) ${otherSteps} ;;\nesac\n`);
   const { status, stdout } = runCi();
   assert.equal(status, 0, stdout);
   assert.match(
