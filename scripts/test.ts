@@ -12,10 +12,11 @@ import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm test [-- [--all | --rest] [--except GLOB] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
+const usage = `npm test [-- [--all | --slow | --long-forms] [--except GLOB] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
 
   --all            every test, in its long form
-  --rest           only the slow tests that the default run skips, and the long forms of the others
+  --slow           only the slow tests, which the default run skips
+  --long-forms     only the tests that the default run shortens, in their long form
   --except GLOB    leaves out this file, folder or glob; can be repeated
   --name PATTERN   only tests whose title matches the regular expression
   --parallel N     number of processes at a time (default: 3)
@@ -45,7 +46,8 @@ useTemporaryHome();
 const { values, positionals } = readOptions(usage, {
   options: {
     all: { type: "boolean", default: false },
-    rest: { type: "boolean", default: false },
+    slow: { type: "boolean", default: false },
+    "long-forms": { type: "boolean", default: false },
     except: { type: "string", multiple: true, default: [] },
     name: { type: "string", multiple: true, default: [] },
     parallel: { type: "string" },
@@ -53,7 +55,9 @@ const { values, positionals } = readOptions(usage, {
   allowPositionals: true,
 });
 
-if (values.all || values.rest) process.env["DEPOSITO_TEST_LONG"] = "1";
+const selections = (["all", "slow", "long-forms"] as const).filter((name) => values[name]);
+if (selections.length > 1) exitWithUsage(usage, "Give only one of --all, --slow and --long-forms.");
+if (selections.length > 0) process.env["DEPOSITO_TEST_LONG"] = "1";
 
 const parallel = integerOption(usage, "parallel", values.parallel, { from: 1 }) ?? 3;
 type Counts = Record<"tests" | "suites" | "passed" | "failed" | "cancelled" | "skipped" | "todo", number>;
@@ -145,8 +149,10 @@ function chooseFiles(): string[] {
   if (positionals.length > 0) return [...new Set(positionals.flatMap(filesOf))].sort();
   const allFiles = globSync("test/**/*.test.ts", { cwd: root }).sort();
   if (values.all) return allFiles;
-  if (!values.rest) return allFiles.filter((file) => !slowTests.test(file));
-  return allFiles.filter((file) => slowTests.test(file) || hasLongForm.test(readFileSync(join(root, file), "utf8")));
+  if (values.slow) return allFiles.filter((file) => slowTests.test(file));
+  const defaultFiles = allFiles.filter((file) => !slowTests.test(file));
+  if (!values["long-forms"]) return defaultFiles;
+  return defaultFiles.filter((file) => hasLongForm.test(readFileSync(join(root, file), "utf8")));
 }
 
 function filesOf(argument: string): string[] {

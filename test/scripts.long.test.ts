@@ -33,6 +33,7 @@ for (const [args, why] of [
   ],
   [["test", "--except", "test/raffft"], /^No test file matches test\/raffft\.\n\n/],
   [["test", "test/raft", "--except", "test/raft"], /^--except leaves no test file to run\.\n\n/],
+  [["test", "--slow", "--long-forms"], /^Give only one of --all, --slow and --long-forms\.\n\n/],
   [["simulate", "--mutant", "nonsense"], /^--mutant nonsense: no mutant has that in its name\.\n\n/],
 ] as const)
   test(`Scripts: npm run ${args.join(" ")} reports the argument that matches nothing, instead of ignoring it`, () => {
@@ -80,7 +81,7 @@ test("Scripts: .ci/run waits for the simulator that runs beside the other steps,
   write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8"));
   for (const name of [".ci/chromium", ".ci/programs", "bin/node"]) write(name, "#!/bin/sh\n");
   const simulator = 'until [ -e last-step ]; do sleep 0.1; done; echo "seed 7 failed"; exit 3';
-  write("bin/npm", `#!/bin/sh\ncase "$4" in\n--rest) touch last-step ;;\ntest/simulator/*) ${simulator} ;;\nesac\n`);
+  write("bin/npm", `#!/bin/sh\ncase "$4" in\n--slow) touch last-step ;;\ntest/simulator/*) ${simulator} ;;\nesac\n`);
   const { status, stdout } = runCi();
   assert.equal(status, 1, stdout);
   assert.match(stdout, /seed 7 failed\n✖ simulator failed with exit code 3, .*\n\nFailed: simulator\n$/);
@@ -104,3 +105,21 @@ test("Scripts: .ci/run puts the installed programs on PATH, passes without the o
     /Could not run here\na backup # NOT RUN: there is no rclone\nconsole # NOT RUN: .*\n\nAll passed/,
   );
 });
+
+for (const [machine, limitMinutes, expected] of [
+  ["a fast machine runs the long forms, and fails with them", 44, /\nFailed: long forms\n$/],
+  ["a slow machine lists the long forms as not run", 10, /\nlong forms # NOT RUN: .*\n\nAll passed/],
+] as const)
+  test(`Scripts: .ci/run on ${machine}`, {
+    skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
+  }, (t) => {
+    const { write, runCi } = emptyProject(t);
+    // Moves the script's clock forward at the end of `npm test`, so that the test does not have to wait.
+    const script = readFileSync(join(root, ".ci/run"), "utf8")
+      .replace(/^limit=\d+$/m, `limit=${limitMinutes * 60}`)
+      .replace(/^ *run "tests" .*$/m, "$&; SECONDS=$((SECONDS + 360))");
+    write(".ci/run", script);
+    for (const name of [".ci/chromium", ".ci/programs", "bin/node"]) write(name, "#!/bin/sh\n");
+    write("bin/npm", '#!/bin/sh\n[ "$4" != --long-forms ]\n');
+    assert.match(runCi().stdout, expected);
+  });
