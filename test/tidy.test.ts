@@ -212,3 +212,12 @@ test("Tidy: package-lock.json names every optional package of every platform, or
   );
   assert.deepEqual(missing, []);
 });
+
+test("Tidy: a regular expression that trims a run at the end starts with a lookbehind, as in (?<!x)x+$", () => {
+  // Without it, every position in a run in the middle of the text is tried, which takes quadratic time.
+  const trimsEnd = /(\(\/|\|)(\\.|\[[^\]]+\]|[^\\[])\+\$\//;
+  assert.deepEqual(
+    findings(trimsEnd, (path) => /^(node|cli|client|console)\//.test(path)),
+    [],
+  );
+});

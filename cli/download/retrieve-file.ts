@@ -57,7 +57,7 @@ export async function destinationFor(
   const isFolder = async (path: string) => path.endsWith("/") || (await statIfExists(path))?.isDirectory() === true;
   if (output !== undefined && !isMultiple && !(await isFolder(output))) return { name, path: output, target: "named" };
   // Files under `photos/` are saved in the folder `photos`; `photos/cat.jpg` alone is saved as `cat.jpg`.
-  const typed = requestedName.replace(/\/+$/, "");
+  const typed = requestedName.replace(/(?<!\/)\/+$/, "");
   const start = typed.lastIndexOf("/") + 1;
   const local = localPath(name, name.slice(start));
   const folder = join(output ?? ".", requestedName.endsWith("/") ? typed.slice(start) : "");

@@ -19,7 +19,11 @@ export async function tableLines(head: readonly string[], rows: readonly TableRo
   });
   for (const row of rows) table.push(row.map((cell) => escapeControls(String(cell), process.stdout)));
   // Remove the library's own colour codes, which `sanitize` would show as text.
-  return table.toString().replaceAll("\u001b[39m", "").replaceAll(/ +$/gm, "").split("\n");
+  return table
+    .toString()
+    .replaceAll("\u001b[39m", "")
+    .replaceAll(/(?<! ) +$/gm, "")
+    .split("\n");
 }
 
 /** Whether a cell is a number, a size with its unit, or a dash for a missing value. */

@@ -23,5 +23,5 @@ function parseEndpoint(text: string): string {
   const url = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text}`);
   const isPlain = url?.hostname && url.search === "" && url.hash === "" && url.username === "";
   if (!isPlain || !/^https?:$/.test(url.protocol)) throw refuse("write it as http://127.0.0.1:4001");
-  return url.href.replace(/\/+$/, "");
+  return url.href.replace(/(?<!\/)\/+$/, "");
 }

@@ -53,5 +53,5 @@ export function suggestedName(folder: string): string {
     .replaceAll(/[^a-z0-9.]+/g, "-")
     .replaceAll(/[-.]*\.[-.]*/g, ".")
     .slice(0, 63)
-    .replaceAll(/^[-.]+|[-.]+$/g, "");
+    .replaceAll(/^[-.]+|(?<![-.])[-.]+$/g, "");
 }

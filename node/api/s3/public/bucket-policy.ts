@@ -123,7 +123,7 @@ function prefixesOf(condition: NonNullable<Statement["Condition"]>, actions: rea
   const isPrefix = /^String(?:Equals|Like)$/.test(operator) && key === "s3:prefix" && !actions.includes("s3:GetObject");
   // StringEquals has no wildcards: its `*` allows only the prefix "*", and must not open the whole listing.
   const isLike = operator === "StringLike";
-  const prefixes = isLike ? values.map((value) => value.replace(/\*+$/, "")) : values;
+  const prefixes = isLike ? values.map((value) => value.replace(/(?<!\*)\*+$/, "")) : values;
   const isPlain = (prefix: string) => !prefix.includes("${") && !(isLike && /[*?]/.test(prefix));
   if (conditions.length === 1 && isPrefix && prefixes.every(isPlain)) return prefixes;
   throw unsupportedRestriction(

@@ -57,7 +57,7 @@ export function retrieveArchiveRoutes(
       async handle(exchange, grant) {
         const { prefix, format } = readQuery(exchange, retrieveArchiveQuery);
         await reserveMemory(exchange, grant);
-        const folder = prefix.replace(/\/+$/, "");
+        const folder = prefix.replace(/(?<!\/)\/+$/, "");
         // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.
         const prefixLength = folder.lastIndexOf("/") + 1;
         const names = listNames(options.service, exchange, grant, prefix);
