@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm test [-- [--all | --slow | --long-forms] [--except GLOB] [--name PATTERN] [--parallel N] FILE|FOLDER|GLOB …]
+const usage = `npm test [-- [--all | --slow | --long-forms] [--except GLOB] [--name PATTERN] [--parallel N] [--stalling-disk] FILE|FOLDER|GLOB …]
 
   --all            every test, in its long form
   --slow           only the slow tests, which the default run skips
@@ -20,6 +20,7 @@ const usage = `npm test [-- [--all | --slow | --long-forms] [--except GLOB] [--n
   --except GLOB    leaves out this file, folder or glob; can be repeated
   --name PATTERN   only tests whose title matches the regular expression
   --parallel N     number of processes at a time (default: 3)
+  --stalling-disk  delays file operations at random, to expose tests that need a quick disk
 `;
 
 /** Tests that only `npm run test:all` runs: most tests on real clusters, and other slow ones. */
@@ -39,6 +40,7 @@ const idleTimeoutMs = 600_000;
 const root = fileURLToPath(new URL("..", import.meta.url));
 const fixedSeed = new URL("../test/support/fixed-seed.ts", import.meta.url).href;
 const spreadGuard = new URL("../test/support/spread-guard.ts", import.meta.url).href;
+const stallingDisk = new URL("../test/support/stalling-disk.ts", import.meta.url).href;
 // Test processes and cluster nodes load the same files, so let them share a compile cache.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "compile");
 
@@ -51,6 +53,7 @@ const { values, positionals } = readOptions(usage, {
     except: { type: "string", multiple: true, default: [] },
     name: { type: "string", multiple: true, default: [] },
     parallel: { type: "string" },
+    "stalling-disk": { type: "boolean", default: false },
   },
   allowPositionals: true,
 });
@@ -60,6 +63,7 @@ if (selections.length > 1) exitWithUsage(usage, "Give only one of --all, --slow 
 if (selections.length > 0) process.env["DEPOSITO_TEST_LONG"] = "1";
 
 const parallel = integerOption(usage, "parallel", values.parallel, { from: 1 }) ?? 3;
+const preloads = [fixedSeed, spreadGuard, ...(values["stalling-disk"] ? [stallingDisk] : [])];
 type Counts = Record<"tests" | "suites" | "passed" | "failed" | "cancelled" | "skipped" | "todo", number>;
 
 const totals: Counts = { tests: 0, suites: 0, passed: 0, failed: 0, cancelled: 0, skipped: 0, todo: 0 };
@@ -80,7 +84,7 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
     // A suite with no selected test skips its `after` hook, so whatever it started would keep the process alive.
     forceExit: values.name.length > 0,
     signal: idleAbort.signal,
-    execArgv: ["--import", fixedSeed, "--import", spreadGuard],
+    execArgv: preloads.flatMap((url) => ["--import", url]),
     ...(others.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
   });
   let succeeded = false;

@@ -50,6 +50,7 @@ import { UploadStore } from "../../node/storage/uploads/upload-store.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
 import { createTestRemotes } from "../remote/support/test-remotes.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
+import { DiskActivity } from "./disk-activity.ts";
 import { byClientId, grantOf } from "./grants.ts";
 import { InProcessLog, InProcessReplication } from "./in-process-log.ts";
 import { type HolderCall, InProcessPeers, type TestNetwork, watchedHolder } from "./in-process-peers.ts";
@@ -97,6 +98,7 @@ export class InProcessCluster implements TestNetwork {
   /** The store behind every remote, unless the option `remoteStore` is given. */
   readonly remote = new MemoryRemote();
   readonly #down = new Set<NodeId>();
+  readonly #disks = new DiskActivity();
   readonly #folder: string;
   readonly #options: InProcessClusterOptions;
   readonly #log: InProcessLog;
@@ -283,13 +285,29 @@ export class InProcessCluster implements TestNetwork {
     return work;
   }
 
-  /** Advances the clock until `isTrue`, and lets pending work run between steps. */
+  /** Resolves when the nodes have done all they can without the clock or the test. */
+  async settle(): Promise<void> {
+    // Deferred work may start another disk call a few turns after the last one ended.
+    for (let quietTurns = 0; quietTurns < 3; quietTurns = this.#disks.isIdle ? quietTurns + 1 : 0) {
+      await this.#disks.step();
+    }
+  }
+
+  /** Lets `durationMs` pass in steps, each after the work of the one before. */
+  async pass(durationMs: number, stepMs = 100): Promise<void> {
+    for (let leftMs = durationMs; leftMs > 0; leftMs -= stepMs) {
+      this.clock.advance(Math.min(stepMs, leftMs));
+      await this.settle();
+    }
+  }
+
+  /** Advances the clock until `isTrue`. The clock stands still while a disk is busy. */
   async until(isTrue: () => boolean | Promise<boolean>, description: string): Promise<void> {
     const deadlineMs = performance.now() + hangTimeoutMs;
     while (performance.now() < deadlineMs) {
       if (await isTrue()) return;
-      this.clock.advance(100);
-      await new Promise((resolve) => setImmediate(resolve));
+      if (this.#disks.isIdle) this.clock.advance(100);
+      await this.#disks.step();
     }
     assert.fail(`never happened: ${description}`);
   }
@@ -310,7 +328,10 @@ export class InProcessCluster implements TestNetwork {
   }
 
   async #startNode(id: NodeId): Promise<InProcessNode> {
-    const { path: dataDir, disk } = this.#options.newLocation?.() ?? { path: join(this.#folder, id), disk: systemDisk };
+    const { path: dataDir, disk } = this.#options.newLocation?.() ?? {
+      path: join(this.#folder, id),
+      disk: this.#disks.track(systemDisk),
+    };
     const onFatal = (error: unknown) => this.fatal.push(error);
     await disk.makeDirectory(dataDir);
     if (this.#options.isRestored) this.statusOverrides.set(id, { isCompared: false });

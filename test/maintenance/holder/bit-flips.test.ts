@@ -99,6 +99,6 @@ test("Bit flips: if every replica of a file is damaged, the error says so and no
 async function scrubbed(cluster: InProcessCluster, isDone: () => Promise<boolean>): Promise<void> {
   for (let tick = 0; tick % 20 !== 0 || !(await isDone()); tick += 1) {
     cluster.clock.advance(hourMs);
-    await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
 }

@@ -46,7 +46,7 @@ for (const sizeBytes of sizesBytes) {
     flipReplicaByte(place, headerBytes + sizeBytes / 2);
     await assert.rejects(cluster.retrieve(at, "last"), { code: "file-lost" });
     cluster.clock.advance(60_000);
-    for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
     assert.equal((await cluster.blobsOn(at)).length, 1);
     // Read the blocks before the damaged one, if there are any.
     const end = Math.floor(sizeBytes / 2 / blockBytes) * blockBytes;
@@ -78,7 +78,7 @@ for (const how of ["gone", "damaged"] as const)
       () => cluster.calls.some(({ type, to }) => type === "read" && to === cluster.node(at).id),
       "the replica is checked",
     );
-    for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
     assert.equal(readReplica(cluster.node(at).replication.catalog, cluster.node(at).id, blobId)?.state, "present");
     assert.ok(!cluster.node(at).replication.proposed.some(isLost));
   });

@@ -28,7 +28,7 @@ async function untilSwept(isTrue: () => boolean | Promise<boolean>, what: string
   for (let tick = 0; tick < 2000; tick += 1) {
     if (await isTrue()) return;
     cluster.clock.advance(600_000);
-    for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
   assert.fail(`never happened: ${what}`);
 }
@@ -129,7 +129,7 @@ test("Garbage collection: proposes no fence if there are no orphaned blobs", asy
   await untilBlobs(8 * 3 + 2);
   for (let tick = 0; tick < 50; tick += 1) {
     cluster.clock.advance(60_000);
-    await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
   assert.equal(fences(), 0);
 });

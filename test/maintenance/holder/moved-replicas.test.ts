@@ -35,7 +35,7 @@ async function hoursUntil(isTrue: () => Promise<boolean>, what: string): Promise
   for (let tick = 0; tick < 2000; tick += 1) {
     if (await isTrue()) return;
     cluster.clock.advance(600_000);
-    for (let more = 0; more < 20; more += 1) await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
   assert.fail(`never happened: ${what}`);
 }

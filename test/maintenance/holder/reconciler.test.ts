@@ -54,7 +54,7 @@ test("Reconcile: a replica pending deletion stays readable briefly, for readers 
   const retrieval = await cluster.node(0).service.retrieve(cluster.grant, parseFileName("moment"));
   await cluster.node(0).service.remove(parseFileName("moment"), { ...noPreconditions, grant: cluster.grant });
   cluster.clock.advance(1900);
-  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   let got = 0;
   for await (const chunk of retrieval.read({ start: 0, end: bytes.length }, new AbortController().signal))
     got += chunk.length;
@@ -108,7 +108,7 @@ test("Reconcile: a pull stops retrying if no reachable node has the file, and re
   await cluster.setReplicas("only", 3);
   for (let second = 0; second < 1200; second++) {
     cluster.clock.advance(1000);
-    await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
   const asked = cluster.calls.filter(({ type }) => type === "read").length;
   assert.ok(asked > 0 && asked <= 8, `each node tries itself and the other node once or twice: ${asked}`);
@@ -253,7 +253,7 @@ test("Reconcile: rapid changes of the replica count converge on the last one", a
   for (const replicas of [3, 1, 2, 3, 1, 3, 2]) {
     await cluster.setReplicas("restless", replicas);
     cluster.clock.advance(700);
-    for (let tick = 0; tick < 5; tick++) await new Promise((resolve) => setImmediate(resolve));
+    await cluster.settle();
   }
   await cluster.untilReplicated("restless", 2);
   for (const at of [0, 1, 2]) assert.ok((await cluster.retrieve(at, "restless")).equals(bytes));
@@ -276,7 +276,7 @@ test("Reconcile: a blob is never pulled and deleted at once", async () => {
   await cluster.until(() => inFlight.size === 2, "two pulls in flight");
   await cluster.setReplicas("clash", 1);
   cluster.clock.advance(10_000);
-  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   hold.resolve();
   await cluster.untilReplicated("clash", 1);
   assert.equal(clashes, 0);
@@ -298,7 +298,7 @@ test("Reconcile: a replica that is needed again while it is being deleted is pul
   await deleting.promise;
   cluster.calls.length = 0;
   await cluster.setReplicas("again", 3);
-  for (let tick = 0; tick < 20; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   assert.equal(cluster.calls.some(isPull), false);
   hold.resolve();
   await cluster.untilReplicated("again", 3);
@@ -402,7 +402,7 @@ test("Reconcile: closing waits for the work in flight", async () => {
   const closing = service.close().then(() => {
     isClosed = true;
   });
-  for (let tick = 0; tick < 10; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   assert.equal(isClosed, false);
   hold.resolve();
   await closing;

@@ -4,6 +4,7 @@ import { beforeEach, test } from "node:test";
 import type { BlobId, NodeId, ReplicaCount } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
+import { stayingMembers } from "../../../node/catalog/placement/members.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { ReplicaProofs } from "../../../node/maintenance/holder/replica-proofs.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
@@ -32,13 +33,6 @@ async function setReplicas(at: number, { clientId, name }: FileRecord, replicas:
   await cluster.node(at).service.edit({ grant: grantTo({ clientId }), name, metadata: { replicas }, preconditions });
 }
 
-async function pass(seconds: number): Promise<void> {
-  for (let tenths = 0; tenths < 10 * seconds; tenths++) {
-    cluster.clock.advance(100);
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
 for (const sizeBytes of [1000, 400_000]) {
   test(`Proofs: if the replica count is lowered and the remaining copy of ${sizeBytes} B is corrupt, the surplus copy repairs it`, async () => {
     const bytes = someBytes(sizeBytes);
@@ -60,7 +54,7 @@ for (const sizeBytes of [1000, 400_000]) {
     const { clientId, name, blob } = record;
     const defaults = { contentType: undefined, preconditions: noPreconditions, ranking: [], at: 1 };
     await replication.propose({ type: "edit", clientId, name, replicas: 1 as ReplicaCount, ...defaults });
-    await pass(60);
+    await cluster.pass(60_000);
     assert.equal(stateOn(second, record), "doomed");
     const node = cluster.ids[first] as NodeId;
     await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.epoch, away: true });
@@ -105,7 +99,9 @@ for (const sizeBytes of [1000, 400_000]) {
     const { replication } = cluster.node(coordinator);
     afterProofs(() => replication.propose({ type: "remove-member", node: cluster.node(first).id, acceptLoss: true }));
     await setReplicas(coordinator, record, 1);
-    await pass(30);
+    const isLost = () => stayingMembers(replication.members()).every(({ id }) => id !== cluster.ids[first]);
+    await cluster.until(isLost, "the holder has given its proof and is declared lost");
+    await cluster.pass(30_000);
     assert.equal((await cluster.blobsOn(second)).length, 1);
     cluster.takeDown(first);
     const { clientId, name, blob } = record;
@@ -149,7 +145,7 @@ test("Proofs: after a slow failure to read a replica, the next attempt is delaye
     return blobs.map(() => null);
   };
   await setReplicas(coordinator, record, 1);
-  await pass(60);
+  await cluster.pass(60_000);
   assert.equal(asked, 1);
   assert.equal(stateOn(second, record), "doomed");
   cluster.prove = prove;
@@ -163,7 +159,7 @@ test("Proofs: no proof is requested from a node that is marked away, even if it 
   const { id: node, replication } = cluster.node(first);
   await setReplicas(coordinator, record, 1);
   await replication.propose({ type: "note-away", node, life: replication.epoch, away: true });
-  await pass(20);
+  await cluster.pass(20_000);
   assert.equal(stateOn(second, record), "doomed");
   assert.equal(cluster.calls.filter(({ type }) => type === "prove").length, 0);
   await replication.propose({ type: "note-away", node, life: replication.epoch, away: false });

@@ -30,7 +30,7 @@ test("Deposit: only some of many concurrent large bodies are read at a time, and
   }
   const deposits = Array.from({ length: 200 }, (_, at) => deposit(`many/${at}`, watched(at)));
   await full.promise;
-  for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   assert.ok(started.size < 100, `${started.size} of 200`);
   cluster.onCall = () => undefined;
   disk.resolve();

@@ -182,7 +182,7 @@ test("Deposit: the slowest holder applies backpressure to the body", async () =>
     replicas: 3,
   });
   await stalled.promise;
-  for (let tick = 0; tick < 50; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   assert.ok(sent <= 4 * megabyte, `${sent} bytes were read`);
   cluster.onCall = () => undefined;
   stall.resolve();

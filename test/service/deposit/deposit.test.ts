@@ -296,7 +296,7 @@ test("Deposit: concurrent syncs of large bodies are limited, so that no deposit 
     cluster.deposit(0, `many/${at}`, someBytes(70_000), { replicas: 1 }),
   );
   await comeFirst.promise;
-  for (let tick = 0; tick < 1000; tick++) await new Promise((resolve) => setImmediate(resolve));
+  await cluster.settle();
   assert.equal(started, 64);
   synced.resolve();
   await Promise.all(deposits);

@@ -454,7 +454,7 @@ test("Upload: expiry depends on elapsed time, and ignores jumps of the wall cloc
   const minutes = async (count: number) => {
     for (let minute = 0; minute < count; minute += 1) {
       cluster.clock.advance(60_000);
-      for (let tick = 0; tick < 50; tick += 1) await new Promise((resolve) => setImmediate(resolve));
+      await cluster.settle();
     }
   };
   await minutes(50);
