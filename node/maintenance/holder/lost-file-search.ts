@@ -17,7 +17,7 @@ type LostFileSearchOptions = Pick<MaintenanceOptions, "self" | "clock" | "gossip
 /** Each search scans all tasks once. Between searches, lost files cost nothing, however many there are. */
 export class LostFileSearch {
   readonly #options: LostFileSearchOptions;
-  /** The nodes that were reachable, with their disks fully counted, at the last call of `isDue`. */
+  /** The nodes that were reachable, with their disks fully counted, at the last call of `noteReachableNodes`. */
   #reachableNodes: ReadonlySet<NodeId> = new Set();
   #isRequested = true;
   #dueMs = 0;
@@ -30,7 +30,16 @@ export class LostFileSearch {
 
   /** Whether a node has returned since the last search, or the interval has passed. Must be polled. */
   isDue(): boolean {
-    const { clock, gossip, replication } = this.#options;
+    this.noteReachableNodes();
+    return this.#isRequested || this.#options.clock.monotonicMs() >= this.#dueMs;
+  }
+
+  /**
+   * Must also be called as the search for a file starts. That search skips silent nodes, and a node that is silent only
+   * between two polls would otherwise never be seen to return.
+   */
+  noteReachableNodes(): void {
+    const { gossip, replication } = this.#options;
     const isReachable = ({ id }: { readonly id: NodeId }) =>
       !gossip.isSilent(id) && gossip.of(id)?.status.isCounted !== false;
     const reachable = new Set(
@@ -41,7 +50,6 @@ export class LostFileSearch {
     );
     this.#isRequested ||= [...reachable].some((node) => !this.#reachableNodes.has(node));
     this.#reachableNodes = reachable;
-    return this.#isRequested || clock.monotonicMs() >= this.#dueMs;
   }
 
   markStarted(): void {

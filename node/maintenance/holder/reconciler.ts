@@ -243,7 +243,9 @@ export class Reconciler {
     };
     try {
       const pullFrom = (source: NodeId) => holder.pull(source, record.blob, onBytes);
-      const staged = this.#search.hasLiveSource(record)
+      const hasLiveSource = this.#search.hasLiveSource(record);
+      if (!hasLiveSource) this.#search.noteReachableNodes();
+      const staged = hasLiveSource
         ? await this.#sources.pull(record, failures, pullFrom)
         : await this.#sources.search(record, pullFrom);
       onTransferred();

@@ -134,6 +134,24 @@ for (const sizeBytes of [1000, 400_000]) {
   });
 }
 
+test("Proofs: a kept copy is found soon if its node was silent only for the moment of the search", async () => {
+  const bytes = someBytes(1000);
+  const { record } = await cluster.deposit(0, "blink", bytes, { replicas: 2 });
+  const [first, second, coordinator] = indexesOf(record);
+  await cluster.pass(5000);
+  await setReplicas(coordinator, record, 1);
+  // The clock stands still until the node is back, so no periodic check sees it silent.
+  cluster.takeDown(second);
+  await cluster.node(first).holder.discard([record.blob.blobId]);
+  cluster.node(first).service.reportLost({ blobId: record.blob.blobId, how: "gone" });
+  await cluster.settle();
+  assert.equal(stateOn(coordinator, record, first), "missing");
+  cluster.bringUp(second);
+  await cluster.pass(5000);
+  assert.equal(stateOn(coordinator, record, first), "present");
+  assert.ok((await cluster.retrieve(coordinator, "blink")).equals(bytes));
+});
+
 test("Proofs: after a slow failure to read a replica, the next attempt is delayed for longer still", async () => {
   const { record } = await cluster.deposit(0, "unreadable", someBytes(1000), { replicas: 2 });
   const [, second, coordinator] = indexesOf(record);
