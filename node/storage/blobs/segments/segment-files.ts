@@ -181,12 +181,13 @@ export class SegmentFiles {
    */
   async rescan(): Promise<readonly number[]> {
     const { path, disk } = this.#options;
-    // Taken before the listing, so that a segment created concurrently is not marked missing.
+    // Taken before the listing, so that a segment or marker created concurrently does not count as missing.
     const known = this.numbers;
+    const hadMountMarker = this.#hasMountMarker;
     const names = await listDirectory(disk, path).catch((error: unknown) => {
       throw readFailure(path, error, "storage-unreadable");
     });
-    if (this.#hasMountMarker && !names.includes(mountMarker))
+    if (hadMountMarker && !names.includes(mountMarker))
       throw new DepositoError("storage-unreadable", `${path} is missing or not mounted`);
     const present = new Set(names);
     for (const number of known) if (!present.has(nameOf(number))) this.#markMissing(number);

@@ -287,3 +287,19 @@ test("Segments: a flipped bit in an index row loses no blob", async () => {
   assert.deepEqual([store.usage().files, store.hasUnknownBlobs], [1, false]);
   await harness.close();
 });
+
+test("Segments: a folder whose first segment is created during a listing is not mistaken for unmounted", async () => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, segments: tinySegments });
+  await harness.store.counted;
+  const blob = blobOf(10_000);
+  disk.names = async (path) => {
+    const names = await systemDisk.names(path);
+    if (path !== join(harness.dataDir, "segments")) return names;
+    disk.names = systemDisk.names;
+    await harness.store.store([blob]);
+    return names;
+  };
+  assert.deepEqual([...(await listed(harness.store))], [blob.info.blobId]);
+  await harness.close();
+});
