@@ -390,6 +390,7 @@ async function openApis(
     snapshotCatalog: () => replicated.catalog.snapshot(),
     scanProgress: disk.scrubFile,
     uploadFiles: disk.uploadFiles,
+    sendStatusSoon: cluster.sendStatusSoon,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)
       ? new SealedSecrets({ ...config, random })
       : undefined,
@@ -400,6 +401,7 @@ async function openApis(
   });
   late.scrub = () => service.scrub();
   late.remotes = remotes;
+  late.trustedPrograms = () => service.trustedPrograms();
   const { snapshots } = replicated;
   const backups = new BackupSource({ store: () => replicated.catalog, barrier: () => replicated.barrier(), clock });
   const audit = AuditLog.open({ file: config.auditLog, node: nodeConfig.id, clock, logger, metrics });
@@ -456,7 +458,7 @@ async function openApis(
     replicated.start();
     service.start();
   };
-  const onPortsOpen = await prepareService(context, { service, replicated, start, exited: startup.exited });
+  const onPortsOpen = await prepareService(context, { service, audit, replicated, start, exited: startup.exited });
   // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
   void startup.closeStartupServer(drainRequestsMs);
   // Registered first, so that the API port is closed if the S3 port cannot be opened.

@@ -8,6 +8,7 @@ import type { Inspection } from "./directory/inspect-directory.ts";
 import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
+import { lostTlsWarnings, withLostTls } from "./lost-tls.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
@@ -18,6 +19,8 @@ export interface OpenServer extends ServerConfig {
   readonly inspection: Inspection;
   readonly directory: ServerDirectory;
   readonly lock: DiskLock;
+  /** What has changed for the worse since an earlier start. */
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -47,15 +50,16 @@ export async function openServer(
   if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
+  const lastStart = withLostTls(layout, lastStartOf(config));
   const lock = await lockServerDirectory(layout);
   try {
     if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
       throw new DepositoError("data-directory-in-use", `another process has just changed ${layout.root}: start again`);
     await writeServerDirectory(directory);
-    await writeLastStart(layout, lastStartOf(config));
+    await writeLastStart(layout, lastStart);
   } catch (error) {
     await lock.release();
     throw error;
   }
-  return { ...config, settings, inspection, directory, lock };
+  return { ...config, settings, inspection, directory, lock, warnings: lostTlsWarnings(lastStart) };
 }

@@ -4,12 +4,14 @@ import { hasCode } from "../../node/base/errors.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { newSecret } from "../../node/service/access/authentication.ts";
+import type { AppliedRootKey } from "../../node/service/access/root-key.ts";
+import type { ChangeListener } from "../../node/service/request/audit-changes.ts";
 import type { Service } from "../../node/service/service.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
 import { generatedKeyLines, readyLines } from "./announce.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
-import { writeServerDirectory } from "./directory/write-directory.ts";
+import { updateFacts } from "./directory/write-directory.ts";
 import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
 import type { RootKey } from "./settings/root-key.ts";
@@ -22,12 +24,19 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   readonly prepare?: NodeOptions["prepare"];
   /** Called once, when the ports have opened, instead of printing the addresses. */
   readonly onReady?: (() => void) | undefined;
+  /** Called when the variables' root key is the cluster's. */
+  readonly onRootKeyApplied?: (key: AppliedRootKey) => void;
 }
+
+const supersededWarning =
+  "the root user and password in this machine's environment were not applied, because the root key has been replaced " +
+  "since they were: set the variables to the current key, or remove them. To reset the key, restart with a new password";
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
 export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
   const { config, self, settings, inspection, lock } = server;
-  for (const warning of [...settings.warnings, ...inspection.warnings]) options.logger.warn(warning);
+  for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
+    options.logger.warn(warning);
   const start = new ServerStart(server, { ...options, print, onReady });
   try {
     await runUntilStopped({
@@ -35,7 +44,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       config,
       nodeId: self.id,
       impliedSettings: ["role", ...(["zone", "machine"] as const).filter((name) => settings[name] === undefined)],
-      prepare: options.prepare ?? (hasPreparation(server) ? (service) => start.prepare(service) : undefined),
+      prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
       onServing: () => start.announce(),
     });
   } finally {
@@ -66,10 +75,12 @@ class ServerStart {
   }
 
   /** Idempotent, because it is called again after a failure. */
-  async prepare(service: Service): Promise<void> {
+  async prepare(service: Service, onChange: ChangeListener): Promise<void> {
     if (this.#isPrepared) return;
     const { settings, inspection } = this.#server;
-    const { grant } = await this.#ensureRootKey(service);
+    const { grant, outcome, applied } = await this.#ensureRootKey(service, onChange);
+    if (outcome === "superseded") this.#options.logger.warn(supersededWarning);
+    if (applied !== undefined) await this.#rememberApplied(applied);
     if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
@@ -82,9 +93,10 @@ class ServerStart {
     this.announced ??= this.#showGeneratedKey().then(onReady, die);
   }
 
-  async #ensureRootKey(service: Service): ReturnType<Service["ensureRootKey"]> {
-    const { settings } = this.#server;
-    const key = await service.ensureRootKey(settings.rootKey).catch((error: unknown) => {
+  async #ensureRootKey(service: Service, onChange: ChangeListener): ReturnType<Service["ensureRootKey"]> {
+    const { settings, directory } = this.#server;
+    const context = { lastApplied: directory.facts.appliedRootKey, onChange };
+    const key = await service.ensureRootKey(settings.rootKey, context).catch((error: unknown) => {
       if (!hasCode(error, "name-taken")) throw error;
       throw refusal(
         "another access key has the id of the root user: choose another root user, or remove that key",
@@ -95,7 +107,7 @@ class ServerStart {
     if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
     // An earlier start stored this key, but ended before it could show it.
     const replacement = { id: "root", secret: newSecret(this.#options.environment.random) };
-    const replaced = await service.ensureRootKey(replacement);
+    const replaced = await service.ensureRootKey(replacement, { onChange });
     this.#generated = replacement;
     return replaced;
   }
@@ -113,8 +125,17 @@ class ServerStart {
   }
 
   async #markRootKeyKnown(): Promise<void> {
-    const stored = findServerDirectory(this.#server.directory.layout.root);
-    if (stored?.facts.needsRootKey === true)
-      await writeServerDirectory({ ...stored, facts: { ...stored.facts, needsRootKey: false } });
+    await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, needsRootKey: false }));
+  }
+
+  async #rememberApplied(appliedRootKey: AppliedRootKey): Promise<void> {
+    try {
+      await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, appliedRootKey }));
+    } catch (error) {
+      // A full disk must not keep the server from serving reads.
+      if (!(error instanceof Error && "syscall" in error)) throw error;
+      this.#options.logger.warn({ err: error }, "could not record the applied root key: the next start tries again");
+    }
+    this.#options.onRootKeyApplied?.(appliedRootKey);
   }
 }

@@ -90,7 +90,12 @@ export function createService(node: ServiceOptions): RunningService {
   const barrier = new SharedBarrier({ clock, barrier: () => replication.barrier() });
   const signers = new Signers({ ...options, barrier, sealedSecrets: options.sealedSecrets });
   const chosenSecrets = new ChosenSecrets(clock);
-  const guesses = new GuessLimit({ clock, keyExists: (id) => readAccessKey(replication.catalog, id) !== undefined });
+  const guesses = new GuessLimit({
+    clock,
+    keyExists: (id) => readAccessKey(replication.catalog, id) !== undefined,
+    reportedPrograms: () => replication.members().map(({ id }) => gossip.of(id)?.status.trustedPrograms ?? []),
+    onNewProgram: node.sendStatusSoon,
+  });
   const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses };
   const closing = new AbortController();
   let resealing = Promise.resolve();
@@ -117,6 +122,7 @@ export function createService(node: ServiceOptions): RunningService {
     authenticate: (credentials, sender) => authenticate(authOptions, credentials, sender),
     authenticateOptimistically: (credentials, sender) => authenticateOptimistically(authOptions, credentials, sender),
     guesses,
+    trustedPrograms: () => guesses.trustedPrograms(),
     isValid: (grant) => isValid(options, grant),
     signer: (accessKey) => signers.signer(accessKey),
     rotateSecret: async (grant, context) => {

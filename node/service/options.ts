@@ -16,6 +16,8 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly freeBytes: () => number;
   /** Takes a snapshot of the applied catalog. The caller must close it. */
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
+  /** Sends this node's status to its peers ahead of its turn. */
+  readonly sendStatusSoon?: () => void;
   readonly uploadFiles: UploadStore;
   /** Undefined if no node in the configuration serves S3. */
   readonly sealedSecrets?: SealedSecrets | undefined;

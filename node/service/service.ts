@@ -166,6 +166,8 @@ export interface RunningService extends Service {
   readonly prove: ReplicaMaintenance["prove"];
   /** The uploads stored on this node. */
   readonly localUploads: UploadHolder;
+  /** See `GuessLimit.trustedPrograms`. */
+  trustedPrograms(): readonly string[];
   /** The progress of this node's scrub. */
   scrub(): ScrubProgress;
   /** Stops starting new work, and resolves when the work in flight on this node's disk has finished. */

@@ -32,6 +32,8 @@ import type { DataDirectory } from "../storage/types.ts";
 import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } from "./node-context.ts";
 
 const statusEveryMs = 1000;
+/** Bounds the rate of early statuses, and is longer than `GossipTable` caches one. */
+const earlyStatusMs = 50;
 const maxQueuedFrameBytes = 64 << 20;
 
 /** The components through which this node takes part in the cluster. */
@@ -40,6 +42,7 @@ export interface ClusterParticipation {
   readonly gossip: GossipTable;
   readonly streams: AcceptingPeerStreams;
   readonly members: MemberDirectory;
+  readonly sendStatusSoon: () => void;
 }
 
 /** Opens the replicated catalog and the streams to the peers. `self` is this node's member information. */
@@ -198,12 +201,19 @@ export async function joinCluster(
   resources.defer(() => rosters.stop());
   supervisor.start();
   rosters.start();
-  resources.defer(
-    repeatEvery(clock, statusEveryMs, () => {
-      for (const { id } of members.peers()) sendStatus(gossip.localStatus, id);
-    }),
-  );
-  return { replicated, gossip, streams, members };
+  let cancelEarlyStatus: (() => void) | undefined;
+  const sendStatuses = () => {
+    for (const { id } of members.peers()) sendStatus(gossip.localStatus, id);
+  };
+  const sendStatusSoon = () => {
+    cancelEarlyStatus ??= clock.after(earlyStatusMs, () => {
+      cancelEarlyStatus = undefined;
+      sendStatuses();
+    });
+  };
+  resources.defer(() => cancelEarlyStatus?.());
+  resources.defer(repeatEvery(clock, statusEveryMs, sendStatuses));
+  return { replicated, gossip, streams, members, sendStatusSoon };
 }
 
 /** Builds the status that this node gossips to its peers. */
@@ -215,6 +225,7 @@ function buildLocalStatus(
   const { term, last, applied, lostAcks } = replicated.raft();
   const freeBytes = disk.freeBytes();
   const remotes = late.remotes?.states() ?? [];
+  const trustedPrograms = late.trustedPrograms?.() ?? [];
   const { files, bytes, isCounted } = diskUsage(disk.blobs, replicated.totals().nodes.get(nodeConfig.id));
   return {
     node: nodeConfig.id,
@@ -236,6 +247,7 @@ function buildLocalStatus(
     scrub: late.scrub?.(),
     door: late.requestStats?.report(),
     ...(remotes.length > 0 && { remotes }),
+    ...(trustedPrograms.length > 0 && { trustedPrograms }),
     consensus: replicated.consensus(),
   };
 }

@@ -17,6 +17,7 @@ import type { PeerPortOptions } from "../peers/peer-port.ts";
 import type { ClusterSecrets } from "../peers/transport/encryption.ts";
 import type { Remotes } from "../remote/remotes.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
+import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "../storage/types.ts";
@@ -34,7 +35,7 @@ export interface NodeOptions {
   /** Exits the process immediately after a bug or a disk failure, so that nothing more is acknowledged. */
   readonly die: (error: unknown) => void;
   /** Makes changes that clients rely on, such as the root key. See `prepare-service.ts` for when it runs. */
-  readonly prepare?: ((service: Service) => Promise<void>) | undefined;
+  readonly prepare?: ((service: Service, onChange: ChangeListener) => Promise<void>) | undefined;
   /** Called when the client-facing ports have opened, also after a restart within the process. */
   readonly onServing?: (() => void) | undefined;
   /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
@@ -73,6 +74,8 @@ export interface LateBindings {
   scrub: (() => ScrubProgress) | undefined;
   /** Absent until the service exists. */
   remotes?: Pick<Remotes, "states">;
+  /** Absent until the service exists. */
+  trustedPrograms?: () => readonly string[];
   /** The API's request statistics. Undefined until the API opens. */
   requestStats: RequestLatencies | undefined;
   /** Set when the catalog is damaged. Requests in flight are then cut off instead of drained. */

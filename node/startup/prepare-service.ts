@@ -4,10 +4,12 @@
  * first, and prepares as soon as it can.
  */
 
+import type { AuditLog } from "../api/observability/audit-log.ts";
 import { hasCode } from "../base/errors.ts";
 import { sleep, unlessAborted } from "../base/flow/abort.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import { isSoleVoter } from "../raft/configuration.ts";
+import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import type { NodeContext } from "./node-context.ts";
 
@@ -15,6 +17,7 @@ const retryMs = 200;
 
 interface Parts {
   readonly service: Service;
+  readonly audit: AuditLog | undefined;
   readonly replicated: ReplicatedCatalog;
   /** Starts replication and maintenance. */
   readonly start: () => void;
@@ -28,15 +31,17 @@ interface Parts {
  */
 export async function prepareService(context: NodeContext, parts: Parts): Promise<() => void> {
   const { prepare, nodeId, stop, resources, fatal, environment, late } = context;
-  const { service, replicated, start, exited } = parts;
+  const { service, audit, replicated, start, exited } = parts;
   if (prepare === undefined) return start;
   const closed = new AbortController();
   resources.defer(() => closed.abort());
   const signal = AbortSignal.any([stop, closed.signal]);
+  const onChange: ChangeListener = (change, isCertain) =>
+    audit?.append({ ...change, outcome: isCertain ? "done" : "broken-off" });
   const prepareWithRetries = async (): Promise<void> => {
     while (!signal.aborted) {
       try {
-        return await prepare(service);
+        return await prepare(service, onChange);
       } catch (error) {
         if (!signal.aborted && !isTemporary(error)) throw error;
         late.waitReason = replicated.readiness().reasons.join("; ") || (error as Error).message;

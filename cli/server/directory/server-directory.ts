@@ -17,6 +17,8 @@ import { join, resolve } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { baseUrlOf } from "../../../node/base/addresses.ts";
+import { idSchema } from "../../../node/base/id-schema.ts";
+import { parseClientId, parseSha256 } from "../../../node/base/ids.ts";
 import { readEnvironmentFile, readJsonFile } from "../../../node/config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
@@ -55,6 +57,16 @@ const factsSchema = z.looseObject({
   peerPort: z.int(),
   /** Set from the creation of a cluster until its root key has been chosen or shown. */
   needsRootKey: z.boolean().default(false),
+  /** The root key that this machine's variables last chose (`AppliedRootKey`). Each of its disks has a copy. */
+  appliedRootKey: z
+    .object({
+      name: z.string(),
+      keyId: idSchema(parseClientId),
+      clientId: idSchema(parseClientId),
+      secretHash: idSchema(parseSha256),
+      createdAt: z.int(),
+    })
+    .optional(),
   /** The members that this node asks to add it. Absent if it founded the cluster. */
   joined: z.array(z.object({ id: z.string(), peer: address })).optional(),
   /** The cluster id in the invitation with which this machine joined. */
@@ -70,7 +82,13 @@ const factsSchema = z.looseObject({
 /** What is chosen at the first start and remembered. */
 export type ServerFacts = z.infer<typeof factsSchema>;
 
-const lastStartSchema = z.object({ api: address, s3: address, certificate: z.string().optional() });
+const lastStartSchema = z.object({
+  api: address,
+  s3: address,
+  certificate: z.string().optional(),
+  /** Set for a while after the first start without TLS: the former certificate, and the time of that start. */
+  lostTls: z.object({ certificate: z.string(), atMs: z.int() }).optional(),
+});
 
 /** Where this machine reaches the server, as of its latest start, and the path of its certificate if it uses TLS. */
 export type LastStart = z.infer<typeof lastStartSchema>;
@@ -104,11 +122,16 @@ export interface LocalServer extends ServerDirectory {
 /** @throws {DepositoError} `config-invalid` if no server has started on the directory. */
 export function readServerDirectory(directory: string): LocalServer {
   const found = findServerDirectory(directory);
-  const lastStart = found && readStored(found.layout, found.layout.lastStart, lastStartSchema);
+  const lastStart = found && findLastStart(found.layout);
   if (found === undefined || lastStart === undefined)
     throw refusal(`no server has started on ${resolve(directory)}: name the directory that deposito server was given`);
   const scheme = { isSecure: lastStart.certificate !== undefined };
   return { ...found, lastStart, apiUrl: baseUrlOf(lastStart.api, scheme), s3Url: baseUrlOf(lastStart.s3, scheme) };
+}
+
+/** @throws {DepositoError} `config-invalid` */
+export function findLastStart(layout: ServerLayout): LastStart | undefined {
+  return readStored(layout, layout.lastStart, lastStartSchema);
 }
 
 function readStored<T>(layout: ServerLayout, path: string, schema: z.ZodType<T>): T | undefined {

@@ -17,6 +17,7 @@ import {
   type LastStart,
   readSecrets,
   type ServerDirectory,
+  type ServerFacts,
   type ServerLayout,
 } from "./server-directory.ts";
 
@@ -42,6 +43,18 @@ export async function writeServerDirectory({ layout, facts, secrets }: ServerDir
   await writeSecrets(layout, secrets);
   if (JSON.stringify(findServerDirectory(layout.root)?.facts) !== JSON.stringify(facts))
     await writeJson(layout.facts, facts);
+}
+
+let latestUpdate: Promise<unknown> = Promise.resolve();
+
+/** Changes the facts of a running server. Updates wait for each other, so that none undoes another. */
+export function updateFacts(root: string, change: (facts: ServerFacts) => ServerFacts): Promise<void> {
+  const update = latestUpdate.then(async () => {
+    const stored = findServerDirectory(root);
+    if (stored !== undefined) await writeServerDirectory({ ...stored, facts: change(stored.facts) });
+  });
+  latestUpdate = update.catch(() => undefined);
+  return update;
 }
 
 /** Leaves the file alone if it has these values, because an operator may have edited it. */

@@ -17,19 +17,20 @@ import { exitCodes } from "../../errors/exit-codes.ts";
 import { runNodeProcess } from "../../node/node-process.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
-import { findServerDirectory, type ServerDirectory, serverLayout } from "../directory/server-directory.ts";
-import { writeServerDirectory } from "../directory/write-directory.ts";
+import { type ServerFacts, serverLayout } from "../directory/server-directory.ts";
+import { updateFacts } from "../directory/write-directory.ts";
 import { openServer } from "../open-server.ts";
 import { printLines, serverLogger } from "../output.ts";
 import { refusal } from "../refusal.ts";
 import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
+import { newestRootKey } from "./disk-rules.ts";
 import { inspectDisk } from "./inspect-disk.ts";
 import {
   diskProcessVariable,
   type FromDisk,
   heartbeatMs,
-  type KnownDisk,
+  type MachineFacts,
   type NodeStatus,
   type RunMessage,
   type ToDisk,
@@ -78,8 +79,6 @@ class DiskNode {
     },
   });
   #machineMetrics = Promise.withResolvers<string>();
-  /** The latest write of the facts. Writes wait for each other. */
-  #remembered = Promise.resolve();
   #isPrepared = false;
   #isStalled = false;
   #domains: NodeStatus["domains"];
@@ -100,8 +99,7 @@ class DiskNode {
       case "run":
         return this.#run.resolve(message);
       case "remember":
-        this.#remembered = this.#remembered.then(() => this.#remember(message.disks)).catch(reportAndExit);
-        return;
+        return void updateFacts(this.#path, (facts) => withMachine(facts, message)).catch(reportAndExit);
       case "connection": {
         const isTaken = socket !== undefined && this.#ports.openPorts.includes(message.port);
         // Sent before the first read: if this process dies without an answer, another node gets the connection.
@@ -128,9 +126,10 @@ class DiskNode {
     const inspection = await inspectDirectory(this.#path, run.settings);
     // Without this, a member that was unmounted just now would found a cluster of its own.
     if (inspection.stored?.facts.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
-    const opened = await openServer(run.settings, inspection, async (planned) =>
-      withDisks({ ...planned, ...run.initial }, run.disks),
-    );
+    const opened = await openServer(run.settings, inspection, async (planned) => {
+      const directory = { ...planned, ...run.initial };
+      return { ...directory, facts: withMachine(directory.facts, run) };
+    });
     void send({ type: "opened", directory: opened.directory });
     releaseMemoryWhenIdle(systemClock);
     this.#watch(control.stop).catch(reportAndExit);
@@ -142,6 +141,7 @@ class DiskNode {
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },
+      onRootKeyApplied: (key) => void send({ type: "root-key-applied", key }),
       onReady: () => {
         this.#isPrepared = true;
         this.#reportStatus();
@@ -189,14 +189,9 @@ class DiskNode {
     this.#reported = JSON.stringify(status);
     return isReady;
   }
-
-  async #remember(disks: readonly KnownDisk[]): Promise<void> {
-    const stored = findServerDirectory(this.#path);
-    if (stored !== undefined) await writeServerDirectory(withDisks(stored, disks));
-  }
 }
 
-function withDisks(directory: ServerDirectory, disks: readonly KnownDisk[]): ServerDirectory {
-  const { facts } = directory;
-  return { ...directory, facts: { ...facts, disks: disks.filter(({ nodeId }) => nodeId !== facts.nodeId) } };
+function withMachine(facts: ServerFacts, machine: MachineFacts): ServerFacts {
+  const disks = machine.disks.filter(({ nodeId }) => nodeId !== facts.nodeId);
+  return { ...facts, disks, appliedRootKey: newestRootKey([facts, machine]) };
 }

@@ -25,6 +25,7 @@ import {
   type SessionTokens,
 } from "../admission/session-tokens.ts";
 import { idempotencyKeyOf } from "../headers/idempotency-key.ts";
+import { FailedSignIns } from "../observability/failed-sign-ins.ts";
 import type { ApiOptions } from "../options.ts";
 import { isForgeable } from "./cors-policy.ts";
 import type { AuthRule } from "./route.ts";
@@ -61,6 +62,7 @@ export class Authenticator {
   readonly #service: Pick<Service, "authenticate" | "authenticateOptimistically">;
   readonly #adminTokenHashes: readonly Buffer[];
   readonly #failures: AttemptLimit;
+  readonly #failedSignIns: FailedSignIns;
   readonly #sessions: SessionTokens;
   readonly #clock: ApiOptions["clock"];
   /** The responses that are aborted when their session expires. A long request is authenticated more than once. */
@@ -73,15 +75,17 @@ export class Authenticator {
     config: { adminToken, otherAdminToken = adminToken },
     limits: { failedAuthenticationsPerMinute: perMinute },
     clock,
+    logger,
     sessions = localSessionTokens(),
-  }: Pick<ApiOptions, "config" | "limits" | "clock" | "sessions"> & {
-    readonly service: Pick<Service, "authenticate" | "authenticateOptimistically">;
+  }: Pick<ApiOptions, "config" | "limits" | "clock" | "logger" | "sessions"> & {
+    readonly service: Pick<Service, "authenticate" | "authenticateOptimistically" | "isKnownId">;
   }) {
     this.#service = service;
     this.#sessions = sessions;
     this.#clock = clock;
     this.#adminTokenHashes = [adminToken, otherAdminToken].map(sha256);
     this.#failures = new AttemptLimit({ description: "failed authentications", perMinute, clock });
+    this.#failedSignIns = new FailedSignIns("api", { service, clock, logger });
   }
 
   /**
@@ -192,9 +196,12 @@ export class Authenticator {
     }
   }
 
-  /** Counts a failure against the request's address, sets `WWW-Authenticate`, and returns the error to throw. */
+  /** Logs a failure, counts it against its address, sets `WWW-Authenticate`, and returns the error to throw. */
   async #handleFailure(error: unknown, request: Request, response: Response, rule: AuthRule): Promise<unknown> {
     if (!hasCode(error, "unauthenticated")) return error;
+    // A browser asks without credentials first, which is no sign-in.
+    if (request.headers.authorization !== undefined)
+      this.#failedSignIns.log(request, this.#idOf(request), error.message);
     await this.#failures.count(request, response);
     const isScript = "x-requested-with" in request.headers;
     response.setHeader(
@@ -202,6 +209,12 @@ export class Authenticator {
       challenges[rule].map((challenge) => (isScript && challenge === basicChallenge ? scriptChallenge : challenge)),
     );
     return error;
+  }
+
+  /** The id in the request's credentials, if they have been parsed and have one. */
+  #idOf({ headers, socket }: Request): string | undefined {
+    const { field, authorization } = this.#lastByConnection.get(socket) ?? {};
+    return field === headers.authorization && authorization?.type === "basic" ? authorization.clientId : undefined;
   }
 
   /** @throws {DepositoError} `unauthenticated`: the field is missing, repeated or malformed. */

@@ -35,6 +35,7 @@ export function createStartupServer(options: StartupServerOptions & PageOptions)
     authenticate: refuse,
     authenticateOptimistically: refuse,
     isValid: () => false,
+    isKnownId: () => false,
     recordUse: () => undefined,
   };
   const authenticator = new Authenticator({ ...options, service });

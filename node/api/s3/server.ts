@@ -15,6 +15,7 @@ import type { Protocol } from "../admission/request-pipeline.ts";
 import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import { isPageRequest } from "../headers/browser-display.ts";
+import { FailedSignIns } from "../observability/failed-sign-ins.ts";
 import { type AdmissionControl, createAdmissionControl } from "../options.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
@@ -66,6 +67,7 @@ class S3Protocol implements Protocol {
    * chosen secrets (`verifySigner`) does.
    */
   readonly #authFailures: AttemptLimit;
+  readonly #failedSignIns: FailedSignIns;
 
   constructor(options: S3Options, admission: AdmissionControl) {
     this.#options = options;
@@ -74,6 +76,7 @@ class S3Protocol implements Protocol {
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
     const perMinute = options.limits.failedAuthenticationsPerMinute;
     this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });
+    this.#failedSignIns = new FailedSignIns("s3", options);
   }
 
   setCorsHeaders(request: Exchange["request"], response: ApiResponse): void {
@@ -103,12 +106,14 @@ class S3Protocol implements Protocol {
   }
 
   /**
-   * Counts a wrong signature, including that of a form upload, against the client's address.
+   * Logs a wrong signature, including that of a form upload, and counts it against the client's address.
    * @throws `error`, or a rate-limit error if the address has too many failures
    */
   async #countAuthFailure(error: unknown, { request, response }: Exchange): Promise<never> {
     const isAuthFailure = error instanceof S3Error && /^(?:InvalidAccessKeyId|SignatureDoesNotMatch)$/.test(error.code);
-    if (isAuthFailure) await this.#authFailures.count(request, response);
+    if (!isAuthFailure) throw error;
+    this.#failedSignIns.log(request, error.details["AWSAccessKeyId"], error.code);
+    await this.#authFailures.count(request, response);
     throw error;
   }
 

@@ -141,6 +141,8 @@ const status = z.object({
   heardPromises: lenient(promises).optional(),
   /** The remotes that the sender has called. Omitted if there are none, and by older nodes. */
   remotes: lenient(z.array(remoteReport).readonly()).optional(),
+  /** See `GuessLimit.trustedPrograms`. Omitted if there are none, and by older nodes. */
+  trustedPrograms: lenient(z.array(z.string()).readonly()).optional(),
   consensus,
 });
 

@@ -19,7 +19,7 @@ import { requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
 import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
-import { newSecret } from "./authentication.ts";
+import { isKnownId, newSecret } from "./authentication.ts";
 import { type ClientOperations, clientOperations } from "./client-operations.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import {
@@ -29,7 +29,7 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
-import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
+import { ensureRootKey, type RootCredentials, type RootKey, type RootKeyContext } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 const maxKeys = 1000;
@@ -54,7 +54,9 @@ export interface KeyOperations extends ClientOperations {
   /** Removes a key and aborts its in-flight requests. @throws {DepositoError} `forbidden`, `key-not-found` */
   removeKey(grant: Grant, keyId: string, context?: SettingContext): Promise<void>;
   /** See `ensureRootKey` in `root-key.ts`. */
-  ensureRootKey(wanted: RootCredentials | undefined): Promise<RootKey>;
+  ensureRootKey(wanted: RootCredentials | undefined, context?: RootKeyContext): Promise<RootKey>;
+  /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
+  isKnownId(id: string): boolean;
   /** Records that a request was admitted, to update `usedAt`. */
   recordUse(grant: Grant): void;
   /**
@@ -75,10 +77,11 @@ export function keyOperations(options: Options): KeyOperations {
   return {
     ...clientOperations(options),
     keys: async (grant) => await listKeys(options.replication.catalog, grant),
+    isKnownId: (id) => isKnownId(options, id),
     recordUse: (grant) => uses.add(grant),
     addKey: (grant, key, context) => addKey(options, grant, key, context),
     removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
-    ensureRootKey: (wanted) => ensureRootKey(options, wanted),
+    ensureRootKey: (wanted, context) => ensureRootKey(options, wanted, context),
     account: (grant, context) => account(options, grant, context),
   };
 }

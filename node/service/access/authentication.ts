@@ -13,6 +13,7 @@ import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import { secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
+import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
@@ -145,6 +146,17 @@ export function isValid({ replication, clock }: Pick<ServiceOptions, "replicatio
     return grant.isValid(replication.catalog, clock.wallMs());
   } catch (error) {
     if (hasCode(error, "no-quorum")) return true; // the catalog is closed: the node is stopping, which aborts all responses anyway
+    throw error;
+  }
+}
+
+/** Implements `Service.isKnownId`. */
+export function isKnownId({ replication: { catalog } }: Pick<ServiceOptions, "replication">, id: string): boolean {
+  const clientId = parseClientId(id);
+  try {
+    return (readKeyByPublicId(catalog, id) ?? (clientId && readClient(catalog, clientId))) !== undefined;
+  } catch (error) {
+    if (hasCode(error, "no-quorum")) return false;
     throw error;
   }
 }

@@ -11,6 +11,9 @@
  *
  * A program is an address with a User-Agent. That is easy to forge, but forging gains no guesses beyond the shared
  * budgets. It keeps one misconfigured program from locking out the others behind the same NAT address.
+ *
+ * A load balancer, or a server with several disks, gives a program's next connection to any node. So each node tells
+ * the others in its status which programs have sent it the right secret. The budgets stay each node's own.
  */
 
 import { hash } from "node:crypto";
@@ -33,12 +36,18 @@ export interface Sender {
 export interface GuessLimitOptions {
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly keyExists: (keyId: KeyId) => boolean;
+  /** The `trustedPrograms` of each node of the cluster, as last heard. */
+  readonly reportedPrograms: () => readonly (readonly string[])[];
+  /** Called when a program sends this node the right secret for the first time. */
+  readonly onNewProgram?: (() => void) | undefined;
 }
 
 /** Wrong secrets for one id. Each budget holds one minute's worth and refills evenly. */
 export const guessesPerMinute = { program: 10, address: 30, shared: 60 } as const;
 const minuteMs = 60_000;
 const maxTrustedPrograms = 256;
+/** For all keys together. It keeps a status small. */
+export const maxReportedPrograms = 256;
 const maxUnknownIds = 100;
 
 type Budget = readonly [name: string, perMinute: number];
@@ -80,6 +89,8 @@ export class GuessLimit {
   readonly #ofUnknownIds = new Map<string, Guesses>();
   /** The key that each connection last proved, and for which address: a proxy's connection carries several. */
   readonly #connections = new WeakMap<object, { readonly keyId: KeyId; readonly address: string } | "failed">();
+  /** Cached, because a status is built many times a second. */
+  #trustedPrograms: readonly string[] | undefined;
 
   constructor(options: GuessLimitOptions) {
     this.#options = options;
@@ -93,10 +104,27 @@ export class GuessLimit {
     if (key === undefined ? parseKeyName(id) === undefined : key.isSecretChosen !== true) return undefined;
     return {
       require: () => {
-        if (!this.#isProven(key, sender)) this.#requireGuess(this.#guessesOf(id, key), sender);
+        if (!this.#isProven(key, sender)) this.#requireGuess(this.#guessesOf(id, key), key, sender);
       },
       evaluate: (isRight) => this.#evaluate(id, key, sender, isRight),
     };
+  }
+
+  /**
+   * The programs that have sent this node the right secret, as digests that include the key. The keys take turns, each
+   * with its most recent program first, so that one key with many programs does not displace those of the others.
+   */
+  trustedPrograms(): readonly string[] {
+    if (this.#trustedPrograms !== undefined) return this.#trustedPrograms;
+    const programs: string[] = [];
+    const turns = [...this.#ofKeys.values()].map(({ trusted }) => [...trusted]);
+    for (const remaining of turns) {
+      const program = remaining.pop();
+      if (program === undefined) continue;
+      if (programs.push(program) === maxReportedPrograms) break;
+      turns.push(remaining);
+    }
+    return (this.#trustedPrograms = programs);
   }
 
   /** Synchronous from the check of the budgets to their use, so concurrent requests cannot overdraw them. */
@@ -108,14 +136,19 @@ export class GuessLimit {
       return false;
     }
     const guesses = this.#guessesOf(id, key);
-    const { program, budgets } = this.#requireGuess(guesses, sender);
+    const { program, budgets } = this.#requireGuess(guesses, key, sender);
     if (!isRight()) {
       guesses.spend(budgets, this.#options.clock.monotonicMs());
       this.#connections.set(connection, "failed");
       return false;
     }
     if (key === undefined || isDelegated) return true;
+    const isNew = !guesses.trusted.has(program);
     guesses.trust(program);
+    if (isNew) {
+      this.#trustedPrograms = undefined;
+      this.#options.onNewProgram?.();
+    }
     // Otherwise a guesser who shares a proxy's connection would get one guess for each request of the others.
     if (this.#connections.get(connection) !== "failed")
       this.#connections.set(connection, { keyId: key.keyId, address });
@@ -127,9 +160,15 @@ export class GuessLimit {
     return typeof proof === "object" && proof.keyId === key?.keyId && proof.address === address;
   }
 
-  #requireGuess(guesses: Guesses, sender: Sender): { readonly program: string; readonly budgets: readonly Budget[] } {
-    const program = programOf(sender);
-    const shared: readonly Budget[] = guesses.trusted.has(program)
+  #requireGuess(
+    guesses: Guesses,
+    key: AccessKey | undefined,
+    sender: Sender,
+  ): { readonly program: string; readonly budgets: readonly Budget[] } {
+    const program = programOf(key, sender);
+    const isTrusted =
+      guesses.trusted.has(program) || this.#options.reportedPrograms().some((programs) => programs.includes(program));
+    const shared: readonly Budget[] = isTrusted
       ? [["trusted", guessesPerMinute.shared]]
       : [
           [`address ${sender.address}`, guessesPerMinute.address],
@@ -168,7 +207,10 @@ export class GuessLimit {
 /** The parts of an AWS SDK's User-Agent that change from one operation to the next. */
 const operationTokens = / (?:m|md|ft|cfg|api)\/\S+/g;
 
-/** A digest, so that a long header takes no more memory than a short one. */
-function programOf({ address, userAgent }: Sender): string {
-  return hash("sha256", `${address} ${userAgent.replaceAll(operationTokens, "")}`, "base64");
+/**
+ * A digest of 96 bits, so that a long header takes no more memory than a short one. Nodes compare these, so they must
+ * all compute it in the same way.
+ */
+function programOf(key: AccessKey | undefined, { address, userAgent }: Sender): string {
+  return hash("sha256", `${key?.keyId} ${address} ${userAgent.replaceAll(operationTokens, "")}`, "base64").slice(0, 16);
 }

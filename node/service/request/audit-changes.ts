@@ -22,6 +22,7 @@ export interface AuditChange {
     | "delete-bucket"
     | "add-key"
     | "remove-key"
+    | "set-root-key"
     | "add-remote"
     | "set-remote"
     | "rotate-remote-key"
@@ -55,7 +56,7 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
   if (command.type === "remove-entry")
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
   if (command.type === "add-key" || command.type === "set-root-key")
-    return [{ change: "add-key", keyId: publicIdOf(command) }];
+    return [{ change: command.type, keyId: publicIdOf(command) }];
   if (command.type === "remove-key") return [{ change: command.type, keyId: command.keyId }];
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);

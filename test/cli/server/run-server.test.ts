@@ -219,3 +219,27 @@ test("Server: a member without a quorum starts, and applies its key and buckets 
   await until("the bucket exists", async () => first.logged.includes("the root key and the buckets are ready"));
   await until("the other node agrees", async () => (await others[0].buckets(second)).join() === "before,later");
 });
+
+test("Server: a restart with an old password keeps the key that another machine has set, and says so", async (t) => {
+  const [first, other] = [await InProcessServer.create(t), await InProcessServer.create(t)];
+  await first.start();
+  const adminToken = readServerDirectory(first.directory).secrets["DEPOSITO_ADMIN_TOKEN"] ?? "";
+  const { token } = await new OperatorClient({ endpoints: [first.apiUrl], adminToken }).invite();
+  const [config, auditLog] = [join(other.directory, "../settings.json"), join(other.directory, "../audit.log")];
+  writeFileSync(config, JSON.stringify({ auditLog }));
+  const isPrepared = ({ logged }: InProcessServer) => logged.includes("the root key and the buckets are ready");
+  await other.start(rootVariables(second), { join: token, machine: "other", config });
+  await until("the joiner has set its key", () => isPrepared(other));
+  assert.match(other.logged.join("\n"), /this start has replaced the root key/);
+  await until("that is audited", () =>
+    /"set-root-key","keyId":"admin","outcome":"done"/.test(readFileSync(auditLog, "utf8")),
+  );
+
+  await first.start();
+  await until("the first machine is prepared", () => isPrepared(first));
+
+  assert.match(first.logged.join("\n"), /were not applied, because the root key has been replaced/);
+  assert.deepEqual(await first.buckets(second), []);
+  assert.equal((await first.s3("GET", "/")).status, 403);
+  assert.ok(first.logged.includes("a sign-in failed"));
+});

@@ -3,13 +3,18 @@ import { test } from "node:test";
 import { hasCode } from "../../../node/base/errors.ts";
 import { newClientId } from "../../../node/base/ids.ts";
 import type { AccessKey } from "../../../node/catalog/tables/access-keys.ts";
-import { GuessLimit, guessesPerMinute, type Sender } from "../../../node/service/access/guess-limit.ts";
+import {
+  GuessLimit,
+  guessesPerMinute,
+  maxReportedPrograms,
+  type Sender,
+} from "../../../node/service/access/guess-limit.ts";
 
 const newKey = () => ({ keyId: newClientId(), isSecretChosen: true }) as AccessKey;
 
-function setUp() {
+function setUp(reportedPrograms = (): readonly (readonly string[])[] => []) {
   const time = { nowMs: 0 };
-  const limit = new GuessLimit({ clock: { monotonicMs: () => time.nowMs }, keyExists: () => true });
+  const limit = new GuessLimit({ clock: { monotonicMs: () => time.nowMs }, keyExists: () => true, reportedPrograms });
   const admin = newKey();
   /** Returns whether the secret was looked at. Each request has a new connection unless it names one. */
   const send = (isRight: boolean, from: Partial<Sender> = {}, key: AccessKey | "unknown" = admin, id = "admin") => {
@@ -122,4 +127,30 @@ test("Guess limit: generated secrets are not limited", () => {
   const sender = { address: "nat", userAgent: "", connection: {} };
   assert.equal(limit.gate(newClientId(), undefined, sender), undefined);
   assert.equal(limit.gate("app", { keyId: newClientId() } as AccessKey, sender), undefined);
+});
+
+test("Guess limit: a program that another node knows is served, but only with the key that it has proved", () => {
+  const [key, otherKey] = [newKey(), newKey()];
+  const there = setUp();
+  const here = setUp(() => [there.limit.trustedPrograms()]);
+  for (const each of [key, otherKey]) here.guess(anywhere, each);
+  assert.equal(here.send(true, { userAgent: "working" }, key), false);
+
+  there.send(true, { userAgent: "working" }, key);
+
+  assert.equal(here.send(true, { userAgent: "working" }, otherKey), false);
+  assert.equal(here.send(true, { userAgent: "working" }, key), true);
+});
+
+test("Guess limit: a node reports a bounded number of programs, and no key displaces another's", () => {
+  const { limit, send } = setUp();
+  const [before, after] = [newKey(), newKey()];
+  for (let at = 0; at < 1000; at++) send(true, anyProgram(at), before);
+  send(true, { userAgent: "working" }, after);
+  for (let at = 0; at < 1000; at++) send(true, anyProgram(at));
+  const here = setUp(() => [limit.trustedPrograms()]);
+  here.guess(anywhere, after);
+
+  assert.equal(limit.trustedPrograms().length, maxReportedPrograms);
+  assert.equal(here.send(true, { userAgent: "working" }, after), true);
 });

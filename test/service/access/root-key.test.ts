@@ -76,3 +76,35 @@ test("Root key: a start seals its secret again if the cluster secret has changed
   await service.ensureRootKey(admin);
   assert.equal((await service.signer(admin.id))?.secret, admin.secret);
 });
+
+test("Root key: a machine's unchanged value does not undo a replacement, and a changed one does", async (t) => {
+  const { service } = (await InProcessCluster.start({ nodes: 1 }, t)).node(0);
+  const changes: unknown[] = [];
+  const onChange = (change: unknown) => void changes.push(change);
+  const { applied: lastApplied } = await service.ensureRootKey(admin, { onChange });
+  const second = { id: "second", secret: "second password" };
+  await service.ensureRootKey(second, { onChange });
+
+  const { outcome, applied } = await service.ensureRootKey(admin, { lastApplied, onChange });
+
+  assert.deepEqual([outcome, applied], ["superseded", undefined]);
+  await assert.rejects(service.authenticate(login(admin)), { code: "unauthenticated" });
+  assert.deepEqual(changes, [{ change: "set-root-key", keyId: "second" }]);
+  const caughtUp = await service.ensureRootKey(second, { lastApplied });
+  assert.equal(caughtUp.outcome, "unchanged");
+  assert.equal((await service.ensureRootKey(admin, { lastApplied: caughtUp.applied })).outcome, "changed");
+  assert.equal(
+    (await service.ensureRootKey({ ...admin, secret: "third password" }, { lastApplied })).outcome,
+    "changed",
+  );
+});
+
+test("Root key: an unchanged value is applied again to an older catalog, and to another cluster's", async (t) => {
+  const { service } = (await InProcessCluster.start({ nodes: 1 }, t)).node(0);
+  const { applied = assert.fail("no key was applied") } = await service.ensureRootKey(admin);
+  const later = { ...applied, createdAt: applied.createdAt + 86_400_000 };
+  for (const lastApplied of [later, { ...applied, clientId: applied.keyId }]) {
+    await service.ensureRootKey({ ...admin, secret: "restored password" });
+    assert.equal((await service.ensureRootKey(admin, { lastApplied })).outcome, "changed");
+  }
+});

@@ -13,7 +13,9 @@ import {
 } from "node:fs";
 import { request } from "node:http";
 import { test } from "node:test";
+import { findServerDirectory } from "../../../../cli/server/directory/server-directory.ts";
 import type { ClusterNodeJson } from "../../../../client/index.ts";
+import { basicOf } from "../../../api/support/running-api.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { TestMachine } from "./support/test-machine.ts";
@@ -224,4 +226,40 @@ test("Disks: of two disks, the survivor of the voter's loss is restored from its
   await machine.start("d1", "d2");
   await machine.settled(["d1", "d2"], 1);
   await machine.writeAndReadAll();
+});
+
+test("Disks: every disk stores the machine's latest root key, also a new one and one that was away", async (t) => {
+  const machine = await TestMachine.create(t);
+  const keyOn = (name: string) => findServerDirectory(machine.path(name))?.facts.appliedRootKey?.name;
+  await machine.start(...three);
+  await machine.eventually("all disks have the first key", () => three.every((name) => keyOn(name) === "root-user"));
+  await machine.settled(three);
+  await machine.stop();
+  machine.unmount("d1");
+  machine.rootKey = { ...machine.rootKey, clientId: "second-user" };
+  await machine.start(...three);
+  await machine.eventually("the key has changed", () => keyOn("d2") === "second-user");
+
+  machine.mount("d1");
+
+  await machine.eventually("all disks have the new key", () => three.every((name) => keyOn(name) === "second-user"));
+});
+
+test("Disks: wrong guesses do not lock out a program that has signed in through another disk", async (t) => {
+  const machine = await TestMachine.create(t);
+  await machine.start(...three);
+  await machine.settled(three);
+  const send = async (agent: string, secret = machine.rootKey.secret) => {
+    const headers = { authorization: basicOf(machine.rootKey.clientId, secret), "user-agent": agent };
+    return (await machine.send(machine.apiPort, "GET", "/v1/clients/me", headers)).status;
+  };
+  assert.equal(await send("backup-job"), 200);
+  let guesses = 0;
+
+  for (let round = 0; round < 2 * three.length; round++) {
+    // Connections go to the disks in turn, so this ends when all of them have used up the budget.
+    for (let refused = 0; refused < 2 * three.length; )
+      refused = (await send(`guesser-${guesses++}`, "wrong password")) === 429 ? refused + 1 : 0;
+    assert.equal(await send("backup-job"), 200);
+  }
 });

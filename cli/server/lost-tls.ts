@@ -1,0 +1,36 @@
+/** Notices that a server which had TLS runs without it, as when the mount with its certificate is missing. */
+
+import { dirname } from "node:path";
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import { hasCode } from "../../node/base/errors.ts";
+import { findLastStart, type LastStart, type ServerLayout } from "./directory/server-directory.ts";
+
+/** Long enough to outlast a service manager's restarts. It ends, because plain HTTP may be what the operator wants. */
+const warnForMs = 7 * 86_400_000;
+
+/** Adds `lostTls` to the record of this start, from the record that the directory still holds. */
+export function withLostTls(layout: ServerLayout, start: LastStart, nowMs = Date.now()): LastStart {
+  if (start.certificate !== undefined) return start;
+  const { certificate, lostTls: earlier } = previousStart(layout) ?? {};
+  const lostTls = certificate === undefined ? earlier : { certificate, atMs: nowMs };
+  return lostTls !== undefined && nowMs < lostTls.atMs + warnForMs ? { ...start, lostTls } : start;
+}
+
+export function lostTlsWarnings({ lostTls }: LastStart): readonly string[] {
+  if (lostTls === undefined) return [];
+  return [
+    "this server had TLS and now serves plain HTTP, so passwords and files travel unencrypted: " +
+      `restart it with --certs-dir ${shellQuote(dirname(lostTls.certificate))}. ` +
+      "If you want plain HTTP, do nothing: this warning ends a week after the change",
+  ];
+}
+
+/** A damaged record must not prevent the start that replaces it. */
+function previousStart(layout: ServerLayout): LastStart | undefined {
+  try {
+    return findLastStart(layout);
+  } catch (error) {
+    if (hasCode(error, "config-invalid")) return undefined;
+    throw error;
+  }
+}
