@@ -1,14 +1,27 @@
-/** JSON schemas of the part of the cluster's status that says what the loss of one disk or one machine would cost. */
+/** JSON schemas of the parts of the cluster's status that say whether writes succeed, and what a failure would cost. */
 
 import { z } from "zod";
 
 const count = z.int().nonnegative();
+
+export const writes = z
+  .object({
+    blockedBy: z.enum(["majority", "nodes"]).nullable().meta({
+      description: "Null if they succeed. `majority`: too few voters are up. `nodes`: too few nodes are usable",
+    }),
+    neededNodes: count.meta({ description: "How many nodes must store a copy before a deposit is acknowledged" }),
+    usableNodes: count.meta({ description: "The nodes that are up, have free space, and are not draining or leaving" }),
+  })
+  .meta({ description: "Whether deposits with the default replica count succeed now. Omitted by older nodes" });
 
 const domainCost = z.object({
   name: z.string().meta({ description: "The machine, the remote, or the id of the node that uses the disk" }),
   files: count.meta({ description: "Files and noncurrent versions that have no readable replica elsewhere" }),
   bytes: count.meta({ description: "The size of those files. For a client, it is rounded down" }),
   stopsCluster: z.boolean().meta({ description: "Whether the remaining voters would lack a majority" }),
+  stopsWrites: z.boolean().optional().meta({
+    description: "Whether deposits with the default replica count would fail. Omitted by older nodes",
+  }),
 });
 export type DomainCostJson = z.infer<typeof domainCost>;
 
@@ -16,10 +29,11 @@ export const failureCost = z
   .object({
     costsNothing: z.boolean().meta({
       description:
-        "Whether the cluster is known to survive the loss of any one disk, machine or remote with all its files",
+        "Whether the cluster is known to survive the loss of any one disk, machine or remote with all its files, and to go on accepting writes",
     }),
     isExact: z.boolean().meta({
-      description: "False until this node has counted the files after its start. The lists then cover only the quorum",
+      description:
+        "False until this node has counted the files after its start. The lists then cover only the majority and writes",
     }),
     spareMachines: count.meta({
       description: "How many more machines may fail, whichever they are, before the voters lack a majority",

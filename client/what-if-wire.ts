@@ -34,6 +34,9 @@ export const whatIf = z
     majority: z.boolean().meta({
       description: "Whether a majority of voters would remain. Without one, no file can be deposited or retrieved",
     }),
+    writes: z.boolean().optional().meta({
+      description: "Whether deposits with the default replica count would succeed. Omitted by older nodes",
+    }),
     files: z.object(counts),
     folders: z.array(z.object({ prefix: z.string(), ...counts })).meta({
       description: "The same counts for each of the client's affected top-level folders; empty for operators",

@@ -5,7 +5,7 @@
  */
 
 import { z } from "zod";
-import { failureCost } from "./failure-cost-wire.ts";
+import { failureCost, writes } from "./failure-cost-wire.ts";
 import { chosenKeyFields, keyDetailFields, rootFlag } from "./keys-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
 
@@ -636,6 +636,7 @@ export const clusterStatus = z
           "False while these counts need this node's first count of the files, or the leader applies a changed remote rule to them",
       }),
     }),
+    writes: writes.optional(),
     failureCost: failureCost.optional(),
     sizesRounded: z.boolean().optional().meta({
       description:

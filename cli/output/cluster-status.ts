@@ -3,6 +3,7 @@
  * and tables of the nodes and remotes.
  */
 
+import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
@@ -24,6 +25,8 @@ export async function describeCluster(status: ClusterStatusJson, output: Output)
     quorumText(status, output),
     replicasText(status, output),
   ];
+  const failingWrites = failingWritesText(status, texts.failingWrites);
+  if (failingWrites !== undefined) lines.push(output.styled("red", failingWrites));
   const backlog = backlogFiles(status);
   if (backlog > 0) lines.push(output.styled("yellow", texts.remoteStatus.uploading(backlog)));
   if (failureCost !== undefined) {

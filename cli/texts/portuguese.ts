@@ -97,6 +97,7 @@ export const portuguese: Texts = {
   whatIf: {
     noMajority:
       "o cluster perderia o quórum: nenhum arquivo poderia ser depositado ou recuperado até que um votante voltasse",
+    noWrites: "as gravações parariam: restariam poucos nós ativos com espaço livre para o número padrão de réplicas",
     unreachable: (count) =>
       `${count === 1 ? "1 arquivo ficaria indisponível" : `${count} arquivos ficariam indisponíveis`}, com perda definitiva se nenhum destes voltasse`,
     atRisk: (count) => `${count === 1 ? "1 arquivo ficaria" : `${count} arquivos ficariam`} com apenas uma réplica`,

@@ -16,6 +16,8 @@ const en = {
   loses: (files: string) => `would lose ${files}`,
   stops: "would stop the cluster",
   losesAndStops: (files: string) => `would lose ${files} and stop the cluster`,
+  stopsWrites: "would stop writes",
+  losesAndStopsWrites: (files: string) => `would lose ${files} and stop writes`,
 };
 export type FailureCostLabels = typeof en;
 
@@ -31,11 +33,13 @@ const pt: FailureCostLabels = {
   loses: (files) => `custaria ${files}`,
   stops: "pararia o cluster",
   losesAndStops: (files) => `custaria ${files} e pararia o cluster`,
+  stopsWrites: "impediria as gravações",
+  losesAndStopsWrites: (files) => `custaria ${files} e impediria as gravações`,
 };
 
 export const failureCostLabels = { en, pt };
 
-/** Names the worst machine, then a machine that stops the cluster if the worst does not, the worst disk and remote. */
+/** Names the machines and disks that `notable` picks, and the worst remote. */
 export function failureCostText(
   { costsNothing, isExact, machines, disks, remotes = [] }: FailureCostJson,
   status: Pick<ClusterStatusJson, "nodes" | "formerVersions" | "sizesRounded">,
@@ -47,20 +51,29 @@ export function failureCostText(
   if (!isExact || (worst ?? remote) === undefined) return costsNothing ? labels.nothing : labels.counting;
   // The counts include noncurrent versions, and may then exceed the number of files.
   const countText = (status.formerVersions?.count ?? 0) > 0 ? labels.versions : labels.files;
-  const effectOf = ({ files, bytes, stopsCluster }: DomainCostJson) => {
-    if (files === 0) return labels.stops;
+  const effectOf = ({ files, bytes, stopsCluster, stopsWrites }: DomainCostJson) => {
+    if (files === 0) return stopsCluster ? labels.stops : labels.stopsWrites;
     // A client sees rounded sizes, in which small ones are zero.
     const lost = bytes === 0 ? countText(files) : `${countText(files)} (${statusSizeText(bytes, status, locale)})`;
-    return stopsCluster ? labels.losesAndStops(lost) : labels.loses(lost);
+    if (stopsCluster) return labels.losesAndStops(lost);
+    return stopsWrites === true ? labels.losesAndStopsWrites(lost) : labels.loses(lost);
   };
-  const named = new Set([worst, machines.find(({ stopsCluster }) => stopsCluster) ?? worst]);
-  const clauses = [...named].flatMap((machine) =>
-    machine ? `${labels.machine(machine.name)} ${effectOf(machine)}` : [],
-  );
-  const [disk] = disks;
-  if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1)
-    clauses.push(disk === undefined ? labels.noDisk : `${labels.disk(disk.name)} ${effectOf(disk)}`);
+  const clauses = notable(machines).map((machine) => `${labels.machine(machine.name)} ${effectOf(machine)}`);
+  if (worst !== undefined && status.nodes.filter(({ machine }) => machine === worst.name).length > 1) {
+    if (disks.length === 0) clauses.push(labels.noDisk);
+    clauses.push(...notable(disks).map((disk) => `${labels.disk(disk.name)} ${effectOf(disk)}`));
+  }
   if (remote !== undefined) clauses.push(`${labels.remote(remote.name)} ${effectOf(remote)}`);
   const sentence = clauses.join("; ");
   return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}.`;
+}
+
+/** The worst domain, the worst one that stops the cluster, and the worst one that stops only writes. */
+function notable(domains: readonly DomainCostJson[]): readonly DomainCostJson[] {
+  const picked = [
+    domains[0],
+    domains.find(({ stopsCluster }) => stopsCluster),
+    domains.find(({ stopsCluster, stopsWrites }) => stopsWrites === true && !stopsCluster),
+  ];
+  return domains.filter((domain) => picked.includes(domain));
 }

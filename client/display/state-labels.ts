@@ -4,6 +4,7 @@
  */
 
 import type { FileRecordJson } from "../wire.ts";
+import { failingWritesLabels } from "./failing-writes.ts";
 import { failureCostLabels } from "./failure-cost.ts";
 import { remoteStatusLabels } from "./remote-status.ts";
 
@@ -22,6 +23,7 @@ export function remedyKey({ remedy, placement }: Pick<FileRecordJson, "remedy" |
 
 export const stateLabels = {
   en: {
+    failingWrites: failingWritesLabels.en,
     failureCost: failureCostLabels.en,
     remoteStatus: remoteStatusLabels.en,
     fileStates: {
@@ -51,6 +53,7 @@ export const stateLabels = {
     },
   },
   pt: {
+    failingWrites: failingWritesLabels.pt,
     failureCost: failureCostLabels.pt,
     remoteStatus: remoteStatusLabels.pt,
     fileStates: {

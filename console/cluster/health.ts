@@ -1,5 +1,6 @@
 /** Turns the cluster's status into the sentences at the top of the Cluster page. */
 
+import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing } from "../../client/display/remote-status.ts";
@@ -30,6 +31,8 @@ export function healthOf(status: ClusterStatusJson, text: Text): Health {
   const unreachable = files.unreadable - files.lost;
   if (files.lost > 0) findings.push(["bad", strings.lost(files.lost)]);
   if (unreachable > 0) findings.push(["bad", strings.unreadable(unreachable)]);
+  const failingWrites = failingWritesText(status, text.failingWrites);
+  if (failingWrites !== undefined) findings.push(["bad", failingWrites]);
   if (files.atRisk > 0) findings.push(["warn", strings.atRisk(files.atRisk)]);
   const down = nodes.filter(({ state }) => state === "down").map(({ id }) => id);
   if (down.length > 0) findings.push(["warn", strings.down(list(down), down.length)]);

@@ -21,6 +21,7 @@ import type { FilesAtRisk } from "../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { ProgressStatus } from "../raft/types.ts";
 import type { RemoteStatus } from "./cluster/remote-status.ts";
+import type { Quorums } from "./health/availability.ts";
 import type { FailureCost } from "./health/failure-cost.ts";
 import type { FileHealth } from "./health/types.ts";
 import type { Grant } from "./request/grant.ts";
@@ -213,6 +214,7 @@ export interface ClusterStatus {
   readonly replicas: ReplicaTotals;
   /** `isExact`: no node has gone away or returned since the files were counted. */
   readonly risk: FilesAtRisk & { readonly isExact: boolean };
+  readonly quorums: Quorums;
   readonly failureCost: FailureCost;
   readonly remotes: readonly RemoteStatus[];
   /** Describes a known problem that only an operator can fix, and how to fix it. */

@@ -378,7 +378,7 @@ export class InProcessCluster implements TestNetwork {
       clients: new ClientTraffic(clock),
       random: systemRandom,
       logger,
-      defaultReplicas: 2,
+      defaultReplicas: this.#options.defaultReplicas ?? 2,
       keepFormerMs: this.#options.keepFormerMs ?? 0,
       limits: {
         maxFileBytes: 1024 ** 3,
@@ -440,6 +440,8 @@ export interface InProcessClusterOptions {
   /** Default: no cache, so every read comes from a disk. */
   readonly blobCacheBytes?: number;
   readonly nodes: number;
+  /** Default: 2. */
+  readonly defaultReplicas?: number;
   /** The zone of each node. Default: a separate zone for each. */
   readonly zones?: readonly string[];
   /** The peer host of each node, which tells its machine. Default: all nodes are on one machine. */

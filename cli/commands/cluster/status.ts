@@ -32,12 +32,12 @@ export function addStatus(program: Command): void {
       .command("status")
       .summary("show nodes, quorum, replicas, and files at risk")
       .description(
-        "Shows the leader, the quorum, each node's role and usage, each remote's state and backlog, how many files lack replicas, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
+        "Shows the leader, the quorum, each node's role and usage, each remote's state and backlog, how many files lack replicas, whether writes fail, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
       )
       .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
       .option(
         "--check",
-        "exit with 8 if a file is lost, or with 6 if a file lacks replicas or anything else needs attention",
+        "exit with 8 if a file is lost, or with 6 if a file lacks replicas, writes fail or anything else needs attention",
       )
       .option("-w, --watch", "keep running and refresh on every change")
       .option("--interval <seconds>", "with --watch: the maximum time between refreshes", integerParser(1, 3600), 2),
@@ -86,7 +86,8 @@ function hintsFor(status: ClusterStatusJson, { remedies, listUnsafeHint }: Texts
 /** The exit reason for `--check`. Files that are still being counted are not known to be safe. */
 function exitReasonForStatus(status: ClusterStatusJson): ExitReason {
   if (status.files.lost > 0) return "unsafe";
-  const needsAttention = status.trouble !== null || status.remotes?.some(isFailing) === true;
+  const doWritesFail = (status.writes?.blockedBy ?? null) !== null;
+  const needsAttention = doWritesFail || status.trouble !== null || status.remotes?.some(isFailing) === true;
   return hasUnsafeFiles(status) || !status.files.isExact || needsAttention ? "unavailable" : "done";
 }
 

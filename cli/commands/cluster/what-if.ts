@@ -1,4 +1,4 @@
-/** `deposito what-if`: predicts how shutting down nodes or machines would affect the quorum and the files. */
+/** `deposito what-if`: predicts how shutting down nodes or machines would affect the quorum, writes and files. */
 
 import type { Command } from "commander";
 import type { WhatIfJson } from "../../../client/index.ts";
@@ -15,8 +15,8 @@ export function addWhatIf(program: Command): void {
       .command("what-if <node...>")
       .summary("show which files would be unavailable if some nodes or machines were shut down")
       .description(
-        "Shows whether the cluster would keep its quorum without these nodes, and which files would be unavailable or have " +
-          "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if any file would be " +
+        "Shows whether the cluster would keep its quorum and accept writes without these nodes, and which files would be unavailable or have " +
+          "one replica left. Clients see their own files; operators see counts for all files. Exits with 8 if writes would stop or any file would be " +
           "unreadable. A machine's name stands for all its nodes; write machine:NAME if a node has the same name. A remote's name " +
           "works too, or remote:NAME. So " +
           "`deposito what-if machine:db2 && ssh db2 poweroff` is safe.",
@@ -25,18 +25,19 @@ export function addWhatIf(program: Command): void {
     inSession(options, async (session) => {
       const impact = await session.clusterView().whatIf(nodes, { signal: session.signal });
       session.output.result(impact, await describeImpact(impact, session.output));
-      if (!impact.majority || impact.files.unreachable > 0) session.setExitReason("unsafe");
+      if (!impact.majority || impact.writes === false || impact.files.unreachable > 0) session.setExitReason("unsafe");
     }),
   );
 }
 
 async function describeImpact(
-  { majority, files, folders, names }: WhatIfJson,
+  { majority, writes, files, folders, names }: WhatIfJson,
   output: Output,
 ): Promise<readonly string[]> {
   const { whatIf: words, columns } = output.texts;
   const findings = [
     ...(majority ? [] : [words.noMajority]),
+    ...(majority && writes === false ? [words.noWrites] : []),
     ...(files.unreachable > 0 ? [words.unreachable(files.unreachable)] : []),
     ...(files.atRisk > 0 ? [words.atRisk(files.atRisk)] : []),
     ...(files.lost > 0 ? [words.lost(files.lost)] : []),

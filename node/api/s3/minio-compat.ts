@@ -7,6 +7,8 @@ import type { IncomingHttpHeaders, OutgoingHttpHeaders } from "node:http";
 import { formatAddress } from "../../base/addresses.ts";
 import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
+import { majority } from "../../raft/quorum.ts";
+import { availabilityOf } from "../../service/health/availability.ts";
 import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
 import { S3Error, toS3Error } from "./errors.ts";
@@ -28,8 +30,8 @@ export function isHealthProbe({ request: { method, headers }, target: { path, qu
 }
 
 /**
- * Responds with 200 if healthy and 503 if not. With `maintenance=true`, 412 means that stopping this server would
- * cost the cluster its quorum.
+ * Responds with 200 if healthy and 503 if not. As in MinIO, `cluster` asks about writes and `cluster/read` about reads.
+ * With `maintenance=true`, 412 means that they would fail without this server.
  */
 export async function handleHealthProbe(
   { service, replication, self }: Pick<S3Options, "service" | "replication" | "self">,
@@ -39,15 +41,18 @@ export async function handleHealthProbe(
   if (path.endsWith("/live")) return sendEmpty(exchange, 200);
   const isReady = replication.readiness().ready;
   if (path.endsWith("/ready")) return sendEmpty(exchange, isReady ? 200 : 503);
-  const { nodes, leader } = await service.clusterStatus();
-  const voters = nodes.filter(({ membership }) => membership === "voter");
-  const quorum = Math.floor(voters.length / 2) + 1;
-  const up = voters.filter(({ state }) => state === "up");
+  const { nodes, leader, quorums } = await service.clusterStatus();
+  const headers = { "x-minio-write-quorum": majority(quorums.configuration.voters.length) };
+  if (!isReady || leader === undefined || !availabilityOf(quorums).hasMajority)
+    return sendEmpty(exchange, 503, headers);
+  const isMaintenance = query === maintenanceQuery;
   const ownServers = nodes.filter(({ member }) => member.id === self).map(serverOf);
-  const others = up.filter((node) => !ownServers.includes(serverOf(node)));
-  const isHealthy = isReady && leader !== undefined && up.length >= quorum;
-  const status = !isHealthy ? 503 : query === maintenanceQuery && others.length < quorum ? 412 : 200;
-  sendEmpty(exchange, status, { "x-minio-write-quorum": quorum });
+  const stopped = isMaintenance ? nodes.filter((node) => ownServers.includes(serverOf(node))) : [];
+  const { hasMajority, acceptsWrites } = availabilityOf(quorums, (id) =>
+    stopped.some(({ member }) => member.id === id),
+  );
+  const isServed = path.endsWith("/read") ? hasMajority : acceptsWrites;
+  sendEmpty(exchange, isServed ? 200 : isMaintenance ? 412 : 503, headers);
 }
 
 /** The nodes of a server with several disks share an API address, and stop together. */

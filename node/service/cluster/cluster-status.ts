@@ -17,6 +17,7 @@ import { currentRemotes, type RemoteView } from "../../maintenance/health/remote
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
+import { currentQuorums } from "../health/availability.ts";
 import { failureCostOf } from "../health/failure-cost.ts";
 import { currentNodes } from "../health/file-health.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -28,7 +29,7 @@ export function clusterStatus(
   options: ServiceOptions,
   riskCounter: Pick<RiskCounter, "read" | "filesAtStake">,
 ): ClusterStatus {
-  const { self, replication, gossip, limits, clock } = options;
+  const { replication, gossip, limits, clock } = options;
   const { leader, term, commitIndex } = replication.raft();
   const configuration = replication.configuration();
   const members = replication.members();
@@ -41,7 +42,7 @@ export function clusterStatus(
   const remotes = currentRemotes(replication, gossip).map((remote) =>
     remoteStatus(replication.catalog, remote, clock.wallMs()),
   );
-  const isUp = (node: NodeId) => node === self || gossip.of(node)?.alive === true;
+  const quorums = currentQuorums(options);
   const risk = riskCounter.read();
   return {
     cluster: readMeta(replication.catalog).clusterName,
@@ -51,7 +52,7 @@ export function clusterStatus(
     level: readLevel(replication.catalog),
     nodes: members.map((member) => {
       const report = gossip.of(member.id);
-      const state = isUp(member.id) ? "up" : report === undefined ? "unknown" : "down";
+      const state = quorums.up.includes(member.id) ? "up" : report === undefined ? "unknown" : "down";
       return {
         member,
         membership: membershipOf(member, configuration),
@@ -67,7 +68,8 @@ export function clusterStatus(
     replicas: replicaTotals(totals, currentNodes(options), replication.catalog, remotes),
     // Until that scan ends, some files lack a remote replica that no total includes.
     risk: { ...risk, isExact: risk.isExact && readRemoteScanDue(replication.catalog) === undefined },
-    failureCost: failureCostOf({ members, configuration, isUp }, remotes, riskCounter),
+    quorums,
+    failureCost: failureCostOf(members, quorums, remotes, riskCounter),
     remotes,
     trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
   };

@@ -1,6 +1,6 @@
 /**
  * Predicts the effect of switching off a set of nodes and remotes, from the current replica placement: whether a
- * majority would remain, and which files would be at risk or unreadable.
+ * majority would remain, whether writes would go on, and which files would be at risk or unreadable.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -26,10 +26,11 @@ import {
   riskByCondition,
 } from "../../maintenance/health/risk-counter.ts";
 import { throttledScan } from "../../maintenance/holder/throttled-scan.ts";
-import { isQuorum } from "../../raft/quorum.ts";
 import type { ServiceOptions } from "../options.ts";
+import type { NodeChoiceOptions } from "../placement/choose-nodes.ts";
 import type { Grant } from "../request/grant.ts";
 import { scanScope } from "../request/scan-scope.ts";
+import { type Availability, availabilityOf, currentQuorums } from "./availability.ts";
 import { currentNodes } from "./file-health.ts";
 
 export interface WhatIfRequest {
@@ -41,9 +42,7 @@ export interface WhatIfRequest {
 }
 
 /** The predicted state of the cluster without the given nodes. */
-export interface WhatIf {
-  /** Whether enough voters would remain. Without a majority, nothing can be deposited or retrieved. */
-  readonly hasMajority: boolean;
+export interface WhatIf extends Availability {
   readonly files: FilesAtRisk;
   /** The affected files of a client by top-level folder (the name up to the first `/`). Empty for operators. */
   readonly folders: ReadonlyMap<string, FilesAtRisk>;
@@ -51,7 +50,7 @@ export interface WhatIf {
   readonly names: readonly FileName[];
 }
 
-type Options = Pick<ServiceOptions, "replication" | "gossip"> & { readonly throttle: Throttle };
+type Options = NodeChoiceOptions & Pick<ServiceOptions, "defaultReplicas"> & { readonly throttle: Throttle };
 
 const maxNames = 100;
 
@@ -61,15 +60,15 @@ export async function whatIf(
   riskCounter: Pick<RiskCounter, "assumingDown">,
   { grant, nodes, remotes = [], isAborted }: WhatIfRequest,
 ): Promise<WhatIf> {
-  const { replication, gossip } = options;
+  const { replication } = options;
   const off = new Set<HolderId>([...nodes, ...remotes]);
   const unknownNode = nodes.find((node) => !replication.members().some(({ id }) => id === node));
   if (unknownNode !== undefined)
     throw new DepositoError("node-not-found", `there is no node ${unknownNode} in the cluster`);
-  const hasMajority = isQuorum(replication.configuration(), (node) => !off.has(node) && !gossip.isSilent(node));
+  const availability = availabilityOf(currentQuorums(options), (node) => off.has(node));
   if (grant === undefined)
-    return { hasMajority, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
-  return { hasMajority, ...(await clientFiles(options, off, grant, isAborted)) };
+    return { ...availability, files: await riskCounter.assumingDown(off), folders: new Map(), names: [] };
+  return { ...availability, ...(await clientFiles(options, off, grant, isAborted)) };
 }
 
 async function clientFiles(
@@ -77,7 +76,7 @@ async function clientFiles(
   off: ReadonlySet<HolderId>,
   grant: Grant,
   isAborted: () => boolean,
-): Promise<Omit<WhatIf, "hasMajority">> {
+): Promise<Omit<WhatIf, keyof Availability>> {
   const nodes = currentNodes(options);
   const reach = new Map<HolderId, Reachability>();
   for (const { id } of [...nodes.members, ...readRemotes(options.replication.catalog)]) {

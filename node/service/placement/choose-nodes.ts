@@ -7,12 +7,16 @@ import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, LogIndex, NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
-import { rankNodes } from "../../catalog/placement/rank-nodes.ts";
+import { type Candidate, rankNodes } from "../../catalog/placement/rank-nodes.ts";
 import { domainsOf } from "../../catalog/placement/spread.ts";
 import { fitsInto, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
+
+export type NodeChoiceOptions = Pick<ServiceOptions, "self" | "replication" | "gossip" | "limits" | "freeBytes">;
+
+type ScoredNode = Candidate & { readonly tier: number };
 
 /** The members, ranked for a new replica. */
 export interface ChosenNodes {
@@ -52,31 +56,48 @@ export function chooseNodes(
   reservedBytes: (node: NodeId) => number = () => 0,
   holding: readonly NodeId[] = [],
 ): ChosenNodes {
-  const { self, replication, gossip, limits, freeBytes } = options;
+  const { self, replication, gossip } = options;
   const members = storingMembers(replication.members());
-  const scored = members.map((member) => {
-    const { id, away } = member;
-    const { zone, machine } = domainsOf(member);
-    const isSelf = id === self;
-    const gossiped = isSelf ? undefined : gossip.of(id);
-    const weight = isSelf ? freeBytes() : (gossiped?.status.freeBytes ?? 0);
-    const isLive = isSelf || gossiped?.alive === true;
-    const availableBytes = usableBytesOf(weight, limits) - reservedBytes(id);
-    const hasSpace = (isSelf || gossiped?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
-    // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
-    const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
-    return { node: id, zone, machine, weight, isCoordinator: isSelf, tier };
-  });
+  const scored = members.map((member) => scoreNode(options, member, sizeBytes, reservedBytes(member.id)));
   const nonHolders = scored.filter(({ node }) => !holding.includes(node));
   const isHolding = ({ id }: MemberRecord) => holding.includes(id);
   // The domains of a holder that is away are not taken, because its replica is recreated elsewhere.
   const taken = members.filter((member) => isHolding(member) && !member.away).map(domainsOf);
   const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken });
-  const eligible = new Set(scored.filter(({ tier }) => tier <= tiers.back).map(({ node }) => node));
+  const eligible = new Set(scored.filter(isCandidate).map(({ node }) => node));
   const epochs = new Map(members.map(({ id, life }) => [id, life]));
   const liveCount = scored.filter(({ tier }) => tier < tiers.silent).length;
   const last = holding.filter((node) => node === self || gossip.of(node)?.alive === true);
   return { candidates: ranked.filter((node) => eligible.has(node)), ranking: [...ranked, ...last], epochs, liveCount };
+}
+
+/** The candidates that `chooseNodes` finds for the smallest file, unranked. */
+export function writableNodes(options: NodeChoiceOptions): readonly NodeId[] {
+  const scored = storingMembers(options.replication.members()).map((member) => scoreNode(options, member, 0, 0));
+  return scored.filter(isCandidate).map(({ node }) => node);
+}
+
+function scoreNode(
+  { self, gossip, limits, freeBytes }: NodeChoiceOptions,
+  member: MemberRecord,
+  sizeBytes: number,
+  reservedBytes: number,
+): ScoredNode {
+  const { id, away } = member;
+  const { zone, machine } = domainsOf(member);
+  const isSelf = id === self;
+  const gossiped = isSelf ? undefined : gossip.of(id);
+  const weight = isSelf ? freeBytes() : (gossiped?.status.freeBytes ?? 0);
+  const isLive = isSelf || gossiped?.alive === true;
+  const availableBytes = usableBytesOf(weight, limits) - reservedBytes;
+  const hasSpace = (isSelf || gossiped?.status.takesBytes === true) && fitsInto(availableBytes, sizeBytes);
+  // A node that has just returned stays marked as away for a moment. Its replicas count once the mark is cleared.
+  const tier = !isLive ? tiers.silent : !hasSpace ? tiers.full : away ? tiers.back : tiers.fit;
+  return { node: id, zone, machine, weight, isCoordinator: isSelf, tier };
+}
+
+function isCandidate({ tier }: ScoredNode): boolean {
+  return tier <= tiers.back;
 }
 
 /** Like `chooseNodes`, but applies the reserve that the grant's key must leave free. */
@@ -112,7 +133,7 @@ export function requireCandidates(
   if (liveCount < minCopies) {
     throw new DepositoError(
       "not-enough-nodes",
-      `at least ${minCopies} nodes must store a copy; ${liveCount} can be reached`,
+      `at least ${minCopies} nodes must store a copy; ${liveCount} can be reached: deposito status names the nodes that are down, and what to do`,
     );
   }
   throw new DepositoError(

@@ -31,6 +31,17 @@ test("MinIO compatibility: health probes report whether the cluster is healthy a
   assert.equal(await probe("another"), 403);
 });
 
+test("MinIO compatibility: the cluster probe asks about writes, and its read form about the majority only", async () => {
+  const names = ["cluster", "cluster?maintenance=true", "cluster/read", "cluster/read?maintenance=true"];
+  const probeAll = () => Promise.all(names.map((name) => probe(name)));
+  cluster.freeBytes.set(cluster.node(2).id, 0);
+  assert.deepEqual(await probeAll(), [200, 412, 200, 200]);
+  cluster.takeDown(1);
+  assert.deepEqual(await probeAll(), [503, 412, 200, 412]);
+  cluster.bringUp(1);
+  cluster.freeBytes.clear();
+});
+
 test("MinIO compatibility: a bucket named minio works like any other", async () => {
   await s3.request("PUT", "/minio");
   await s3.request("PUT", "/minio/health/live", { body: "alive" });

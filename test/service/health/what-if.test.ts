@@ -30,7 +30,13 @@ test("What if: files with no holder left are unreadable, files with one left are
   const two = await whatIf(others, cluster.grant);
   assert.deepEqual([two.hasMajority, two.names], [false, []]);
   assert.deepEqual(two.files, { short: 2, colocated: 0, atRisk: 2, unreadable: 0, lost: 0 });
-  assert.deepEqual(await whatIf(others), { hasMajority: false, files: two.files, folders: new Map(), names: [] });
+  assert.deepEqual(await whatIf(others), {
+    hasMajority: false,
+    acceptsWrites: false,
+    files: two.files,
+    folders: new Map(),
+    names: [],
+  });
   assert.equal((await whatIf([n1, n2, n3])).files.unreadable, 3);
   assert.equal((await whatIf([n1, n2, n3], grantTo(client))).files.short, 0);
   await assert.rejects(whatIf(["n9" as NodeId]), { code: "node-not-found" });

@@ -76,7 +76,9 @@ test("Remote status: cold files and pending uploads are safe, and the remote cou
   assert.deepEqual(await states(), ["cold safe present", "new safe missing", "warm safe present"]);
   const { files, failureCost, remotes } = await operator.cluster();
   assert.deepEqual([files.short, files.isExact], [0, true]);
-  assert.deepEqual(failureCost?.remotes, [{ name: "attic", files: 1, bytes: 4, stopsCluster: false }]);
+  assert.deepEqual(failureCost?.remotes, [
+    { name: "attic", files: 1, bytes: 4, stopsCluster: false, stopsWrites: false },
+  ]);
   assert.equal(failureCost?.disks.filter((disk) => disk.files > 0).length, 0);
   const counts = { files: 2, bytes: 8, backlog: { files: 1, bytes: 3 }, damaged: 0 };
   assert.deepEqual(remotes, [

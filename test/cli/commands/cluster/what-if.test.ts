@@ -16,3 +16,13 @@ test("Command line: what-if lists the files that would be unavailable, and repor
   assert.deepEqual([both.code, /would lose its quorum/.test(both.stdout)], [8, true]);
   assert.equal((await run(["what-if", "n9"])).code, 3);
 });
+
+test("Command line: what-if exits with 8 if writes would stop, and status --check with 6 once they have", async () => {
+  const { api, run } = await startCliUser();
+  api.cluster.statusOverrides.set(api.cluster.node(2).id, { takesBytes: false });
+  const { code, stdout } = await run(["what-if", "n2"]);
+  assert.deepEqual([code, /^writes would stop: .*\n$/.test(stdout)], [8, true]);
+  api.cluster.statusOverrides.set(api.cluster.node(1).id, { takesBytes: false });
+  const status = await run(["status", "--check"]);
+  assert.deepEqual([status.code, /^Writes fail: /m.test(status.stdout)], [6, true]);
+});

@@ -3,7 +3,7 @@
  * and latencies. Both clients and operators may call them.
  */
 
-import type { FailureCostJson } from "../../../../../client/failure-cost-wire.ts";
+import type { DomainCostJson, FailureCostJson } from "../../../../../client/failure-cost-wire.ts";
 import type { RemoteStatusJson } from "../../../../../client/remote-status-wire.ts";
 import {
   type ClusterNodeJson,
@@ -23,7 +23,8 @@ import type { NodeStatus } from "../../../../peers/streams/node-status.ts";
 import type { NodeEndpoint } from "../../../../service/cluster/node-endpoint.ts";
 import type { RemoteStatus } from "../../../../service/cluster/remote-status.ts";
 import { type RequestRate, sampleEveryMs } from "../../../../service/cluster/traffic-history.ts";
-import type { DomainCost, FailureCost } from "../../../../service/health/failure-cost.ts";
+import { availabilityOf, type Quorums } from "../../../../service/health/availability.ts";
+import type { FailureCost } from "../../../../service/health/failure-cost.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { ClusterStatus, FollowerProgress } from "../../../../service/types.ts";
 import type { ScrubProgress } from "../../../../storage/types.ts";
@@ -70,6 +71,7 @@ function clusterStatusJson(
     totals,
     replicas,
     risk,
+    quorums,
     failureCost,
     remotes,
     trouble,
@@ -90,6 +92,7 @@ function clusterStatusJson(
     replicas,
     formerVersions: noncurrentTotalsJson(totals.noncurrent),
     files: { total: currentFileTotals(totals).files, short, colocated, atRisk, unreadable, lost, isExact },
+    writes: writesJson(quorums),
     failureCost: failureCostJson(failureCost, nameOf),
     sizesRounded: false,
     ...(remotes.length > 0 && { remotes: remotes.map((remote) => remoteJson(remote, grant === undefined)) }),
@@ -122,6 +125,15 @@ export function noncurrentTotalsJson({ files, bytes }: NoncurrentTotals = { file
   return { count: files, bytes };
 }
 
+function writesJson(quorums: Quorums): ClusterStatusJson["writes"] {
+  const { hasMajority, acceptsWrites } = availabilityOf(quorums);
+  return {
+    blockedBy: acceptsWrites ? null : hasMajority ? "nodes" : "majority",
+    neededNodes: quorums.minCopies,
+    usableNodes: quorums.writable.length,
+  };
+}
+
 function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string): FailureCostJson {
   const { isExact, spareMachines, machines, disks, remotes } = cost;
   return {
@@ -138,7 +150,7 @@ function failureCostJson(cost: FailureCost, nameOf: (machine: string) => string)
 /** Rounds all byte counts, because exact values would reveal the size of other clients' deposits. */
 function roundForClients(status: ClusterStatusJson): ClusterStatusJson {
   const { nodes, formerVersions: versions, failureCost: cost } = status;
-  const round = (domain: DomainCost) => ({ ...domain, bytes: approximateBytes(domain.bytes) });
+  const round = (domain: DomainCostJson) => ({ ...domain, bytes: approximateBytes(domain.bytes) });
   return {
     ...status,
     sizesRounded: true,

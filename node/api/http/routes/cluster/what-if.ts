@@ -29,7 +29,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
     auth: "either",
     doc: {
       summary:
-        "Predict which files would be unreachable, at risk or lost if the given nodes, machines or remotes were switched off",
+        "Predict whether writes would stop, and which files would be unreachable, at risk or lost, if the given nodes, machines or remotes were switched off",
       request: { query: whatIfQuery },
       responses: {
         200: jsonResponse("The prediction for the client's own files or, for an operator, for all files", whatIf),
@@ -57,6 +57,7 @@ export function whatIfRoute({ service, endpoints }: ApiOptions): Route {
         nodes,
         ...(remotes.length > 0 && { remotes: remotes.map(({ name }) => name) }),
         majority: forecast.hasMajority,
+        writes: forecast.acceptsWrites,
         files: countsJson(forecast.files),
         folders: [...forecast.folders].map(([prefix, files]) => ({ prefix, ...countsJson(files) })),
         names: [...forecast.names],

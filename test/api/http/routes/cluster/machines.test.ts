@@ -50,7 +50,7 @@ test("Machines: with four of six voters on one machine, status does not promise 
     costsNothing: false,
     isExact: true,
     spareMachines: 0,
-    machines: [{ name: a, files: 2, bytes: 2048, stopsCluster: true }],
+    machines: [{ name: a, files: 2, bytes: 2048, stopsCluster: true, stopsWrites: true }],
     disks: [],
   });
   assert.deepEqual(
@@ -177,7 +177,28 @@ test("Machines: a client learns neither the peer network's addresses nor exact s
   await depositWithout(cluster, [2], "file", 1234);
   const seen = await status("client");
   assert.doesNotMatch(JSON.stringify(seen), /10\.0\.0\./);
-  assert.deepEqual(seen.failureCost?.machines, [{ name: "machine-1", files: 1, bytes: 0, stopsCluster: true }]);
+  assert.deepEqual(seen.failureCost?.machines, [
+    { name: "machine-1", files: 1, bytes: 0, stopsCluster: true, stopsWrites: true },
+  ]);
   assert.deepEqual(whatIf.parse(await get("/what-if?nodes=machine-1", "client")).names, ["file"]);
   assert.match(JSON.stringify(await get(`/what-if?nodes=${a}`, "client")), /no node or machine/);
+});
+
+test("Machines: status says that a loss would stop writes, and then that they fail and what to do", async (t) => {
+  const { cluster, status, lines } = await start(t, a, b, c);
+  const { service } = cluster.node(0);
+  await cluster.deposit(0, "file", someBytes(100), { replicas: 3 });
+  cluster.freeBytes.set(cluster.node(2).id, 0);
+  assert.equal((await lines())[2], "Losing the machine 10.0.0.1 would stop writes.");
+  assert.equal((await status()).failureCost?.costsNothing, false);
+  cluster.takeDown(1);
+  assert.deepEqual((await status()).writes, { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 });
+  assert.equal(
+    (await lines())[2],
+    "Writes fail: a new file needs 2 running nodes with free space, and the cluster has 1. Free up space or add a node. " +
+      "Start n2, or remove a node that will not return: deposito node remove n2",
+  );
+  cluster.freeBytes.clear();
+  await service.removeMember(cluster.node(1).id, { acceptLoss: false });
+  assert.equal((await status()).writes?.blockedBy, null);
 });
