@@ -434,7 +434,7 @@ export const english = {
     "replicas-out-of-range": "deposito status shows how many nodes there are",
     "too-many-requests": "wait a moment, or send fewer concurrent requests",
     "no-quorum":
-      "retry shortly; if it persists, check that a majority of voters is up (deposito status with the admin token)",
+      "retry shortly; if it persists, deposito status with the admin token shows which nodes are down or behind",
     "file-lost": "upload the file again with deposito put; deposito stat shows its metadata",
     "not-enough-nodes": "deposito status shows which nodes or remotes are down; a deposit may work with fewer replicas",
     "not-enough-space": "lower the replica count, remove files, or add a node",

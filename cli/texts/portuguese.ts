@@ -431,7 +431,7 @@ export const portuguese: Texts = {
     "replicas-out-of-range": "deposito status mostra quantos nós há",
     "too-many-requests": "aguarde um pouco ou envie menos requisições simultâneas",
     "no-quorum":
-      "tente de novo em instantes; se persistir, verifique se a maioria dos votantes está ativa (deposito status com o token de administração)",
+      "tente de novo em instantes; se persistir, deposito status com o token de administração mostra os nós parados ou atrasados",
     "file-lost": "envie o arquivo novamente com deposito put; deposito stat mostra os metadados dele",
     "not-enough-nodes":
       "deposito status mostra os nós e remotos parados; um depósito pode funcionar com menos réplicas",

@@ -45,6 +45,7 @@ import { lostChangesError, type StartCounter } from "./membership/start-counter.
 import { createReplicationMetrics, type ReplicationMetrics } from "./metrics.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
 import { PendingRequests } from "./requests/pending-requests.ts";
+import { stallCause } from "./requests/stall-cause.ts";
 import { CatalogFetch, rankSnapshotSources } from "./snapshot/catalog-fetch.ts";
 import { SnapshotServer } from "./snapshot/snapshot-server.ts";
 import type { ProposalRequest, ProposalResult, Replication } from "./types.ts";
@@ -152,6 +153,12 @@ export class ReplicatedCatalog implements Replication {
       ...options,
       applied: () => this.applied,
       timeoutMs: tuning.quorumTimeoutMs,
+      stallCause: () =>
+        stallCause({
+          members: this.members(),
+          configuration: this.configuration(),
+          isUp: (node) => node === options.self || gossipOf(node)?.alive === true,
+        }),
       submit: (proposals) => this.#submit(proposals),
       queuedBytes: () => {
         const { leader } = this.#leadership;

@@ -19,6 +19,8 @@ export interface PendingRequestsOptions {
   /** How many times this node has started. Makes read positions unique across restarts. */
   readonly boots: number;
   readonly timeoutMs: number;
+  /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
+  readonly stallCause: () => string;
   readonly applied: () => LogIndex;
   /** Sends proposals to the leader, if there is one. Delivery is not guaranteed. */
   readonly submit: (proposals: readonly Uint8Array[]) => void;

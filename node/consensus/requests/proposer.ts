@@ -18,6 +18,8 @@ export interface ProposerOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timeoutMs: number;
+  /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
+  readonly stallCause: () => string;
   /** New proposals are refused while this many bytes of proposals are pending. */
   readonly maxPendingBytes: number;
   readonly applied: () => LogIndex;
@@ -91,11 +93,11 @@ export class Proposer {
    */
   propose(proposal: ProposalRequest, settle: Waiter["settle"]): void {
     const { clock, timeoutMs, applied, maxPendingBytes } = this.#options;
-    if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; retry on another node");
+    if (this.#stopped) throw new DepositoError("no-quorum", "this node is stopping; retry in a moment");
     if (this.#pendingBytes >= maxPendingBytes)
       throw new DepositoError(
         "too-many-requests",
-        `${this.#pending.size} changes are already waiting for a majority; retry later`,
+        `${this.#pending.size} changes are already waiting on this node: ${this.#options.stallCause()}; retry later`,
       );
     const givenId = proposal.requester?.id;
     const id = givenId ?? newCommandId(this.#options.random);
@@ -226,19 +228,19 @@ export class Proposer {
 
   /** Rejects the proposals that have timed out, and sets the shared timer for the next deadline. */
   #rejectExpired(): void {
-    const { clock } = this.#options;
+    const { clock, timeoutMs, stallCause } = this.#options;
     this.#cancelDeadline = undefined;
     const nowMs = clock.monotonicMs();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const pending of this.#pending.values()) {
-      if (pending.deadlineMs <= nowMs) this.#reject(pending);
+      if (pending.deadlineMs <= nowMs) this.#reject(pending, `timed out after ${timeoutMs} ms: ${stallCause()}`);
       else nextMs = Math.min(nextMs, pending.deadlineMs);
     }
     if (nextMs < Number.POSITIVE_INFINITY)
       this.#cancelDeadline = clock.after(nextMs - nowMs, () => this.#rejectExpired());
   }
 
-  #reject(pending: Pending, reason = `no majority of voters responded within ${this.#options.timeoutMs} ms`): void {
+  #reject(pending: Pending, reason: string): void {
     this.#remove(pending);
     settle(pending, unknownOutcomeError(reason));
   }

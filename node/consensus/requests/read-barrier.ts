@@ -17,6 +17,8 @@ interface Reader {
 export interface ReadBarrierOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
+  /** Why requests are not confirmed in time, and what to do (`stall-cause.ts`). */
+  readonly stallCause: () => string;
   /** Readers beyond this number are refused at once. */
   readonly maxWaiting: number;
   /** The first read position of this process. It grows with every start of the node, so no position is reused. */
@@ -68,7 +70,7 @@ export class ReadBarrier {
       return Promise.reject(
         new DepositoError(
           "too-many-requests",
-          `${this.waiting} reads on this node are already waiting for a majority; retry later`,
+          `${this.waiting} reads are already waiting on this node: ${this.#options.stallCause()}; retry later`,
         ),
       );
     return new Promise((resolve, reject) => {
@@ -166,7 +168,7 @@ export class ReadBarrier {
         break;
       }
       this.#readers.delete(reader);
-      reader.reject(readTimeoutError(timeoutMs));
+      reader.reject(readTimeoutError(timeoutMs, this.#options.stallCause()));
     }
     // A request whose readers have all timed out must not delay the next request.
     if (this.#inFlight?.readers.every((reader) => !this.#readers.has(reader))) this.#inFlight = undefined;
@@ -174,13 +176,10 @@ export class ReadBarrier {
   }
 }
 
-function readTimeoutError(timeoutMs: number): DepositoError {
-  return new DepositoError(
-    "no-quorum",
-    `no majority of voters confirmed the read within ${timeoutMs} ms; retry here or on another node`,
-  );
+function readTimeoutError(timeoutMs: number, cause: string): DepositoError {
+  return new DepositoError("no-quorum", `timed out after ${timeoutMs} ms: ${cause}; it is safe to retry the request`);
 }
 
 function stoppingError(): DepositoError {
-  return new DepositoError("no-quorum", "this node is stopping; retry on another node");
+  return new DepositoError("no-quorum", "this node is stopping; retry in a moment");
 }

@@ -31,6 +31,7 @@ function build(options: { readonly maxPendingBytes?: number } = {}) {
     clock,
     random: systemRandom,
     timeoutMs: 5000,
+    stallCause: () => "the disk is busy",
     maxPendingBytes: options.maxPendingBytes ?? 1 << 20,
     applied: () => state.applied,
     submit: (proposals) => submitted.push(proposals),
@@ -141,7 +142,7 @@ describe("proposer", () => {
     const outcome = propose(proposer, command());
     await turn();
     clock.advance(5000);
-    await assert.rejects(outcome, (error) => hasCode(error, "no-quorum"));
+    await assert.rejects(outcome, { code: "no-quorum", message: /^timed out after 5000 ms: the disk is busy; / });
     for (const id of new Set(ids().flat())) proposer.applied(id, done);
     assert.equal(proposer.pending.count, 0);
   });

@@ -13,6 +13,7 @@ function build() {
   const reads = new ReadBarrier({
     clock,
     timeoutMs: 1000,
+    stallCause: () => "the disk is busy",
     maxWaiting: 5,
     firstPosition: 70,
     requestReadIndex: (position) => requested.push(position),
@@ -101,7 +102,7 @@ describe("read barrier", () => {
     const barrier = reads.barrier();
     await turn();
     clock.advance(1000);
-    await assert.rejects(barrier, (error) => hasCode(error, "no-quorum"));
+    await assert.rejects(barrier, { code: "no-quorum", message: /^timed out after 1000 ms: the disk is busy; / });
     reads.confirmed([{ position: 70, readIndex: logIndex(0) }]);
   });
 

@@ -66,7 +66,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "node-not-found": permanent(
     404,
     "There is no such node",
-    "GET /v1/cluster lists the nodes of the cluster. To add a node, start it and then call POST /v1/cluster/nodes.",
+    "deposito status (GET /v1/cluster) lists the nodes and their machines. To add a node, start it and then run deposito node add.",
   ),
   "key-not-found": permanent(404, "There is no such key", "GET /v1/keys lists the client's keys."),
   "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
@@ -201,7 +201,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "no-quorum": retryable(
     503,
     "The cluster cannot handle the request right now",
-    "The detail names the cause: no majority of voters is reachable, the node is starting or stopping, the cluster is being upgraded, or the request is contending with a concurrent one. Retry in a moment, on this node or another. A deposit may or may not have happened; retrying it is always safe.",
+    "The detail names the cause: too many nodes are down, a disk or link is too slow, the node is starting or stopping, the cluster is being upgraded, or the request is contending with a concurrent one. Retry in a moment, on this node or another. A deposit may or may not have happened; retrying it is always safe.",
     1,
   ),
   "not-enough-nodes": retryable(
