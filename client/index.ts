@@ -85,6 +85,7 @@ export type {
   FileRecordJson,
   FolderUsage,
   Leadership,
+  MachineRemovalJson,
   NewKey,
   NodeEdit,
   NodeMembershipJson,

@@ -12,6 +12,7 @@ import {
   clientRemoval,
   clusterLevel,
   leadership,
+  machineRemoval,
   membership,
   newSecret,
 } from "./connection/response-checks.ts";
@@ -25,6 +26,7 @@ import type {
   ClientRemoval,
   GroupLevel,
   Leadership,
+  MachineRemovalJson,
   NodeEdit,
   NodeMembershipJson,
   RotatedSecret,
@@ -115,6 +117,16 @@ export class OperatorClient extends ClusterView {
     const { acceptDataLoss = false, signal } = options;
     const path = nodePath(id, acceptDataLoss ? "?accept-data-loss" : "");
     return this.connection.requestJson({ method: "DELETE", path, isChange: true, signal }, membership);
+  }
+
+  /** Like `removeNode`, for all nodes of a machine in one step, so that no replica moves between them. */
+  removeMachine(
+    machine: string,
+    options: Abortable & { readonly acceptDataLoss?: boolean } = {},
+  ): Promise<MachineRemovalJson> {
+    const { acceptDataLoss = false, signal } = options;
+    const path = `/v1/cluster/machines/${encodeURIComponent(machine)}${acceptDataLoss ? "?accept-data-loss" : ""}`;
+    return this.connection.requestJson({ method: "DELETE", path, isChange: true, signal }, machineRemoval);
   }
 
   /** Yields every registered client, ordered by id. */

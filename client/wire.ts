@@ -739,6 +739,16 @@ export const nodeMembership = z
   .meta({ id: "NodeMembership" });
 export type NodeMembershipJson = z.infer<typeof nodeMembership>;
 
+/** The response to the removal of a machine. */
+export const machineRemoval = z
+  .object({
+    machine: z.string(),
+    membership: z.enum(["leaving", "removed"]),
+    nodes: z.array(nodeId).meta({ description: "The machine's nodes that have yet to leave" }),
+  })
+  .meta({ id: "MachineRemoval" });
+export type MachineRemovalJson = z.infer<typeof machineRemoval>;
+
 /** The data of a `node` event. */
 export const nodeStateChange = z.object({ id: nodeId, state: nodeState }).meta({ id: "NodeStateChange" });
 export type NodeStateJson = z.infer<typeof nodeStateChange>;

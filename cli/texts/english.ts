@@ -287,6 +287,9 @@ export const english = {
   draining: "is moving its replicas to other nodes and stays a member",
   drained: "has no replicas left and stays a member",
   nodeChanged: "has the new settings",
+  machineIsUp: (name: string) => `no node is named ${name}, and the machine ${name} is still running`,
+  machineIsUpHint: (name: string) =>
+    `to give up its data anyway: deposito node remove machine:${name} --accept-data-loss`,
   drainBlocked: (node: string) => `${node} holds replicas that no other node can take:`,
   listUnsafeHint: "deposito status --files lists the files that are not safe, and what to do for each",
   allSafe: "every file is safe",

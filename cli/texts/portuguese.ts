@@ -290,6 +290,9 @@ export const portuguese: Texts = {
   draining: "está movendo suas réplicas para outros nós e continua no cluster",
   drained: "não tem mais réplicas e continua no cluster",
   nodeChanged: "tem as novas configurações",
+  machineIsUp: (name) => `nenhum nó se chama ${name}, e a máquina ${name} ainda está ativa`,
+  machineIsUpHint: (name) =>
+    `para abrir mão dos dados dela mesmo assim: deposito node remove machine:${name} --accept-data-loss`,
   drainBlocked: (node) => `${node} tem réplicas que nenhum outro nó pode receber:`,
   listUnsafeHint: "deposito status --files lista os arquivos que não estão seguros e o que fazer com cada um",
   allSafe: "todos os arquivos estão seguros",

@@ -23,6 +23,7 @@ import type {
   FileRecordJson,
   GroupLevel,
   Leadership,
+  MachineRemovalJson,
   MadeKey,
   NodeMembershipJson,
   RecordPage,
@@ -44,6 +45,7 @@ export const clusterStatus: Shape<ClusterStatusJson> = { nodes: "list" };
 export const editPlan: Shape<EditPlanJson> = { copyTo: "list", freeOn: "list" };
 export const clusterLevel: Shape<GroupLevel> = { level: "number" };
 export const leadership: Shape<Leadership> = { term: "number" };
+export const machineRemoval: Shape<MachineRemovalJson> = { membership: "string", nodes: "list" };
 export const membership: Shape<NodeMembershipJson> = { id: "string", membership: "string" };
 export const newSecret: Shape<RegisteredClient & RotatedSecret> = { clientId: "string", secret: "string" };
 export const publicFolder: Shape<PublicFolderJson> = { folder: "string", name: "string" };

@@ -31,7 +31,7 @@ import { batchOperations } from "./batch/batch-operations.ts";
 import { ClusterEvents } from "./cluster/cluster-events.ts";
 import { clusterStatus } from "./cluster/cluster-status.ts";
 import { moveLeadership } from "./cluster/leadership.ts";
-import { addMember, drainMember, raiseLevel, removeMember, setMember } from "./cluster/members.ts";
+import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./cluster/members.ts";
 import { registerStatusMetrics } from "./cluster/status-metrics.ts";
 import { deposit, precheckDeposit } from "./deposit/deposit.ts";
 import { DepositBatcher } from "./deposit/deposit-batcher.ts";
@@ -161,6 +161,7 @@ export function createService(node: ServiceOptions): RunningService {
     whenReplicated: (record, until) => whenReplicated(options, record, until),
     addMember: (id, peer, context) => addMember(options, id, peer, context),
     removeMember: (id, how) => removeMember(options, id, how),
+    removeMachine: (machine, how) => removeMachine(options, machine, how),
     setMember: (id, settings, context) => setMember(options, id, settings, context),
     drainMember: (id, how) => drainMember(options, id, how),
     moveLeadership: (to) => moveLeadership(options, to),

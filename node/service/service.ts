@@ -148,6 +148,11 @@ export interface Service extends KeyOperations, BatchOperations {
   fileEvents(grant: Grant, listener: (event: FileEvent) => void): () => void;
   addMember(id: NodeId, peer: Address, context?: MembershipContext): Promise<NodeMembership>;
   removeMember(id: NodeId, options: MembershipContext & { readonly acceptLoss: boolean }): Promise<NodeMembership>;
+  /** Removes all nodes of a machine. Returns those that have yet to leave. */
+  removeMachine(
+    machine: string,
+    options: MembershipContext & { readonly acceptLoss: boolean },
+  ): Promise<readonly NodeId[]>;
   drainMember(id: NodeId, options: MembershipContext & { readonly cancel: boolean }): Promise<NodeMembership>;
   setMember(id: NodeId, settings: MemberSettings, context?: MembershipContext): Promise<NodeMembership>;
   moveLeadership(to: NodeId): Promise<{ readonly term: number }>;

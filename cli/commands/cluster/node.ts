@@ -24,6 +24,7 @@ interface NodeOptions extends CommonOptions, WaitOptions {
   readonly acceptDataLoss?: boolean;
 }
 
+const machinePrefix = "machine:";
 const pollMs = 500;
 /** The maximum number of files to list when they block a drain. */
 const maxListedFiles = 10;
@@ -81,24 +82,19 @@ export function addNode(program: Command): void {
   withCommonOptions(
     withWait(
       node
-        .command("remove <id>")
-        .summary("remove a node permanently")
+        .command("remove <name>")
+        .summary("remove a node or a machine permanently")
         .description(
-          "Removes a node permanently. Its replicas move to other nodes first; then it leaves the cluster and exits.",
+          "Removes a node permanently. Its replicas move to other nodes first; then it leaves the cluster and exits.\n" +
+            "A machine's name stands for all its nodes; write machine:NAME if a node has the same name.",
         ),
-      "wait until the node has been removed",
+      "wait until the node or machine has been removed",
     ).option(
       "--accept-data-loss",
-      "the node will never return: give up the files that only it holds (`status --files` lists them)",
+      "the node or machine will never return: give up the files that only it holds (`status --files` lists them)",
     ),
     { "--accept-data-loss": "always" },
-  ).action((id: string, options: NodeOptions) =>
-    inSession(options, async (session) => {
-      const { acceptDataLoss = false } = options;
-      const result = await session.operator().removeNode(id, { signal: session.signal, acceptDataLoss });
-      await printOrWait(session, result, options, (node) => node === undefined);
-    }),
-  );
+  ).action((name: string, options: NodeOptions) => inSession(options, (session) => remove(session, name, options)));
   addRaiseLevel(node);
 }
 
@@ -188,6 +184,39 @@ async function drain(session: Session, id: string, options: NodeOptions): Promis
   if (options.wait === true) session.setExitReason("unsafe");
 }
 
+/** Removes the node with this id, or else the machine with this name. */
+async function remove(session: Session, name: string, options: NodeOptions): Promise<void> {
+  const { output, signal } = session;
+  const { acceptDataLoss = false } = options;
+  const operator = session.operator();
+  const machine = await machineNamed(session, name, acceptDataLoss);
+  if (machine === undefined) {
+    const result = await operator.removeNode(name, { signal, acceptDataLoss });
+    return await printOrWait(session, result, options, (node) => node === undefined);
+  }
+  let removal = await operator.removeMachine(machine, { signal, acceptDataLoss });
+  if (options.wait === true) {
+    await waitForNodes(session, machine, removal.nodes, options, (nodes) => nodes.length === 0);
+    removal = { machine, membership: "removed", nodes: [] };
+  }
+  const subject = removal.nodes.length === 0 ? machine : `${machine} (${removal.nodes.join(", ")})`;
+  output.result(removal, `${subject}  ${output.texts.memberships[removal.membership]}`);
+}
+
+/** The machine that `name` stands for; undefined if it is a node's id, or unknown. */
+async function machineNamed(session: Session, name: string, acceptsLoss: boolean): Promise<string | undefined> {
+  if (name.startsWith(machinePrefix)) return name.slice(machinePrefix.length);
+  const { nodes } = await session.operator().cluster({ signal: session.signal });
+  const onMachine = nodes.filter(({ machine }) => machine === name);
+  if (onMachine.length === 0 || nodes.some(({ id }) => id === name)) return undefined;
+  // A dead disk may have had its machine's name. Repeating its removal must not give up the data of the other disks.
+  if (acceptsLoss && onMachine.some(({ state }) => state === "up")) {
+    const { machineIsUp, machineIsUpHint } = session.output.texts;
+    throw new CommandError("usage", machineIsUp(name), machineIsUpHint(name));
+  }
+  return name;
+}
+
 function isEmpty(node: ClusterNodeJson | undefined): boolean {
   return node === undefined || node.replicas.present + node.replicas.missing + node.replicas.doomed === 0;
 }
@@ -200,22 +229,33 @@ async function printOrWait(
   isDone: (node: ClusterNodeJson | undefined) => boolean,
   doneText?: string,
 ): Promise<void> {
-  const { output, signal } = session;
+  const { output } = session;
   const { texts } = output;
   if (options.wait !== true) return output.result({ id, membership }, `${id}  ${texts.memberships[membership]}`);
+  const [node] = await waitForNodes(session, id, [id], options, ([each]) => isDone(each));
+  const current = node?.membership ?? "removed";
+  output.result({ id, membership: current }, `${id}  ${(node && doneText) ?? texts.memberships[current]}`);
+}
+
+/** Polls the cluster until `isDone` holds for those of `ids` that are members, and returns them. */
+async function waitForNodes(
+  session: Session,
+  subject: string,
+  ids: readonly string[],
+  options: NodeOptions,
+  isDone: (nodes: readonly ClusterNodeJson[]) => boolean,
+): Promise<readonly ClusterNodeJson[]> {
+  const { output, signal } = session;
+  const { texts } = output;
   const progress = await output.openProgress(1, undefined);
-  const transfer = progress.start(id);
+  const transfer = progress.start(subject);
   const deadlineMs = performance.now() + 1000 * options.waitLimit;
   let initialReplicas = 0;
   for (;;) {
-    const { nodes } = await session.operator().cluster({ signal });
-    const node = nodes.find((each) => each.id === id);
-    if (isDone(node)) {
-      const current = node?.membership ?? "removed";
-      return output.result({ id, membership: current }, `${id}  ${(node && doneText) ?? texts.memberships[current]}`);
-    }
-    if (performance.now() > deadlineMs) throw waitTimeoutError(session, id, options);
-    const remaining = node?.replicas.present ?? 0;
+    const nodes = (await session.operator().cluster({ signal })).nodes.filter(({ id }) => ids.includes(id));
+    if (isDone(nodes)) return nodes;
+    if (performance.now() > deadlineMs) throw waitTimeoutError(session, subject, options);
+    const remaining = nodes.reduce((sum, { replicas }) => sum + replicas.present, 0);
     initialReplicas = Math.max(initialReplicas, remaining);
     transfer.update(initialReplicas - remaining, initialReplicas);
     transfer.phase(texts.progress.replicasLeft(remaining));

@@ -23,6 +23,7 @@ import {
   editNodeRoute,
   moveLeadershipRoute,
   raiseLevelRoute,
+  removeMachineRoute,
   removeNodeRoute,
 } from "./routes/cluster/nodes.ts";
 import { remoteRoutes } from "./routes/cluster/remotes.ts";
@@ -102,6 +103,7 @@ export function apiRoutes(
     addNodeRoute(options),
     editNodeRoute(options),
     removeNodeRoute(options),
+    removeMachineRoute(options),
     ...drainNodeRoutes(options),
     heldFilesRoute(options),
     ...remoteRoutes(options),

@@ -10,7 +10,7 @@ import type { Configuration } from "../../raft/types.ts";
 import type { Command } from "../commands/command-types.ts";
 import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
-import type { DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
+import type { ClusterState, DecisionContext, MemberRecord, Outcome } from "../model/types.ts";
 import {
   isStaying,
   mayVote,
@@ -43,7 +43,7 @@ export function decideAddMember(
   // the voters by joining, and may be the one that another change needs.
   const isBlocking = (node: NodeId) =>
     !hasFeature(level, "addDuringRemoval") || node === info.id || (isStayingNode(members, node) && !info.isAutomatic);
-  const busy = refuseWhileBusy(members, nodesInTransition(members, configuration).filter(isBlocking));
+  const busy = refuseWhileBusy({ members, level }, nodesInTransition(members, configuration).filter(isBlocking));
   if (busy !== undefined) return busy;
   const added: MemberRecord = { ...info, state: "member", away: false, life: index, collectionFence: staged(0) };
   draft.putMembers([...members, added].sort((a, b) => (a.id < b.id ? -1 : 1)));
@@ -56,26 +56,32 @@ function alreadyMemberMessage({ id, incarnation }: MemberRecord, other: MemberRe
 }
 
 /**
- * Starts the removal of a node at an operator's request. If the node is still being added, this cancels the addition.
+ * Starts the removal of one or more nodes at an operator's request. If a node is still being added, this cancels the
+ * addition.
  */
 export function decideRemoveMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, acceptLoss }: Extract<Command, { type: "remove-member" }>,
+  { node, others = [], acceptLoss }: Extract<Command, { type: "remove-member" }>,
 ): Outcome {
   const { members, level } = readCluster(draft);
-  const member = members.find(({ id }) => id === node);
-  if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
-  const state = acceptLoss || member.state === "lost" ? "lost" : "leaving";
-  if (member.state === state) return { type: "done" };
-  if (!hasOtherPossibleVoter(members, node)) return refuseLastVoter(node);
-  if (!hasOtherStoringMember(members, node)) return refuseLastStoring(node);
+  // Some of the nodes may have finished an earlier removal since the command was proposed.
+  const named = members.filter(({ id }) => id === node || others.includes(id));
+  if (named.length === 0) return refuse("node-not-found", `there is no node ${node} in the cluster`);
+  const stateOf = ({ state }: MemberRecord) => (acceptLoss || state === "lost" ? "lost" : "leaving");
+  if (named.every((member) => member.state === stateOf(member))) return { type: "done" };
+  const nodes = named.map(({ id }) => id);
+  if (!hasOtherPossibleVoter(members, nodes)) return refuseLastVoter(nodes);
+  if (!hasOtherStoringMember(members, nodes)) return refuseLastStoring(nodes);
   const inTransition = nodesInTransition(members, configuration);
   // A node that never finishes joining must not block the next membership change.
-  const isAbandonedJoin = hasFeature(level, "addDuringRemoval") && isStaying(member) && inTransition.includes(node);
-  const busy = refuseWhileBusy(members, isAbandonedJoin ? [] : inTransition.filter((other) => other !== node));
+  const isAbandonedJoin =
+    hasFeature(level, "addDuringRemoval") &&
+    named.every((member) => isStaying(member) && inTransition.includes(member.id));
+  const blocking = isAbandonedJoin ? [] : inTransition.filter((other) => other !== node && !others.includes(other));
+  const busy = refuseWhileBusy({ members, level }, blocking);
   if (busy !== undefined) return busy;
-  draft.changeMember(members, member, { state });
+  draft.putMembers(members.map((member) => (named.includes(member) ? { ...member, state: stateOf(member) } : member)));
   return { type: "done" };
 }
 
@@ -90,7 +96,7 @@ export function decideSetMember(
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
   const changed = withSettings(member, settings, configuration);
-  if (!mayVote(changed) && !hasOtherPossibleVoter(members, node)) return refuseLastVoter(node);
+  if (!mayVote(changed) && !hasOtherPossibleVoter(members, [node])) return refuseLastVoter([node]);
   draft.changeMember(members, member, changed);
   return { type: "done" };
 }
@@ -114,7 +120,7 @@ export function decideDrainMember(
   const member = memberInEpoch(members, node, life);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
-  if (!cancel && !hasOtherStoringMember(members, node)) return refuseLastStoring(node);
+  if (!cancel && !hasOtherStoringMember(members, [node])) return refuseLastStoring([node]);
   draft.changeMember(members, member, { state: cancel ? "member" : "draining" });
   return { type: "done" };
 }
@@ -128,35 +134,43 @@ export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Comma
   return { type: "done" };
 }
 
-function hasOtherPossibleVoter(members: readonly MemberRecord[], node: NodeId): boolean {
-  return stayingMembers(members).some((member) => member.id !== node && mayVote(member));
+function hasOtherPossibleVoter(members: readonly MemberRecord[], nodes: readonly NodeId[]): boolean {
+  return stayingMembers(members).some((member) => !nodes.includes(member.id) && mayVote(member));
 }
 
-function refuseLastVoter(node: NodeId): Outcome {
-  return refuse("last-voter", `node ${node} is the last voter: add another one first`);
+function refuseLastVoter(nodes: readonly NodeId[]): Outcome {
+  if (nodes.length === 1) return refuse("last-voter", `node ${nodes[0]} is the last voter: add another one first`);
+  return refuse("last-voter", `no node other than ${nodes.join(", ")} can vote: add another machine first`);
 }
 
-/** Whether a member other than `node` accepts replicas. Every file needs at least one such member. */
-function hasOtherStoringMember(members: readonly MemberRecord[], node: NodeId): boolean {
-  return storingMembers(members).some(({ id }) => id !== node);
+/** Whether a member other than `nodes` accepts replicas. Every file needs at least one such member. */
+function hasOtherStoringMember(members: readonly MemberRecord[], nodes: readonly NodeId[]): boolean {
+  return storingMembers(members).some(({ id }) => !nodes.includes(id));
 }
 
-function refuseLastStoring(node: NodeId): Outcome {
-  return refuse("node-busy", `no node other than ${node} accepts replicas: first add a node, or cancel a drain`);
+function refuseLastStoring(nodes: readonly NodeId[]): Outcome {
+  return refuse(
+    "node-busy",
+    `no node other than ${nodes.join(", ")} accepts replicas: first add a node, or cancel a drain`,
+  );
 }
 
 /**
  * Refuses a membership change while any of `inTransition` is being added, removed or given another role. The role of an
  * automatic member may change at any time, so nothing waits for it.
  */
-function refuseWhileBusy(members: readonly MemberRecord[], inTransition: readonly NodeId[]): Outcome | undefined {
+function refuseWhileBusy(
+  { members, level }: Pick<ClusterState, "members" | "level">,
+  inTransition: readonly NodeId[],
+): Outcome | undefined {
   const automatic = stayingMembers(members).filter(({ isAutomatic }) => isAutomatic);
   const others = inTransition.filter((node) => automatic.every(({ id }) => id !== node));
   if (others.length === 0) return undefined;
   const reasons = others.map(
     (node) => `node ${node} is being ${isStayingNode(members, node) ? "added or given another role" : "removed"}`,
   );
-  return refuse("node-busy", `${reasons.join(", ")}: wait until GET /v1/cluster shows that the change is complete`);
+  const status = hasFeature(level, "commandInBusyRefusal") ? "deposito status" : "GET /v1/cluster";
+  return refuse("node-busy", `${reasons.join(", ")}: wait until ${status} shows that the change is complete`);
 }
 
 function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean {

@@ -396,7 +396,9 @@ export type Command =
   | {
       readonly type: "remove-member";
       readonly node: NodeId;
-      /** Accepts the loss of replicas that may exist only on this node. */
+      /** Further nodes that leave in the same step, so that none of them receives the replicas of another. */
+      readonly others?: readonly NodeId[] | undefined;
+      /** Accepts the loss of replicas that may exist only on these nodes. */
       readonly acceptLoss: boolean;
       readonly storesResponse?: true | undefined;
     }

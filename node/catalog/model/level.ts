@@ -98,6 +98,12 @@ const featureLevels = {
   moveOrigins: 5,
   /** A remote's row has its mark, what is unknown there, and the scrub's position (`RemoteEvidence`). */
   remoteEvidence: 5,
+  /** A node that is away and being removed does not keep its replicas for the sake of other nodes that are away. */
+  awayNodesLeaveAlone: 5,
+  /** One command can remove all nodes of a machine. */
+  machineRemoval: 5,
+  /** The refusal of a membership change names a command, not a route. */
+  commandInBusyRefusal: 5,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -44,7 +44,6 @@ export function trimHolders(
   const verified = countPresent(kept.filter((holder) => up.includes(holder)));
   let unassigned = wanted - kept.length;
   const placement = placementMembers(members);
-  const stayingNodes = hasFeature(cluster.level, "silentNodesKeepReplicas") ? storingMembers(members) : placement;
   const possible = (nodes: readonly MemberRecord[]) => Math.min(wanted, Math.max(1, nodes.length));
   return holders.filter((holder) => {
     const isPresent = holder.state === "present";
@@ -55,9 +54,20 @@ export function trimHolders(
         return isPresent ? verified < wanted : unassigned-- > 0;
       case "parting":
       case "gone":
-        return isPresent ? verified < possible(stayingNodes) : kept.length < possible(placement);
+        if (!isPresent) return kept.length < possible(placement);
+        return verified < possible(waitsForAwayNodes(holder, cluster) ? storingMembers(members) : placement);
     }
   });
+}
+
+/**
+ * Whether a holder that is being removed keeps its replica until the members that are away have theirs. One that is away
+ * itself does not: nobody can read its replica, and two dead nodes, such as the disks of one machine, would wait for each
+ * other forever.
+ */
+function waitsForAwayNodes({ node }: Holder, { members, level }: ClusterState): boolean {
+  if (hasFeature(level, "awayNodesLeaveAlone") && members.some(({ id, away }) => id === node && away)) return false;
+  return hasFeature(level, "silentNodesKeepReplicas");
 }
 
 /** The present holders that `ranking` shows to be reachable, or all holders if it includes none of them. */

@@ -12,6 +12,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { allFolders } from "../../catalog/folders/read-folders.ts";
 import { currentLevel, firstLevel, hasFeature } from "../../catalog/model/level.ts";
 import type { Address, CatalogReader, MemberRecord } from "../../catalog/model/types.ts";
+import { machineOf } from "../../catalog/placement/machines.ts";
 import {
   isStaying,
   type MemberSettings,
@@ -103,19 +104,51 @@ export function removeMember(
   { acceptLoss, ...context }: MembershipContext & { readonly acceptLoss: boolean },
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["remove", acceptLoss] }, () =>
-    buildRemoveCommand(options, id, acceptLoss),
+    buildRemoveCommand(options, [id], acceptLoss),
   );
 }
 
-async function buildRemoveCommand(options: ServiceOptions, id: NodeId, acceptLoss: boolean): Promise<MemberCommand> {
-  const others = options.replication.members().filter((member) => member.id !== id);
-  requireReachableVoters(options, others, `without ${id}`);
-  if (acceptLoss && options.gossip.of(id)?.alive === true && (await hasLocks(options.replication.catalog)))
+/**
+ * Like `removeMember`, for all nodes of a machine in one step. Returns those that are still members.
+ * @throws {DepositoError} as `removeMember`; `node-mismatch` for several nodes below level 5
+ */
+export async function removeMachine(
+  options: ServiceOptions,
+  machine: string,
+  { acceptLoss, ...context }: MembershipContext & { readonly acceptLoss: boolean },
+): Promise<readonly NodeId[]> {
+  const { replication } = options;
+  const onMachine = () => replication.members().filter((member) => machineOf(member) === machine);
+  await proposeChange(options, { ...context, fingerprint: [machine, "remove-machine", acceptLoss] }, async () => {
+    await replication.barrier();
+    const [first, ...others] = onMachine().map(({ id }) => id);
+    if (first === undefined) throw new DepositoError("node-not-found", `there is no machine ${machine} in the cluster`);
+    if (others.length > 0 && !hasFeature(readLevel(replication.catalog), "machineRemoval"))
+      throw new DepositoError(
+        "node-mismatch",
+        "the cluster can remove several nodes at once from level 5: upgrade all nodes and run deposito node raise-level, " +
+          `or remove them one at a time, starting with deposito node remove ${first}`,
+      );
+    return await buildRemoveCommand(options, [first, ...others], acceptLoss);
+  });
+  return onMachine().flatMap((member) => (isStaying(member) ? [] : [member.id]));
+}
+
+async function buildRemoveCommand(
+  options: ServiceOptions,
+  nodes: readonly [NodeId, ...NodeId[]],
+  acceptLoss: boolean,
+): Promise<MemberCommand> {
+  const remaining = options.replication.members().filter(({ id }) => !nodes.includes(id));
+  requireReachableVoters(options, remaining, `without ${nodes.join(", ")}`);
+  const up = nodes.find((id) => options.gossip.of(id)?.alive === true);
+  if (acceptLoss && up !== undefined && (await hasLocks(options.replication.catalog)))
     throw new DepositoError(
       "node-busy",
-      `node ${id} is up and may hold the only replicas of locked files: remove it without accept-data-loss, or stop it permanently first`,
+      `node ${up} is up and may hold the only replicas of locked files: remove it without --accept-data-loss, or stop it permanently first`,
     );
-  return { type: "remove-member", node: id, acceptLoss };
+  const [node, ...others] = nodes;
+  return { type: "remove-member", node, acceptLoss, ...(others.length > 0 && { others }) };
 }
 
 /** Whether any client may have locked files. */
@@ -200,30 +233,41 @@ export async function raiseLevel({ replication, gossip }: ServiceOptions): Promi
     throw new DepositoError(
       "node-mismatch",
       `the cluster stays at level ${level}, because ${older.join(", ")} reported no support for a higher one: install this ` +
-        "release there and start it, or remove permanently lost nodes with `accept-data-loss`",
+        "release there and start it, or remove a permanently lost node with deposito node remove ID --accept-data-loss",
     );
   }
   return { level: readLevel(replication.catalog) };
 }
 
+type ChangeContext = MembershipContext & { readonly fingerprint: readonly unknown[] };
+
 /**
  * Proposes the command that `prepare` builds. A retry of a completed request proposes nothing, because another operator
- * may have changed the cluster in the meantime. The `fingerprint` values ("add", "remove", "drain", "set") are
- * hashed to recognize retries and must never change.
+ * may have changed the cluster in the meantime. The `fingerprint` values ("add", "remove", "remove-machine", "drain",
+ * "set") are hashed to recognize retries and must never change.
  */
-async function changeMembership(
+async function proposeChange(
   { replication }: ServiceOptions,
+  { key, isAborted, fingerprint }: ChangeContext,
+  prepare: () => Promise<MemberCommand>,
+): Promise<void> {
+  if (key !== undefined) await replication.barrier();
+  const idempotency = key === undefined ? undefined : memberChangeIdempotency(key, fingerprint);
+  if (idempotency?.storedResponse(replication.catalog) !== undefined) return;
+  const outcome = await proposeOnce(replication, await prepare(), { isAborted, idempotency }, "operator");
+  if (outcome.type === "refused") throw refusalError(outcome);
+  invariant(outcome.type === "done", () => `${fingerprint.join(" ")}: ${outcome.type}`);
+}
+
+/** `proposeChange` for one node. Returns its membership afterwards. */
+async function changeMembership(
+  options: ServiceOptions,
   node: NodeId,
-  { key, isAborted, fingerprint }: MembershipContext & { readonly fingerprint: readonly unknown[] },
+  context: ChangeContext,
   prepare: () => Promise<MemberCommand>,
 ): Promise<NodeMembership> {
-  if (key !== undefined) await replication.barrier();
-  const idempotency = key === undefined ? undefined : memberChangeIdempotency(key, [node, ...fingerprint]);
-  if (idempotency?.storedResponse(replication.catalog) === undefined) {
-    const outcome = await proposeOnce(replication, await prepare(), { isAborted, idempotency }, "operator");
-    if (outcome.type === "refused") throw refusalError(outcome);
-    invariant(outcome.type === "done", () => `${fingerprint.join(" ")} of ${node}: ${outcome.type}`);
-  }
+  const { replication } = options;
+  await proposeChange(options, { ...context, fingerprint: [node, ...context.fingerprint] }, prepare);
   const member = replication.members().find(({ id }) => id === node);
   // The node has already left, or another request has canceled the change.
   if (member === undefined) return { node, membership: "removed" };
@@ -257,7 +301,7 @@ function requireReachableVoters(options: ServiceOptions, members: readonly Membe
   const names = (silent.length > 0 ? silent : possible.map(({ id }) => id)).join(", ");
   throw new DepositoError(
     "node-unreachable",
-    `${change} no majority of voters could be reached: bring ${names} back, or remove permanently lost nodes first`,
+    `${change} no majority of voters could be reached: bring ${names} back, or first remove a permanently lost node with deposito node remove`,
   );
 }
 

@@ -62,6 +62,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/cluster/nodes", "operator"],
   ["patch", "/v1/cluster/nodes/{id}", "operator"],
   ["delete", "/v1/cluster/nodes/{id}", "operator"],
+  ["delete", "/v1/cluster/machines/{machine}", "operator"],
   ["post", "/v1/cluster/nodes/{id}/drain", "operator"],
   ["delete", "/v1/cluster/nodes/{id}/drain", "operator"],
   ["get", "/v1/cluster/nodes/{id}/drain", "operator"],

@@ -393,3 +393,35 @@ test("Forgotten: reports, fences and copies of a removed node change nothing", (
   assert.equal(holdersText(catalog.file()), "n1 n2");
   checkCatalog(catalog);
 });
+
+test("Members: from level 5 on, a dead node's removal does not wait for another dead node, but keeps a last replica", () => {
+  for (const [level, expected] of [
+    [4, "n1 n2 n3"],
+    [5, "n1 n2"],
+  ] as const) {
+    const catalog = new TestCatalog({ ...founding([n1, n2, n3, n4], [n3, n4]), level });
+    catalog.deposited(deposit("shared", 1, [n1, n2, n3], { replicas: count(3), name: "shared" }));
+    catalog.deposited(deposit("last", 2, [n3, n4], { replicas: count(2), name: "last" }));
+    for (const node of [n3, n4]) catalog.apply({ type: "note-away", node, life: founderEpoch, away: true });
+    catalog.apply(removeMember(n3));
+    catalog.apply(reassign(1, [n1, n2], "shared"));
+    catalog.apply(reassign(2, [n1, n2], "last"));
+    assert.equal(holdersText(catalog.file("shared")), expected);
+    assert.equal(holdersText(catalog.file("last")), "n3 n4 n1? n2?");
+    checkCatalog(catalog);
+  }
+});
+
+test("Members: several nodes leave in one step or not at all, even if one of them is leaving or gone already", () => {
+  const catalog = new TestCatalog(founding([n1, n2, n3, n4], [n2]));
+  const removeAll = (node: NodeId, ...others: NodeId[]) =>
+    catalog.apply({ type: "remove-member", node, others, acceptLoss: false });
+  const states = () => readMembers(catalog).map(({ state }) => state);
+  assert.equal(refusal(removeAll(n1, n3, n4)), "last-voter");
+  catalog.apply(removeMember(n3, true));
+  assert.match(detail(removeAll(n2, n4)), /^node n3 is being removed: wait until deposito status shows/);
+  assert.deepEqual(states(), ["member", "member", "lost", "member"]);
+  assert.deepEqual(removeAll(n5, n3, n4), { type: "done" });
+  assert.deepEqual(states(), ["member", "member", "lost", "leaving"]);
+  checkCatalog(catalog);
+});

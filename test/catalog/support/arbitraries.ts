@@ -603,7 +603,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   withOptional({ type: fc.constant("add-member" as const), member: record(memberFields) }, operatorFields),
   withOptional(
     { type: fc.constant("remove-member" as const), node: anyNode, acceptLoss: fc.boolean() },
-    operatorFields,
+    { ...operatorFields, others: fc.uniqueArray(anyNode, { maxLength: 3 }) },
   ),
   record({ type: fc.constant("reassign-replicas" as const), files: fc.array(anyReassignment, { maxLength: 4 }) }),
   record({

@@ -362,6 +362,10 @@ const cluster = [
     operator,
   ),
   route("DELETE /v1/cluster/nodes/{id}", nodeParams, { ...operator, refusal: "last-voter" }),
+  route("DELETE /v1/cluster/machines/{machine}", () => ({ params: { machine: "localhost" } }), {
+    ...operator,
+    refusal: "last-voter",
+  }),
   route("POST /v1/cluster/nodes/{id}/drain", nodeParams, { ...operator, refusal: "node-busy" }),
   route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   route("GET /v1/cluster/nodes/{id}/drain", nodeParams, operator),

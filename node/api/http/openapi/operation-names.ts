@@ -56,6 +56,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "post /v1/cluster/nodes": "addNode",
   "patch /v1/cluster/nodes/{id}": "editNode",
   "delete /v1/cluster/nodes/{id}": "removeNode",
+  "delete /v1/cluster/machines/{machine}": "removeMachine",
   "post /v1/cluster/nodes/{id}/drain": "drainNode",
   "delete /v1/cluster/nodes/{id}/drain": "cancelDrain",
   "get /v1/cluster/nodes/{id}/drain": "listHeldFiles",

@@ -9,6 +9,8 @@ import {
   clusterLevel,
   type Leadership,
   leadership,
+  type MachineRemovalJson,
+  machineRemoval,
   moveLeadershipRequest,
   nodeEdit,
   nodeMembership,
@@ -113,7 +115,7 @@ export function drainNodeRoutes({ service }: ApiOptions): readonly Route[] {
 const query = z.strictObject({
   "accept-data-loss": z.enum(["", "1", "true"]).optional().meta({
     description:
-      "If present, replicas that only this node holds are abandoned. Use it for a node that is permanently gone",
+      "If present, replicas that only this node or machine holds are abandoned. Use it for one that is permanently gone",
   }),
 });
 
@@ -134,6 +136,38 @@ export function removeNodeRoute({ service }: ApiOptions): Route {
       const acceptLoss = readQuery(exchange, query)["accept-data-loss"] !== undefined;
       const context = { ...membershipContextOf(exchange), acceptLoss };
       sendJson(exchange, 202, nodeMembershipJson(await service.removeMember(nodeIdOf(exchange), context)));
+    },
+  };
+}
+
+const machinePrefix = "/v1/cluster/machines/";
+
+/** `DELETE /v1/cluster/machines/{machine}`: removes all nodes of a machine in one step. */
+export function removeMachineRoute({ service }: ApiOptions): Route {
+  return {
+    method: "delete",
+    path: `${machinePrefix}{machine}`,
+    auth: "operator",
+    doc: {
+      summary: "Remove all nodes of a machine. They leave the cluster once other machines hold their replicas",
+      request: {
+        params: z.object({ machine: z.string().meta({ example: "10.0.0.3" }) }),
+        query,
+        headers: randomIdempotencyHeader,
+      },
+      responses: { 202: jsonResponse("The change is committed; `GET /v1/cluster` shows its progress", machineRemoval) },
+      problems: ["node-not-found", "node-busy", "last-voter", "node-unreachable", "node-mismatch", "invalid-header"],
+    },
+    async handle(exchange) {
+      const acceptLoss = readQuery(exchange, query)["accept-data-loss"] !== undefined;
+      const machine = percentDecode(exchange.target.path.slice(machinePrefix.length), "invalid-request");
+      const nodes = await service.removeMachine(machine, { ...membershipContextOf(exchange), acceptLoss });
+      const json: MachineRemovalJson = {
+        machine,
+        membership: nodes.length > 0 ? "leaving" : "removed",
+        nodes: [...nodes],
+      };
+      sendJson(exchange, 202, json);
     },
   };
 }

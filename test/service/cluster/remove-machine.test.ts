@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { InProcessCluster } from "../../support/in-process-cluster.ts";
+
+const hosts = ["a", "b", "c", "c"];
+
+test("Machine removal: all nodes leave in one command, and a retry proposes nothing", async (t) => {
+  const { service, replication } = (await InProcessCluster.start({ nodes: 4, hosts }, t)).node(0);
+  const request = { acceptLoss: false, key: randomUUID() };
+  assert.deepEqual(await service.removeMachine("c", request), ["n3", "n4"]);
+  assert.deepEqual(await service.removeMachine("c", request), ["n3", "n4"]);
+  assert.equal(replication.proposed.filter(({ type }) => type === "remove-member").length, 1);
+  await assert.rejects(service.removeMachine("d", request), { code: "node-not-found" });
+});
+
+test("Machine removal: locked files are not given up while any node of the machine is up", async (t) => {
+  const cluster = await InProcessCluster.start({ nodes: 4, hosts }, t);
+  const { service } = cluster.node(0);
+  await service.rules.set(cluster.grant, "photos/", { s3Versions: "enabled", hasLocks: true });
+  cluster.takeDown(2);
+  await assert.rejects(service.removeMachine("c", { acceptLoss: true }), { message: /^node n4 is up and may hold/ });
+});
+
+test("Machine removal: at level 4, only a machine with one node can be removed", async (t) => {
+  const { service } = (await InProcessCluster.start({ nodes: 4, hosts, level: 4 }, t)).node(0);
+  await assert.rejects(service.removeMachine("c", { acceptLoss: false }), {
+    code: "node-mismatch",
+    message: /starting with deposito node remove n3$/,
+  });
+  assert.deepEqual(await service.removeMachine("b", { acceptLoss: false }), ["n2"]);
+});
