@@ -55,3 +55,23 @@ test("Console: the offered replica counts do not exceed what the cluster accepts
   cluster.value = { nodes: conditions.map((condition) => ({ condition })) } as ClusterStatusJson;
   assert.equal(maxReplicas.value, 3);
 });
+
+test("Console: failing writes are the headline of the Cluster page", async () => {
+  await FakePage.open();
+  const { healthOf } = await import("../../console/cluster/health.ts");
+  const { text } = await import("../../console/text/text.ts");
+  const status = {
+    leader: "n1",
+    trouble: null,
+    nodes: [
+      { id: "n1", state: "up", condition: "up" },
+      { id: "n2", state: "down", condition: "away" },
+    ],
+    files: { short: 1, atRisk: 1, unreadable: 0, lost: 0, isExact: true },
+    replicas: { wanted: 2, missing: 0, unplaced: 0 },
+    writes: { blockedBy: "nodes", neededNodes: 2, usableNodes: 1 },
+  } as unknown as ClusterStatusJson;
+  const { tone, headline } = healthOf(status, text.value);
+  assert.equal(tone, "bad");
+  assert.match(headline, /^Writes fail: .* deposito node remove n2$/);
+});

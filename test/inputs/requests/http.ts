@@ -362,7 +362,8 @@ const cluster = [
     operator,
   ),
   route("DELETE /v1/cluster/nodes/{id}", nodeParams, { ...operator, refusal: "last-voter" }),
-  route("DELETE /v1/cluster/machines/{machine}", () => ({ params: { machine: "localhost" } }), {
+  // The PATCH above has named the machine.
+  route("DELETE /v1/cluster/machines/{machine}", () => ({ params: { machine: "m" } }), {
     ...operator,
     refusal: "last-voter",
   }),
