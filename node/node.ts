@@ -52,6 +52,7 @@ import { prepareService } from "./startup/prepare-service.ts";
 import { RememberedMembers } from "./startup/remembered-members.ts";
 import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
+import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
 import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
 import type { DataDirectory } from "./storage/types.ts";
@@ -311,15 +312,18 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   });
   resources.defer(() => blobs.close());
   const lowSpaceBytes = lowSpaceFactor * minFreeBytes;
+  const layout = layoutOf(path);
+  const ballast = await Ballast.open({ layout, disk, random, logger, minFreeBytes });
+  resources.defer(() => ballast.close());
   const onMeasured = (bytes: number) => {
+    void ballast.adjust();
     if (bytes < lowSpaceBytes) blobs.reclaimSpace(lowSpaceBytes);
   };
-  const layout = layoutOf(path);
   const folders = { data: path, blobs: layout.blobs, segments: layout.segments };
   const usedBytes = () => blobs.usage().bytes;
   const space = await FreeSpaceMonitor.open({
     folders,
-    disk,
+    disk: ballast,
     clock,
     logger,
     metrics,

@@ -22,7 +22,7 @@ import {
   firstRecordAt,
   recordLocation,
 } from "../../node/storage/blobs/segments/segment-format.ts";
-import { layoutOf } from "../../node/storage/disk/layout.ts";
+import { layoutOf, mountMarker } from "../../node/storage/disk/layout.ts";
 import { damage } from "./disk-faults.ts";
 import { flattenLinked, headerBytes, isIntact, parseHeader, type ReplicaHeader } from "./encoded-replica.ts";
 import { blobsIn, isRemoved, type RemovedBlob, removedIn } from "./segment-records.ts";
@@ -270,7 +270,9 @@ export function isKeptOpen(path: string): boolean {
 
 async function filesBelow(folder: string): Promise<readonly string[]> {
   const entries = await unlessMissing(readdir(folder, { recursive: true, withFileTypes: true }));
-  return (entries ?? []).filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  return (entries ?? [])
+    .filter((entry) => entry.isFile() && basename(entry.parentPath) !== mountMarker)
+    .map((entry) => join(entry.parentPath, entry.name));
 }
 
 async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {

@@ -22,7 +22,7 @@ import {
 } from "./server-directory.ts";
 
 /**
- * Creates `DIR/.deposito` if necessary, and locks it. Call this before any other write.
+ * Creates `DIR/.deposito` if necessary, and locks it. Call this before any other write: it makes room on a full disk.
  * @throws {DepositoError} `data-directory-in-use`, `config-invalid`
  */
 export async function lockServerDirectory(layout: ServerLayout): Promise<DiskLock> {
@@ -35,7 +35,7 @@ export async function lockServerDirectory(layout: ServerLayout): Promise<DiskLoc
   } catch (error) {
     throw explainAccessError(layout, error);
   }
-  return await lockDirectory(systemDisk, { ...layoutOf(layout.root), lock: layout.lock });
+  return await lockDirectory(systemDisk, layoutOf(layout.data), layout);
 }
 
 /** Writes the secrets and the facts, each only if it differs from what is stored. */

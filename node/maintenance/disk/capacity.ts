@@ -10,6 +10,12 @@ export function usableBytesOf(freeBytes: number, { minFreeBytes }: Pick<Limits, 
   return freeBytes - minFreeBytes;
 }
 
+/** Explains a refusal for lack of space, which is a surprise on a small volume that is mostly free. */
+export function reserveNote({ minFreeBytes }: Pick<Limits, "minFreeBytes">): string {
+  const size = minFreeBytes % 2 ** 20 === 0 ? `${minFreeBytes / 2 ** 20} MiB` : `${minFreeBytes} bytes`;
+  return `a node keeps a reserve of ${size} free on its disk (limits.minFreeBytes)`;
+}
+
 /** Whether a replica fits into `usableBytes`. Even an empty replica needs some space. */
 export function fitsInto(usableBytes: number, sizeBytes: number): boolean {
   return Math.max(1, sizeBytes) <= usableBytes;
@@ -51,5 +57,6 @@ export function lowSpaceWarning(
       ? []
       : `${which.length === 1 ? "the disk" : "the disks"} of ${which.map(({ id }) => id).join(", ")} ${which.length === 1 ? "is" : "are"} ${what}`,
   );
-  return parts.length === 0 ? undefined : `${parts.join("; ")}. Free up space or add a node`;
+  if (parts.length === 0) return undefined;
+  return `${parts.join("; ")}. Free up space or add a node${full.length === 0 ? "" : `; ${reserveNote(limits)}`}`;
 }

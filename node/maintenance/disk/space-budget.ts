@@ -5,7 +5,7 @@
 
 import { approximateBytes } from "../../base/approximate-bytes.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { fitsInto, usableBytesOf } from "./capacity.ts";
+import { fitsInto, reserveNote, usableBytesOf } from "./capacity.ts";
 
 export interface SpaceBudgetOptions {
   /** As last measured, so it may be about a second old. */
@@ -46,7 +46,7 @@ export class SpaceBudget {
     if (!fitsInto(usableBytes, wantedBytes))
       throw new DepositoError(
         "not-enough-space",
-        `${wantedBytes} bytes needed, but only ${approximateBytes(Math.max(0, usableBytes))} available`,
+        `${wantedBytes} bytes needed, but only ${approximateBytes(Math.max(0, usableBytes))} available; ${reserveNote(this.#options)}`,
       );
     this.#reservedBytes += wantedBytes;
     let remainingBytes = wantedBytes;
@@ -60,10 +60,7 @@ export class SpaceBudget {
         // Bytes beyond this reservation must not use space that other writes have reserved.
         const reservedByOthers = bytes > remainingBytes ? this.#reservedBytes - remainingBytes : 0;
         if (this.#usableBytes() - reservedByOthers < bytes)
-          throw new DepositoError(
-            "not-enough-space",
-            `free space has reached the low-water mark of ${this.#options.minFreeBytes} bytes`,
-          );
+          throw new DepositoError("not-enough-space", `the file does not fit; ${reserveNote(this.#options)}`);
         this.#takenSinceMeasured += bytes;
         unreserve(bytes);
       },

@@ -265,7 +265,8 @@ export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly
   const code = full.length > 0 && copyCount + full.length >= plan.minCopies ? "not-enough-space" : "not-enough-nodes";
   const reasons = failed.map(({ node, error }) => `${node}: ${error.code}`).join("; ");
   const message = `only ${copyCount} of the required ${plan.minCopies} copies could be stored${reasons === "" ? "" : ` (${reasons})`}`;
-  return new DepositoError(code, message, { cause: failed[0]?.error });
+  const why = code === "not-enough-space" ? `: ${full[0]?.error.message}` : "";
+  return new DepositoError(code, message + why, { cause: failed[0]?.error });
 }
 
 /** A node that has made its copy durable, and the sequence number that it gave the copy. */

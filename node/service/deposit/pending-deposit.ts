@@ -114,7 +114,7 @@ export class PendingDeposit {
         ? shared
         : chooseNodesFor(this.#options, grant, blobId, sizeBytes);
     const maxBytes = requireReserve(chosen, count);
-    requireCandidates(chosen, minCopies, sizeBytes);
+    requireCandidates(this.#options, chosen, minCopies, sizeBytes);
     const { candidates, ranking, epochs } = chosen;
     const plan = {
       clientId: grant.clientId,

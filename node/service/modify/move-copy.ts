@@ -52,7 +52,7 @@ export function planCopy(
   const blobId = newBlobId(options.random);
   const chosen = chooseNodesFor(options, grant, blobId, sizeBytes);
   requireReserve(chosen, count);
-  requireCandidates(chosen, minCopies, sizeBytes);
+  requireCandidates(options, chosen, minCopies, sizeBytes);
   const { candidates, ranking, epochs } = chosen;
   return { clientId: grant.clientId, onAbort, blobId, candidates, ranking, epochs, count, minCopies };
 }

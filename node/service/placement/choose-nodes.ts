@@ -9,7 +9,7 @@ import type { MemberRecord } from "../../catalog/model/types.ts";
 import { storingMembers } from "../../catalog/placement/members.ts";
 import { type Candidate, rankNodes } from "../../catalog/placement/rank-nodes.ts";
 import { domainsOf } from "../../catalog/placement/spread.ts";
-import { fitsInto, usableBytesOf } from "../../maintenance/disk/capacity.ts";
+import { fitsInto, reserveNote, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
@@ -125,6 +125,7 @@ export function requireReserve({ candidates, limited }: ChosenNodes, count: numb
 
 /** @throws {DepositoError} `not-enough-nodes`, `not-enough-space` if fewer than `minCopies` nodes can store a copy. */
 export function requireCandidates(
+  { limits }: Pick<ServiceOptions, "limits">,
   { candidates, liveCount }: Pick<ChosenNodes, "candidates" | "liveCount">,
   minCopies: number,
   sizeBytes: number,
@@ -138,6 +139,6 @@ export function requireCandidates(
   }
   throw new DepositoError(
     "not-enough-space",
-    `at least ${minCopies} nodes must have space for ${sizeBytes} bytes; found ${candidates.length}`,
+    `at least ${minCopies} nodes must have space for ${sizeBytes} bytes; found ${candidates.length}; ${reserveNote(limits)}`,
   );
 }

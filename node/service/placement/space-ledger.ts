@@ -11,7 +11,7 @@ import type { TaskRow } from "../../catalog/model/types.ts";
 import { hasReplica } from "../../catalog/placement/remote-replica.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
 import { readFileByBlob, taskOfRow } from "../../catalog/tables/read-rows.ts";
-import { usableBytesOf } from "../../maintenance/disk/capacity.ts";
+import { reserveNote, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 import { reserveFor, reserveRefusal } from "./undo-reserve.ts";
@@ -87,7 +87,7 @@ export class SpaceLedger {
     );
     throw new DepositoError(
       "not-enough-space",
-      `${nodes.length} more replicas of ${sizeBytes} bytes do not fit on the chosen nodes: ${details.join(", ")}`,
+      `${nodes.length} more replicas of ${sizeBytes} bytes do not fit on the chosen nodes: ${details.join(", ")}; ${reserveNote(this.#options.limits)}`,
     );
   }
 

@@ -8,6 +8,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type ClientId, type NodeId, nodeOfUpload, type UploadId } from "../../base/ids.ts";
 import { isAvailable } from "../../catalog/placement/members.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
+import { reserveNote } from "../../maintenance/disk/capacity.ts";
 import type { UploadHolder, UploadKey, UploadPart, UploadState } from "../../storage/uploads/upload-holder.ts";
 import type { UploadInfo } from "../../storage/uploads/upload-record.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -16,7 +17,7 @@ import type { Grant } from "../request/grant.ts";
 import { redactQuotaError, withDepositPermissions } from "../request/permissions.ts";
 import type { ClientUploads } from "./client-uploads.ts";
 
-export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers"> {
+export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "replication" | "peers" | "limits"> {
   readonly local: UploadHolder;
   /**
    * Returns the nodes that have space for the file, best first.
@@ -57,7 +58,8 @@ export class UploadRouter implements ClientUploads {
         failure ??= error;
       }
     }
-    throw new DepositoError("not-enough-space", `no node has space for ${info.sizeBytes} bytes`, { cause: failure });
+    const message = `no node has space for ${info.sizeBytes} bytes; ${reserveNote(this.#options.limits)}`;
+    throw new DepositoError("not-enough-space", message, { cause: failure });
   }
 
   status(grant: Grant, uploadId: UploadId): Promise<UploadState> {

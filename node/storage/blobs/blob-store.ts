@@ -36,7 +36,7 @@ import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob
 import { inParallel } from "./in-parallel.ts";
 import { readUnverifiedExtents } from "./linked-reader.ts";
 import { mergeSortedIds } from "./merge-sorted-ids.ts";
-import { missingFolderError, requireBlobFolders, rethrowNotFound } from "./mount-checks.ts";
+import { missingFolderError, requireBlobFolders, rethrowNotFound, writeMountMarkers } from "./mount-checks.ts";
 import { ReadBufferPool } from "./read-buffer-pool.ts";
 import { minStaged, SegmentStore } from "./segments/segment-store.ts";
 import { type SegmentTuning, segmentTuningFor } from "./segments/segment-tuning.ts";
@@ -127,9 +127,13 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     writeBuffers,
     buffers,
   };
-  if (options.createsMissingFolders !== true && (await segments.isFolderMissing())) {
+  try {
+    if (options.createsMissingFolders !== true && (await segments.isFolderMissing()))
+      throw missingFolderError(layout.segments, layout);
+    await writeMountMarkers(disk, layout, failStop);
+  } catch (error) {
     await Promise.all([segments.close(), shards.close()]);
-    throw missingFolderError(layout.segments, layout);
+    throw error;
   }
   failStop.watch(options.onFatal);
   const store = new BlobStoreOnDisk(parts, new BlobCounter({ segments, shards, logger, throttle, clock }));

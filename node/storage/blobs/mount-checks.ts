@@ -3,14 +3,16 @@
  * checks at startup and when a blob is not found, so that it does not report intact replicas as lost.
  */
 
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { listDirectory } from "../disk/directories.ts";
 import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
-import type { Layout } from "../disk/layout.ts";
+import type { FailStop } from "../disk/fail-stop.ts";
+import { guardStaging } from "../disk/guard-staging.ts";
+import { type Layout, mountMarker } from "../disk/layout.ts";
 import type { StorageDisk } from "../disk/storage-disk.ts";
 import type { SegmentStore } from "./segments/segment-store.ts";
-import type { ShardStore } from "./shards/shard-store.ts";
+import { isShardName, type ShardStore } from "./shards/shard-store.ts";
 
 /**
  * Refuses to open a store with a missing folder, such as an unmounted volume or an incomplete copy. Otherwise the
@@ -19,20 +21,54 @@ import type { ShardStore } from "./shards/shard-store.ts";
  * @throws {DepositoError} `storage-failed`
  */
 export async function requireBlobFolders(disk: StorageDisk, layout: Layout): Promise<void> {
-  const { root, blobs, segments, segmentIndex, stage, legacyStage } = layout;
+  const { root, blobs, segments, segmentIndex, legacyStage } = layout;
   const names = await listNames(disk, root);
   if (!names.includes(basename(segmentIndex))) return;
   for (const folder of [blobs, segments])
     if (!names.includes(basename(folder))) throw missingFolderError(folder, layout);
   const isLegacyLayout = names.includes(basename(legacyStage));
-  if (!isLegacyLayout && !(await listNames(disk, blobs)).includes(basename(stage)))
-    throw missingFolderError(blobs, layout);
+  if (!isLegacyLayout && !(await isBlobsMounted(disk, layout))) throw missingFolderError(blobs, layout);
+}
+
+/** Earlier releases wrote no marker, and a copy may lack their empty `stage/`, so a stored blob is proof too. */
+async function isBlobsMounted(disk: StorageDisk, { blobs, stage }: Layout): Promise<boolean> {
+  const names = await listNames(disk, blobs);
+  if (names.includes(mountMarker) || names.includes(basename(stage))) return true;
+  // An empty shard proves nothing: a node creates one beneath the mount point before it notices an unmount.
+  for (const name of names.filter(isShardName)) if ((await listNames(disk, join(blobs, name))).length > 0) return true;
+  return false;
+}
+
+const markerText = "This file tells deposito that the volume of the folder above is mounted. Keep it in every copy.\n";
+
+/**
+ * Marks both folders as mounted, after they have passed the checks. The marker is a folder, as earlier releases expect,
+ * with a file in it, because many tools do not copy empty folders. It is not synced, since every start writes it again
+ * if it is missing; for the same reason a full disk is ignored.
+ * @throws {DepositoError} `storage-failed`, `internal-error` (out of file descriptors)
+ */
+export async function writeMountMarkers(disk: StorageDisk, layout: Layout, failStop: FailStop): Promise<void> {
+  for (const folder of [layout.blobs, layout.segments]) {
+    const path = join(folder, mountMarker, "marker");
+    try {
+      await guardStaging(failStop, `writing ${path}`, async () => {
+        const sizeBytes = await disk.sizeAt(path);
+        if (sizeBytes === markerText.length) return;
+        await disk.makeDirectory(join(folder, mountMarker));
+        const fd = await (sizeBytes === undefined ? disk.create(path) : disk.open(path, "update"));
+        await disk.write(fd, [Buffer.from(markerText)], 0).finally(() => disk.close(fd));
+      });
+    } catch (error) {
+      if (!hasCode(error, "not-enough-space")) throw error;
+    }
+  }
 }
 
 export function missingFolderError(folder: string, { segmentIndex }: Layout): DepositoError {
   return new DepositoError(
     "storage-failed",
-    `${folder} is missing or empty, but this node has stored blobs there. Mount or restore it, and start the node again. If it ` +
+    `${folder} is missing or empty, and this node may have stored blobs there. Mount or restore it, and start the node again. ` +
+      `If it held no file in the original, and a copy left it out for that reason, run mkdir -p ${join(folder, mountMarker)}. If it ` +
       `is permanently lost, remove ${segmentIndex} as well: the node will then start and copy its replicas from other nodes`,
   );
 }

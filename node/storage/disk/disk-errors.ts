@@ -23,6 +23,12 @@ export function classifyDiskError(error: unknown, during: "reading" | "writing")
   return isDamage || /^(Error: )?Corruption:/.test(String(error)) ? "corrupt" : "unreadable";
 }
 
+/** Whether a write failed for lack of space or quota. LevelDB tells that only in the text of its error. */
+export function isDiskFull(error: unknown): boolean {
+  const code = systemErrorCode(error);
+  return code === "ENOSPC" || code === "EDQUOT" || /No space left on device|quota exceeded/i.test(String(error));
+}
+
 /**
  * Returns the error for a failed read: code `damaged` for corruption, otherwise `storage-unreadable`. A `DepositoError`
  * or `LevelDbClosedError` is returned unchanged.

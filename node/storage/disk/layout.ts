@@ -3,14 +3,16 @@
  *
  *   <dir>/
  *   ├── lock/               an empty LevelDB; whoever has it open owns <dir>       (lock-directory.ts)
+ *   │   └── ballast-<n>     space that the node releases when the disk is full     (ballast.ts)
  *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
  *   ├── hard-state.new      temporary file for creating `hard-state`; never read
  *   ├── log-<n>/            LevelDB: the Raft log; `hard-state` has the current n  (log/log-store.ts)
  *   ├── catalog-<n>/        LevelDB: the applied catalog; n as for the log         (catalog/catalog-store.ts)
  *   ├── blobs/              visible blobs, one file each; may be a separate mount  (blobs/shards/shard-store.ts)
+ *   │   ├── mounted/marker  missing if `blobs/` is a bare mount point              (blobs/mount-checks.ts)
  *   │   └── stage/          blob files being written; emptied on every start       (blobs/shards/shard-store.ts)
  *   ├── segments/           small blobs, many per file; may be a separate mount    (blobs/segments/segment-format.ts)
- *   │   └── mounted/        empty; missing if `segments/` is a bare mount point    (blobs/segments/segment-files.ts)
+ *   │   └── mounted/marker  missing if `segments/` is a bare mount point           (blobs/mount-checks.ts)
  *   ├── segment-index/      LevelDB: where each small blob is; rebuilt if missing  (blobs/segments/segment-index.ts)
  *   ├── staged              an upper bound on the staging numbers issued so far    (blobs/staging-sequence.ts)
  *   ├── staged.new          temporary file for replacing `staged`; never read
@@ -47,10 +49,14 @@ export function layoutOf(root: string) {
     newMembers: join(root, "members.new"),
     scrub: join(root, "scrub"),
     newScrub: join(root, "scrub.new"),
+    ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),
     log: (generation: number) => join(root, `log-${generation}`),
     catalog: (generation: number) => join(root, `catalog-${generation}`),
   };
 }
+
+/** The folder that tells `blobs/` or `segments/` from an empty mount point. */
+export const mountMarker = "mounted";
 
 /** The kind of a top-level entry in the data directory; `foreign` if deposito never creates that name. */
 export type NameKind =

@@ -86,6 +86,8 @@ export interface DiskSpace {
   /** The space available to an unprivileged process; 0 if too few inodes are free. */
   readonly freeBytes: number;
   readonly totalBytes: number;
+  /** Equal for paths on the same file system. A disk that has only one may omit it. */
+  readonly device?: number;
 }
 
 /** The memory budget of one LevelDB. Two write buffers may be in memory at once. */

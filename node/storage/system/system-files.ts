@@ -75,7 +75,8 @@ export const systemFiles: DiskFiles = {
   async space(path) {
     const disk: fs.StatsFs & { readonly frsize?: number } = await call<fs.StatsFs>((done) => fs.statfs(path, done));
     const totalBytes = Math.min(disk.blocks * (disk.frsize ?? disk.bsize), Number.MAX_SAFE_INTEGER);
-    return { freeBytes: freeBytesOf(disk), totalBytes };
+    const { dev } = await call<fs.Stats>((done) => fs.stat(path, done));
+    return { freeBytes: freeBytesOf(disk), totalBytes, device: dev };
   },
   close: (fd) => fs.closeSync(fd),
 };

@@ -121,7 +121,8 @@ test("Free space: the operator warning names the full and the nearly full disks"
   ];
   assert.equal(
     lowSpaceWarning(nodes, limits),
-    "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Free up space or add a node",
+    "the disk of n2 is full: no more files are stored there; the disk of n3 is nearly full. Free up space or add a node; " +
+      "a node keeps a reserve of 100 bytes free on its disk (limits.minFreeBytes)",
   );
   assert.equal(lowSpaceWarning(nodes.slice(0, 1), limits), undefined);
 });

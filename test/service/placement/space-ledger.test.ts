@@ -35,7 +35,7 @@ test("Admission: a raised replica count that does not fit is refused with the si
   ])
     await assert.rejects(refused, {
       code: "not-enough-space",
-      message: /1 more replicas of 1000 bytes.* space for 0$/,
+      message: /1 more replicas of 1000 bytes.* space for 0; a node keeps/,
     });
   assert.equal(replication.applied, before);
   cluster.freeBytes.set(others[1] as NodeId, minFreeBytes + sizeBytes);
@@ -96,7 +96,10 @@ test("Admission: redepositing identical bytes with a raised replica count is che
   const full = cluster.ids.find((id) => id !== record.holders[0]?.node) ?? assert.fail();
   cluster.freeBytes.set(full, minFreeBytes + sizeBytes - 1);
   // For new bytes, three of four nodes would be enough: the deposit would succeed with one replica pending.
-  const refusal = { code: "not-enough-space", message: new RegExp(`${full} has space for 0$`) };
+  const refusal = {
+    code: "not-enough-space",
+    message: new RegExp(`${full} has space for 0; a node keeps a reserve of 1000000 bytes`),
+  };
   await assert.rejects(cluster.deposit(0, "f", bytes, { replicas: 4 }), refusal);
   assert.deepEqual(await cluster.record(0, "f"), record);
   assert.equal((await cluster.deposit(0, "f", bytes, { replicas: 3 })).outcome, "replicas-changed");

@@ -298,6 +298,7 @@ export class SimulatedNode {
       .map(({ path }) => path)
       .filter((path) => {
         if (path.startsWith(`/${this.id}/blobs/stage/`)) return true;
+        if (path.startsWith(`/${this.id}/blobs/mounted/`)) return false;
         return path.startsWith(`/${this.id}/blobs/`) && !isReferenced(blobOfFile(path));
       });
     return [...files, ...small];

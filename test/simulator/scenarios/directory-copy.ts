@@ -1,7 +1,6 @@
 /** Copies a data directory from a simulated disk and writes it to another, as restoring a disk snapshot would. */
 
 import { dirname } from "node:path";
-import { layoutOf } from "../../../node/storage/disk/layout.ts";
 import type { Row, StorageDisk } from "../../../node/storage/disk/storage-disk.ts";
 import type { SimulatedDisk } from "../disk/simulated-disk.ts";
 
@@ -18,11 +17,11 @@ export function copyDirectory(disk: SimulatedDisk): DirectoryCopy {
   });
 }
 
-/** Writes the copy to a blank disk, including the empty folders of a data directory. */
+/** Writes the copy to a blank disk. Like many tools, it leaves out empty folders. */
 export async function writeDirectoryCopy(disk: StorageDisk, folder: string, copy: DirectoryCopy): Promise<void> {
-  const { blobs, stage, segments, uploads } = layoutOf(folder);
-  const folders = new Set([folder, blobs, stage, segments, `${segments}/mounted`, uploads]);
-  for (const { path } of copy) folders.add(dirname(path));
+  const folders = new Set([folder]);
+  for (const { path } of copy)
+    for (let at = dirname(path); at.startsWith(`${folder}/`); at = dirname(at)) folders.add(at);
   for (const path of [...folders].sort()) await disk.makeDirectory(path);
   for (const item of copy) {
     if ("bytes" in item) {

@@ -124,3 +124,23 @@ test("Blobs: a store starts even if all its segment files were deleted by hand",
   await rejectsWith("blob-not-found", store.open(blob.info.blobId));
   await harness.close();
 });
+
+test("Blobs: an earlier release's store without its empty folders opens if it has blobs, or else after the advised step", async () => {
+  const harness = await blobHarness({ segments: tinySegments, createsMissingFolders: false });
+  const [small, large] = [blobOf(10_000), blobOf(300_000)];
+  await harness.store.store([small, large]);
+  const remove = async (...paths: readonly string[]) => {
+    await harness.store.close();
+    for (const path of paths) await rm(join(harness.dataDir, path), { recursive: true });
+  };
+  await remove("blobs/mounted", "blobs/stage", "segments/mounted");
+  assert.ok((await readBack(await harness.reopen(), large.info.blobId)).equals(large.bytes));
+
+  await remove("blobs");
+  await mkdir(join(harness.dataDir, "blobs", "ab"), { recursive: true });
+  const marker = join(harness.dataDir, "blobs", "mounted");
+  await assert.rejects(harness.reopen(), { message: new RegExp(`run mkdir -p ${marker}\\.`) });
+  await mkdir(marker);
+  assert.ok((await readBack(await harness.reopen(), small.info.blobId)).equals(small.bytes));
+  await harness.close();
+});

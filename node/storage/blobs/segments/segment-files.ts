@@ -10,6 +10,7 @@ import { listDirectory } from "../../disk/directories.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
+import { mountMarker } from "../../disk/layout.ts";
 import { type StorageDisk, systemErrorCode } from "../../disk/storage-disk.ts";
 import { type SegmentFooter, saltFromFooter } from "./segment-footer.ts";
 import {
@@ -353,6 +354,4 @@ function nameOf(number: number): string {
   return String(number).padStart(8, "0");
 }
 
-/** An empty directory, created with the first segment, that distinguishes the real folder from an empty mount point. */
-const mountMarker = "mounted";
 const segmentName = /^[0-9]{8,15}$/;

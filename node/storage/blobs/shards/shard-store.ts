@@ -149,6 +149,10 @@ export class ShardStore {
 
 const shardNames = Array.from({ length: 256 }, (_, number) => number.toString(16).padStart(2, "0"));
 
+export function isShardName(name: string): boolean {
+  return shardNames.includes(name);
+}
+
 function shardNumber(name: string): number {
   return Number.parseInt(name.slice(0, 2), 16);
 }
