@@ -36,6 +36,7 @@ import { addSync } from "./commands/files/sync.ts";
 import { addCompletion } from "./commands/machine/completion.ts";
 import { addDev } from "./commands/machine/dev.ts";
 import { addInit } from "./commands/machine/init.ts";
+import { addReset } from "./commands/machine/reset.ts";
 import { exitCodes } from "./errors/exit-codes.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
@@ -63,7 +64,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
   ],
   "Access:": [addLogin, addProfile, addKey],
   "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addClient, addBench],
-  "On this machine:": [addDev, addInit, addCompletion],
+  "On this machine:": [addDev, addInit, addReset, addCompletion],
 };
 
 /** Adds the client and operator commands, and appends the exit codes to the help. */

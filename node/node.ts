@@ -11,8 +11,9 @@ import { AuditLog } from "./api/observability/audit-log.ts";
 import { HttpMetrics } from "./api/observability/http-metrics.ts";
 import { createAdmissionControl, defaultApiLimits } from "./api/options.ts";
 import { ShareLinks } from "./api/server/share-links.ts";
+import { isWildcardAddress } from "./base/addresses.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
-import { waitForAbort } from "./base/flow/abort.ts";
+import { sleep, waitForAbort } from "./base/flow/abort.ts";
 import { newIncarnation, staged } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
 import { readMeta } from "./catalog/apply/apply.ts";
@@ -21,6 +22,7 @@ import { CertificateWatcher, registerCertificateMetrics } from "./config/certifi
 import { startupWarnings } from "./config/config.ts";
 import { advertisedAddress, listenAddress } from "./config/port-settings.ts";
 import { MemberDirectory } from "./consensus/membership/member-directory.ts";
+import { OutdatedDirectoryError } from "./consensus/membership/outdated-directory.ts";
 import { BackupSource } from "./consensus/snapshot/backup-source.ts";
 import type { CatalogReplacement } from "./consensus/snapshot/catalog-fetch.ts";
 import { ClientTraffic } from "./maintenance/client-traffic.ts";
@@ -36,6 +38,8 @@ import { RequestLatencies } from "./service/cluster/request-latencies.ts";
 import { TrafficHistory } from "./service/cluster/traffic-history.ts";
 import { createService } from "./service/create-service.ts";
 import { bootstrap, describeSelf, identityOf } from "./startup/bootstrap.ts";
+import { findOriginal } from "./startup/find-original.ts";
+import { createNoticeListener } from "./startup/former-member.ts";
 import { type ClusterParticipation, joinCluster } from "./startup/join-cluster.ts";
 import { createJoinServices } from "./startup/join-services.ts";
 import type { CloseServer } from "./startup/network.ts";
@@ -59,6 +63,7 @@ import type { DataDirectory } from "./storage/types.ts";
 import { UploadStore } from "./storage/uploads/upload-store.ts";
 
 const leaderTransferMs = 2000;
+const mayLeadPollMs = 20;
 const drainRequestsMs = 10_000;
 /** Counted from the stop request. A service manager kills a process that takes more than 30 seconds to exit. */
 const shutdownTimeoutMs = 25_000;
@@ -171,6 +176,19 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   };
 
   const directory = await openDirectory(context);
+  if (directory.outdated !== undefined) throw new OutdatedDirectoryError(nodeConfig.id, directory.outdated);
+  try {
+    await runOnDirectory(context, directory, exited.promise);
+  } catch (error) {
+    // Stored, because the nodes that have shown it may be down at the next start.
+    if (error instanceof OutdatedDirectoryError) await directory.markOutdated(error.reason);
+    throw error;
+  }
+}
+
+/** `exited` settles when the node must restart or exit. */
+async function runOnDirectory(context: NodeContext, directory: DataDirectory, exited: Promise<void>): Promise<void> {
+  const { late, logger, stop } = context;
   late.isCompared = directory.restored === undefined;
   // The API opens last, but a port conflict must be detected now, and early requests need a response.
   const closeStartupServer = await openStartupServer(context);
@@ -180,19 +198,21 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
   const remembered = await RememberedMembers.open(context);
   const members = createMemberDirectory(context, directory, remembered);
   const peers = openPeerClient(context, members);
+  await findOriginal(context, directory, peers);
   await openPeerPort(context, members);
   if (directory.identity?.clusterId === undefined) await bootstrap(context, directory, peers, remembered);
   const stores = await openStores(context, directory, members, peers);
   if (stores === undefined) return;
   try {
+    context.checkCatalog?.(stores.catalog);
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });
     remembered.follow(cluster.replicated, members);
-    await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited: exited.promise });
-    options.logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
-    options.onServing?.();
-    await Promise.race([waitForAbort(options.stop), exited.promise]);
+    await openApis(context, directory, peers, disk, cluster, { closeStartupServer, exited });
+    logger.info({ cluster: cluster.replicated.clusterName, boots: directory.boots }, "serving");
+    context.onServing?.();
+    await Promise.race([waitForAbort(stop), exited]);
   } catch (error) {
     if (!hasCode(error, "catalog-damaged")) throw error;
     late.isCatalogDamaged = true;
@@ -247,7 +267,7 @@ async function openDirectory({ nodeConfig, logger, environment, resources }: Nod
 }
 
 function createMemberDirectory(
-  { config, late }: NodeContext,
+  { config, nodeConfig: { peer: own }, late }: NodeContext,
   directory: DataDirectory,
   remembered: RememberedMembers,
 ): MemberDirectory {
@@ -255,6 +275,7 @@ function createMemberDirectory(
     self: () => identityOf(directory),
     configured: config.nodes.map(({ id, peer }) => ({ id, peer: advertisedAddress(peer) })),
     remembered: () => remembered.addresses(),
+    ownHost: isWildcardAddress(listenAddress(own).host) ? advertisedAddress(own).host : undefined,
     members: () => late.members?.(),
   });
 }
@@ -279,6 +300,7 @@ async function openPeerPort(context: NodeContext, directory: MemberDirectory): P
     },
     services: () => late.services,
     invitationKeys: new InvitationKeys(config),
+    findFormerCluster: createNoticeListener(context),
     unavailableError: () =>
       late.initialCatalogPull === undefined
         ? new DepositoError("no-quorum", "this node is still starting")
@@ -462,6 +484,8 @@ async function openApis(
     replicated.start();
     service.start();
   };
+  while (!cluster.mayLead() && !context.stop.aborted)
+    await Promise.race([startup.exited, sleep(clock, mayLeadPollMs, context.stop)]);
   const onPortsOpen = await prepareService(context, { service, audit, replicated, start, exited: startup.exited });
   // Not awaited: the port is released immediately, and a slow client of the startup server must not delay the API.
   void startup.closeStartupServer(drainRequestsMs);

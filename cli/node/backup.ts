@@ -141,7 +141,8 @@ async function fromDirectory(
     const installCatalog = () => stores.installCatalog({ isCopy: true, isRewrite: true });
     const upgraded = await migrateCatalogFormat({ catalog, installCatalog, logger, onProgress: throwIfAborted });
     throwIfAborted();
-    await consume(abortable(writeBackup(await withLogTail(upgraded, log), new Date()), throwIfAborted));
+    const { view, committed } = await withLogTail(upgraded, log);
+    await consume(abortable(writeBackup(view, new Date(), committed), throwIfAborted));
   } finally {
     await directory.close();
   }

@@ -108,9 +108,10 @@ export async function restore(options: RecoveryTarget & RestoreOptions): Promise
   const { config, self } = loadNodeConfig(options);
   const { replace } = options;
   const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
-  const { result: header, notes } = await withBackup(options, config.secret, (from, stop) =>
-    restoreNode({ self, from, replace, logger, stop }),
-  );
+  const {
+    result: { header },
+    notes,
+  } = await withBackup(options, config.secret, (from, stop) => restoreNode({ self, from, replace, logger, stop }));
   const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
   const same = "from" in options ? "from the same file" : "from the same backup with the same options and variables";
   const rest = `; restore ${others.join(", ")} ${same}, unless the restored cluster is already running`;
@@ -188,12 +189,10 @@ function print(text: string): void {
   process.stdout.write(`${sanitize(text, process.stdout)}\n`);
 }
 
-/**
- * Prints the Raft term and log index first: of two backups, the one with the later term has more acknowledged changes,
- * even if its log is shorter (Raft §5.4.1).
- */
-function describeBackup({ clusterName, applied, totals, madeAt }: BackupHeader): string {
-  return `cluster ${clusterName} up to term ${applied.term}, entry ${applied.index}; ${totals.files} files, made ${madeAt}`;
+/** The changes, the term and the entry are the backup's `Freshness`. */
+function describeBackup({ clusterName, applied, changes = 0, totals, madeAt }: BackupHeader): string {
+  const position = `up to term ${applied.term}, entry ${applied.index}`;
+  return `cluster ${clusterName} ${position}; ${totals.files} files, made ${madeAt}; ${changes} changes`;
 }
 
 /**

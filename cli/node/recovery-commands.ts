@@ -97,7 +97,7 @@ function addRestoreCommand(program: Command): void {
       .option("--take-over", "confirm that the old cluster is gone, although it made a backup in the last day")
       .option(
         "--with <id=host:port>",
-        "with dir: another node of the new cluster, and its peer address; repeat for each",
+        "with dir: another node of the new cluster, and its peer address; repeat for each, or write: all",
         (text: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), text],
       )
       .option("--replace", "discard the metadata already in the data directory; blobs are always kept", false),

@@ -9,6 +9,9 @@ import { DepositoError } from "../../node/base/errors.ts";
 import { newIncarnation } from "../../node/base/ids.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
 import { readMeta } from "../../node/catalog/apply/apply.ts";
+import type { MemberRecord } from "../../node/catalog/model/types.ts";
+import { isMembersKey } from "../../node/catalog/tables/keys.ts";
+import { decodeMembers } from "../../node/catalog/tables/member-codec.ts";
 import type { NodeConfig } from "../../node/config/config.ts";
 import { restoreDirectory } from "../../node/storage/restore-directory.ts";
 import { streamFile } from "../../node/storage/system/atomic-file.ts";
@@ -30,15 +33,18 @@ export interface RestoreCommandOptions {
 }
 
 /**
- * Restores one node and returns the header of the backup.
+ * Restores one node, and returns the header and the members of the backup.
  * @throws {DepositoError} with advice for the operator; the directory is then unchanged
  */
-export async function restoreNode(options: RestoreCommandOptions): Promise<BackupHeader> {
+export async function restoreNode(
+  options: RestoreCommandOptions,
+): Promise<{ readonly header: BackupHeader; readonly members: readonly MemberRecord[] }> {
   const { self, from, replace, logger, stop } = options;
   const throwIfAborted = () => stop?.throwIfAborted();
   // Verify the backup before changing anything. It is verified again during the restore, in case the disk is faulty.
   const { name, header, read } = typeof from === "string" ? await verifyFile(from, throwIfAborted) : from;
   const firstCreated = await firstMissingAncestor(self.dataDir);
+  let members: readonly MemberRecord[] = [];
   await restoreDirectory({
     path: self.dataDir,
     nodeId: self.id,
@@ -52,6 +58,8 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
     fill: async (write) => {
       const written = await read(async (rows) => {
         throwIfAborted();
+        const row = rows.find(({ key }) => isMembersKey(key));
+        if (row !== undefined) members = decodeMembers(row.value);
         await write(rows);
       });
       throwIfAborted();
@@ -63,7 +71,7 @@ export async function restoreNode(options: RestoreCommandOptions): Promise<Backu
         );
     },
   });
-  return header;
+  return { header, members };
 }
 
 async function verifyFile(path: string, throwIfAborted: () => void) {

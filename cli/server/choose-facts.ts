@@ -52,6 +52,8 @@ export async function newServerDirectory(
   network: MachineNetwork,
 ): Promise<ServerDirectory> {
   const peerPort = await choosePeerPort(settings, network);
+  // Data without facts was restored from a backup, which has a root key.
+  const isNew = !existsSync(layout.data);
   const facts: ServerFacts = {
     cluster: `deposito-${randomBytes(3).toString("hex")}`,
     nodeId: founderId,
@@ -59,8 +61,8 @@ export async function newServerDirectory(
     zone: settings.zone,
     advertise: settings.advertise,
     peerPort,
-    // Data without facts was restored from a backup, which has a root key.
-    needsRootKey: !existsSync(layout.data),
+    needsRootKey: isNew,
+    foundedAtMs: isNew && !settings.isSeparate ? Date.now() : undefined,
     disks: [],
   };
   const generated = requiredSecrets.filter((name) => settings.secrets[name] === undefined);
@@ -81,5 +83,6 @@ export function updatedServerDirectory(stored: ServerDirectory, settings: Server
   // With several disks, `--peer-address` names the port of only one of them.
   const isOtherDisk = facts.disks.some(({ peerPort }) => peerPort === peer?.port);
   const peerPort = peer === undefined || isOtherDisk ? facts.peerPort : peer.port;
-  return { ...stored, facts: { ...facts, advertise, machine, zone, peerPort } };
+  const separate = settings.isSeparate && { foundedAtMs: undefined, formerMember: undefined };
+  return { ...stored, facts: { ...facts, advertise, machine, zone, peerPort, ...separate } };
 }

@@ -12,6 +12,8 @@ export interface ServerFlags {
   readonly machine?: string | undefined;
   readonly zone?: string | undefined;
   readonly join?: string | undefined;
+  readonly existing?: boolean | undefined;
+  readonly separate?: boolean | undefined;
   readonly certsDir?: string | undefined;
   readonly config?: string | undefined;
   readonly quiet?: boolean | undefined;
@@ -36,6 +38,8 @@ export function declareServerCommand(command: Command): Command {
     .option("--machine <name>", "the name of this machine as a failure domain; first start only")
     .option("--zone <name>", "the zone of this machine; first start only")
     .option("--join <token>", "join the cluster that deposito invite made this token for; or set DEPOSITO_JOIN")
+    .option("--existing", "never create a new store: refuse an empty directory, unless --join is given")
+    .option("--separate", "keep a new store although another cluster expects one of its nodes at this address")
     .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
     .option("--config <file>", "a JSON file with further settings, such as defaultReplicas")
     .option("--quiet", "do not print the addresses and next steps")
@@ -53,6 +57,8 @@ export function declareServerCommand(command: Command): Command {
     "--machine": "always",
     "--zone": "always",
     "--join": "always",
+    "--existing": "always",
+    "--separate": "always",
     "--certs-dir": "always",
     "--config": "always",
     "--quiet": "always",

@@ -8,10 +8,10 @@ import { findLastStart, type LastStart, type ServerLayout } from "./directory/se
 /** Long enough to outlast a service manager's restarts. It ends, because plain HTTP may be what the operator wants. */
 const warnForMs = 7 * 86_400_000;
 
-/** Adds `lostTls` to the record of this start, from the record that the directory still holds. */
-export function withLostTls(layout: ServerLayout, start: LastStart, nowMs = Date.now()): LastStart {
+/** Adds `lostTls` to the record of this start, from that of the previous one. */
+export function withLostTls(previous: LastStart | undefined, start: LastStart, nowMs = Date.now()): LastStart {
   if (start.certificate !== undefined) return start;
-  const { certificate, lostTls: earlier } = previousStart(layout) ?? {};
+  const { certificate, lostTls: earlier } = previous ?? {};
   const lostTls = certificate === undefined ? earlier : { certificate, atMs: nowMs };
   return lostTls !== undefined && nowMs < lostTls.atMs + warnForMs ? { ...start, lostTls } : start;
 }
@@ -26,7 +26,7 @@ export function lostTlsWarnings({ lostTls }: LastStart): readonly string[] {
 }
 
 /** A damaged record must not prevent the start that replaces it. */
-function previousStart(layout: ServerLayout): LastStart | undefined {
+export function previousStart(layout: ServerLayout): LastStart | undefined {
   try {
     return findLastStart(layout);
   } catch (error) {

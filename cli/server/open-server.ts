@@ -1,14 +1,17 @@
 /** Takes a directory of `deposito server` from inspected to ready to run: locked, with its facts and secrets stored. */
 
+import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../node/base/errors.ts";
+import type { Address } from "../../node/catalog/model/types.ts";
 import type { DiskLock } from "../../node/storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
+import { blankDirectoryRefusal, formerMemberRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
-import { lostTlsWarnings, withLostTls } from "./lost-tls.ts";
+import { lostTlsWarnings, previousStart, withLostTls } from "./lost-tls.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
@@ -21,6 +24,8 @@ export interface OpenServer extends ServerConfig {
   readonly lock: DiskLock;
   /** What has changed for the worse since an earlier start. */
   readonly warnings: readonly string[];
+  /** The peer address of the previous start, if the machine's addresses have changed since. */
+  readonly formerAddress: Address | undefined;
 }
 
 /**
@@ -47,10 +52,17 @@ export async function openServer(
   // Validated before an invitation is spent.
   const start = { ...serverConfig(settings, planned, network), settings, planned, isBlank: stored === undefined };
   const directory = await adjust(await joinWithToken(start), network);
+  if (settings.isExisting && stored === undefined && directory.facts.needsRootKey)
+    throw blankDirectoryRefusal(directory);
+  const formerMember = formerMemberRefusal(directory);
+  if (formerMember !== undefined) throw formerMember;
   if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
-  const lastStart = withLostTls(layout, lastStartOf(config));
+  const before = previousStart(layout);
+  const lastStart = withLostTls(before, lastStartOf(config, network));
+  const isSamePlace = isDeepStrictEqual([before?.peer, before?.ownHost], [lastStart.peer, lastStart.ownHost]);
+  const formerAddress = before === undefined || isSamePlace ? undefined : (before.peer ?? lastStart.peer);
   const lock = await lockServerDirectory(layout);
   try {
     if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
@@ -61,5 +73,5 @@ export async function openServer(
     await lock.release();
     throw error;
   }
-  return { ...config, settings, inspection, directory, lock, warnings: lostTlsWarnings(lastStart) };
+  return { ...config, settings, inspection, directory, lock, formerAddress, warnings: lostTlsWarnings(lastStart) };
 }

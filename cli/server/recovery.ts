@@ -4,8 +4,12 @@ import { randomBytes } from "node:crypto";
 import type { BackupHeader } from "../../node/backup/format.ts";
 import { type NodeId, parseNodeId } from "../../node/base/ids.ts";
 import { type Logger, silentLogger } from "../../node/base/telemetry/logger.ts";
+import type { MemberRecord } from "../../node/catalog/model/types.ts";
+import { machineOf } from "../../node/catalog/placement/machines.ts";
 import { secretVariables } from "../../node/config/config.ts";
+import { readMemberAddresses } from "../../node/storage/member-addresses-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../node/storage/system/directory-owner.ts";
+import { systemDisk } from "../../node/storage/system/system-disk.ts";
 import type { BackupSource } from "../node/backup.ts";
 import { type RestoreCommandOptions, restoreNode } from "../node/restore.ts";
 import { founderId } from "./choose-facts.ts";
@@ -14,6 +18,7 @@ import {
   findServerDirectory,
   readSecrets,
   readServerDirectory,
+  type ServerDirectory,
   type ServerFacts,
   serverLayout,
 } from "./directory/server-directory.ts";
@@ -44,7 +49,7 @@ export function chooseSecret(directory: string, variables: Variables): { secret:
 
 export interface ServerRestoreOptions extends Omit<RestoreCommandOptions, "self"> {
   readonly directory: string;
-  /** The other nodes of the new cluster, each as `ID=HOST:PORT` of its peer port. */
+  /** The other nodes of the new cluster, each as `ID=HOST:PORT` of its peer port; or `all` for those of the backup. */
   readonly others: readonly string[];
   /** Secrets to store in the directory. */
   readonly secrets: Variables;
@@ -61,22 +66,32 @@ export async function restoreServer(
   const { directory, logger } = options;
   const layout = serverLayout(directory);
   const stored = findServerDirectory(directory) ?? (await inspectDirectory(directory)).stored;
-  const others = options.others.map(parseOther);
-  if (stored === undefined && others.length > 0)
+  const isWithAll = options.others.join() === "all";
+  const named = isWithAll ? [] : options.others.map(parseOther);
+  if (stored === undefined && options.others.length > 0)
     throw refusal(
       `${layout.root} is blank: restore only the machines that kept their directories, and invite this one afterwards`,
     );
   const id = checkedNodeId(stored?.facts.nodeId ?? founderId);
   const given = Object.entries(options.secrets).filter(([name]) => name in secretVariables);
   const secrets = { ...readSecrets(layout), ...Object.fromEntries(given) };
-  const header = await whileLocked(directory, logger, async () => {
-    const restored = await restoreNode({ ...options, self: { id, dataDir: layout.data } });
-    const joined = others.length === 0 ? undefined : others;
-    // The new cluster would wait for every node that the facts list.
-    const founding = { cluster: restored.clusterName, joined, disks: [], needsRootKey: false };
+  const { header, others } = await whileLocked(directory, logger, async () => {
+    const { header, members } = await restoreNode({ ...options, self: { id, dataDir: layout.data } });
+    const others = isWithAll && stored !== undefined ? await otherMembers(stored, members, logger) : named;
+    const own = members.find((member) => member.id === id);
+    const founding = {
+      cluster: header.clusterName,
+      joined: others.length === 0 ? undefined : others,
+      // The new cluster would wait for every node that the facts list.
+      disks: [],
+      restoredAs: own && { machine: machineOf(own), zone: own.zone },
+      needsRootKey: false,
+      foundedAtMs: undefined,
+      formerMember: undefined,
+    };
     if (stored === undefined) await writeSecrets(layout, secrets);
     else await writeServerDirectory({ layout, secrets, facts: { ...stored.facts, ...founding } });
-    return restored;
+    return { header, others };
   });
   const left = header.members.filter((member) => member !== id && !others.some((other) => other.id === member));
   const isFile = typeof options.from === "string";
@@ -87,12 +102,27 @@ export async function restoreServer(
     isFile &&
       left.length > 0 &&
       `the replicas on ${left.join(", ")} will count as lost, except on disks of this machine that are restored too. ` +
-        "To keep another machine's, restore again with --with ID=HOST:PORT",
+        "To keep another machine's, restore again with --with all, or --with ID=HOST:PORT",
     hasNewSecret &&
       "start the server with the old DEPOSITO_SECRET, or else with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD. " +
         "Without the old secret, S3 accepts each other key once it has been used with the HTTP API",
   ];
   return { header, advice: advice.filter((line) => line !== false) };
+}
+
+/** The backup has the addresses at which the members joined. The directory may know where they have moved since. */
+async function otherMembers(
+  { layout, facts }: ServerDirectory,
+  members: readonly MemberRecord[],
+  logger: Logger,
+): Promise<NonNullable<ServerFacts["joined"]>> {
+  const known = [
+    ...(await readMemberAddresses({ dataDir: layout.data, disk: systemDisk, logger })),
+    ...(facts.joined ?? []),
+  ];
+  return members
+    .filter(({ id, state }) => id !== facts.nodeId && state !== "lost")
+    .map(({ id, peer }) => ({ id, peer: known.find((each) => each.id === id)?.peer ?? peer }));
 }
 
 /** If root runs this, what it creates goes to the directory's owner, as whom the server runs. */
@@ -118,7 +148,9 @@ function parseOther(text: string): NonNullable<ServerFacts["joined"]>[number] {
   const { host, port } =
     parseNodeId(id) === undefined ? { host: undefined, port: 0 } : parseBindAddress(address, `--with ${id}`);
   if (host === undefined)
-    throw refusal(`--with is ${text}: write a node's id and peer address, such as n2=10.0.0.2:19000`);
+    throw refusal(
+      `--with is ${text}: write a node's id and peer address, such as n2=10.0.0.2:19000, or only --with all`,
+    );
   return { id, peer: { host, port } };
 }
 

@@ -2,16 +2,20 @@
 
 import { hasCode } from "../../node/base/errors.ts";
 import type { Logger } from "../../node/base/telemetry/logger.ts";
+import { OutdatedDirectoryError } from "../../node/consensus/membership/outdated-directory.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { newSecret } from "../../node/service/access/authentication.ts";
 import type { AppliedRootKey } from "../../node/service/access/root-key.ts";
 import type { ChangeListener } from "../../node/service/request/audit-changes.ts";
 import type { Service } from "../../node/service/service.ts";
+import { FormerMemberError } from "../../node/startup/former-member.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
 import { generatedKeyLines, readyLines } from "./announce.ts";
+import { explainOutdated, formerMemberRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
 import { updateFacts } from "./directory/write-directory.ts";
+import { nodeChecks } from "./node-checks.ts";
 import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
 import type { RootKey } from "./settings/root-key.ts";
@@ -34,7 +38,7 @@ const supersededWarning =
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
 export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
-  const { config, self, settings, inspection, lock } = server;
+  const { config, self, settings, inspection, directory, lock } = server;
   for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
     options.logger.warn(warning);
   const start = new ServerStart(server, { ...options, print, onReady });
@@ -43,10 +47,17 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
       ...options,
       config,
       nodeId: self.id,
-      impliedSettings: ["role", ...(["zone", "machine"] as const).filter((name) => settings[name] === undefined)],
+      ...nodeChecks(server, options.environment.clock.wallMs()),
+      requestedSettings: { zone: settings.zone, machine: settings.machine },
       prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
       onServing: () => start.announce(),
     });
+  } catch (error) {
+    if (error instanceof OutdatedDirectoryError) throw explainOutdated(error, directory);
+    if (!(error instanceof FormerMemberError)) throw error;
+    // Stored, because the server would otherwise answer clients for a moment at each restart.
+    await updateFacts(directory.layout.root, (facts) => ({ ...facts, formerMember: error.notice }));
+    throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory) ?? error;
   } finally {
     await start.announced;
     await lock.release();

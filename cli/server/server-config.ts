@@ -5,7 +5,7 @@ import { isLoopback, isWildcardAddress } from "../../node/base/addresses.ts";
 import { parseNodeId } from "../../node/base/ids.ts";
 import type { Address } from "../../node/catalog/model/types.ts";
 import { type Config, type NodeConfig, validateConfig } from "../../node/config/config.ts";
-import { listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
+import { advertisedAddress, listenAddress, type PortSettings } from "../../node/config/port-settings.ts";
 import { advertisedHost, peerBindHost } from "./choose-facts.ts";
 import type { LastStart, ServerDirectory } from "./directory/server-directory.ts";
 import type { MachineNetwork } from "./machine-network.ts";
@@ -43,8 +43,8 @@ export function serverConfig(
   const node = {
     id: facts.nodeId,
     role: "auto",
-    machine: facts.machine,
-    zone: facts.zone,
+    machine: (facts.restoredAs ?? facts).machine,
+    zone: (facts.restoredAs ?? facts).zone,
     dataDir: layout.data,
     api: clientPort(settings.api),
     s3,
@@ -83,8 +83,9 @@ function refuseSharedPort(ports: Readonly<Record<string, PortSettings>>): void {
   }
 }
 
-export function lastStartOf({ config, self }: ServerConfig): LastStart {
-  return { api: localAddress(self.api), s3: localAddress(self.s3), certificate: config.tls?.certificate };
+export function lastStartOf({ config, self }: ServerConfig, { ownHost }: MachineNetwork): LastStart {
+  const [api, s3, peer] = [localAddress(self.api), localAddress(self.s3), advertisedAddress(self.peer)];
+  return { api, s3, peer, ownHost, certificate: config.tls?.certificate };
 }
 
 function localAddress(settings: PortSettings): Address {

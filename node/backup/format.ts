@@ -51,6 +51,8 @@ export interface BackupHeader {
   readonly clusterName: string;
   /** The last log entry whose changes the backup contains. */
   readonly applied: LogPosition;
+  /** The committed changes of clients and operators (`Freshness`); omitted if none were counted. */
+  readonly changes?: number | undefined;
   /** The catalog's digest, in hex. */
   readonly digest: string;
   readonly members: readonly NodeId[];
@@ -97,6 +99,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.strictObject({
   clusterId: idSchema(parseClusterId),
   clusterName: z.string(),
   applied: z.strictObject({ index: nonNegativeInt.transform(logIndex), term: nonNegativeInt.transform(term) }),
+  changes: nonNegativeInt.optional(),
   digest: z.string(),
   members: z.array(idSchema(parseNodeId)),
   totals: z.strictObject({ files: nonNegativeInt, bytes: nonNegativeInt }),

@@ -24,21 +24,30 @@ const readBytes = 1 << 20;
  * its cluster, which may overwrite the last entries.
  *
  * The result contains every acknowledged change that reached this node, and possibly changes whose clients got no
- * response.
+ * response. `committed` is the state at the last entry that is known to be committed.
  */
-export async function withLogTail(catalog: CatalogReader, log: LogStore): Promise<CatalogReader> {
+export async function withLogTail(
+  catalog: CatalogReader,
+  log: LogStore,
+): Promise<{ readonly view: CatalogReader; readonly committed: CatalogMeta }> {
   const overlay = new CatalogOverlay(
     catalog,
     await catalog.range({ ...commandJournalRange, limit: commandRing.slots }),
   );
   let meta: CatalogMeta = readMeta(catalog);
-  for (;;) {
-    const entries: readonly Entry[] = await log.read(logIndex(meta.applied.index + 1), readBytes);
-    if (entries.length === 0) return overlay;
-    const applied = applyEntries(overlay, meta, entries);
-    overlay.write(applied.writes);
-    meta = applied.meta;
-  }
+  const applyThrough = async (last: number): Promise<CatalogMeta> => {
+    for (;;) {
+      const read: readonly Entry[] = await log.read(logIndex(meta.applied.index + 1), readBytes);
+      const entries = read.filter(({ index }) => index <= last);
+      if (entries.length === 0) return meta;
+      const applied = applyEntries(overlay, meta, entries);
+      overlay.write(applied.writes);
+      meta = applied.meta;
+    }
+  };
+  const committed = await applyThrough(log.recovered.commitIndex);
+  await applyThrough(Number.POSITIVE_INFINITY);
+  return { view: overlay, committed };
 }
 
 /** A catalog plus, in memory, the changes of the log entries that it has not applied. */

@@ -4,7 +4,7 @@ import { crc32 } from "node:zlib";
 import type { CatalogReader } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
 import { allRowsRange, keyAfter } from "../catalog/tables/keys.ts";
-import { readMeta } from "../catalog/tables/meta.ts";
+import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
 import { readMembers } from "../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../catalog/tables/totals.ts";
 import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
@@ -17,11 +17,18 @@ interface Row {
 const framePayloadBytes = 1 << 20;
 const pageRows = 256;
 
-/** Yields the backup in chunks of about 1 MiB. `view` must not change in the meantime. `createdAt` is informational. */
-export async function* writeBackup(view: CatalogReader, createdAt: Date): AsyncGenerator<Buffer, void, void> {
+/**
+ * Yields the backup in chunks of about 1 MiB. `view` must not change in the meantime. `createdAt` is informational.
+ * `committed` is given if `view` includes entries that may not be committed.
+ */
+export async function* writeBackup(
+  view: CatalogReader,
+  createdAt: Date,
+  committed: Pick<CatalogMeta, "changes"> = readMeta(view),
+): AsyncGenerator<Buffer, void, void> {
   const frame = createFrameEncoder();
   yield magic;
-  yield frame("header", Buffer.from(JSON.stringify(headerOf(view, createdAt))));
+  yield frame("header", Buffer.from(JSON.stringify(headerOf(view, createdAt, committed.changes))));
   let rows = 0;
   for await (const batch of readRowBatches(view)) {
     rows += batch.length;
@@ -30,12 +37,13 @@ export async function* writeBackup(view: CatalogReader, createdAt: Date): AsyncG
   yield frame("end", Buffer.from(JSON.stringify({ rows })));
 }
 
-function headerOf(view: CatalogReader, madeAt: Date): BackupHeader {
+function headerOf(view: CatalogReader, madeAt: Date, changes: number | undefined): BackupHeader {
   const { clusterId, clusterName, applied, digest, totals } = readMeta(view);
   return {
     clusterId,
     clusterName,
     applied: { index: applied.index, term: applied.term },
+    ...(changes !== undefined && { changes }),
     digest: digestHex(digest),
     members: readMembers(view).map(({ id }) => id),
     totals: currentFileTotals(totals),

@@ -39,6 +39,10 @@ export interface ReplicatedCatalogOptions {
   readonly isAtConfiguredAddress: (node: NodeId) => boolean;
   /** Why the other nodes refuse this node, if they do. */
   readonly refusal: () => string | undefined;
+  /** A problem that the operator should know of, although this node may be ready. */
+  readonly alert: () => string | undefined;
+  /** Called when the leader lacks an entry that this node has committed. Nothing has been overwritten. */
+  readonly onContradicted: () => void;
   readonly settings: RaftSettings;
   readonly clock: Clock;
   readonly random: RandomSource;

@@ -37,11 +37,13 @@ import { type AppliedBatch, Applier } from "./log/applier.ts";
 import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
 import { ConsensusDriver } from "./log/driver.ts";
 import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
+import { type Freshness, freshnessOf } from "./membership/freshness.ts";
 import { LeadershipHandover } from "./membership/leadership-handover.ts";
 import { type AppliedMembership, LogMembership } from "./membership/log-membership.ts";
 import { MemberList, removedError } from "./membership/member-list.ts";
+import { OutdatedDirectoryError } from "./membership/outdated-directory.ts";
 import { Readiness } from "./membership/readiness.ts";
-import { lostChangesError, type StartCounter } from "./membership/start-counter.ts";
+import type { StartCounter } from "./membership/start-counter.ts";
 import { createReplicationMetrics, type ReplicationMetrics } from "./metrics.ts";
 import type { ReplicatedCatalogOptions } from "./options.ts";
 import { PendingRequests } from "./requests/pending-requests.ts";
@@ -129,7 +131,7 @@ export class ReplicatedCatalog implements Replication {
         readsRefused: (positions) => this.#requests.readsRefused(positions),
         leadership: (change) => this.#leadershipChanged(change),
         snapshotNeeded: (need) => this.#fetch.request(need),
-        contradicted: () => onFatal(lostChangesError(options.self)),
+        contradicted: options.onContradicted,
         acksRecovered: () => options.logger.info("the log has recovered all entries that this node had acknowledged"),
       },
     });
@@ -176,6 +178,7 @@ export class ReplicatedCatalog implements Replication {
       applied: () => this.applied,
       commandWindowEntries: tuning.commandWindowEntries,
       sources: (need) => rankSnapshotSources({ ...need, self: options.self, members: this.#peerIds, gossipOf }),
+      onFatal: (error) => (error instanceof OutdatedDirectoryError ? options.onContradicted() : onFatal(error)),
       onTransfer: (transfer) => this.#metrics.snapshotReceived(transfer),
     });
     this.#handover = new LeadershipHandover({
@@ -251,6 +254,10 @@ export class ReplicatedCatalog implements Replication {
     return this.#applier.meta.applied.index;
   }
 
+  get freshness(): Freshness {
+    return freshnessOf(this.#applier.meta);
+  }
+
   get epoch(): LogIndex {
     return this.#memberList.epoch;
   }
@@ -315,7 +322,7 @@ export class ReplicatedCatalog implements Replication {
   }
 
   operatorAlert(): string | undefined {
-    return this.#readiness.operatorAlert;
+    return this.#options.alert() ?? this.#readiness.operatorAlert;
   }
 
   onLocalTasks(listener: (rows: readonly TaskRow[]) => void): () => void {

@@ -13,8 +13,9 @@ import { serveSink } from "./calls/remote-sink.ts";
 import { serveCopy, serveDiscard, servePull, serveStore, serveVerify } from "./calls/replicas.ts";
 import { serveSnapshot } from "./calls/snapshot.ts";
 import { serveAppendToUpload, serveCreateUpload, serveGetUpload, serveRemoveUpload } from "./calls/uploads.ts";
+import type { Guest } from "./invitations/guest-messages.ts";
 import { type Redeem, serveRedemption } from "./invitations/redemption.ts";
-import { type Invitation, type InvitationKeys, presharedKeyOf } from "./invitations/token.ts";
+import { type InvitationKeys, presharedKeyOf } from "./invitations/token.ts";
 import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./rpc/serve-calls.ts";
 import type { AcceptingPeerStreams } from "./streams/peer-streams.ts";
 import { type PeerConnection, SocketConnection } from "./transport/connection.ts";
@@ -42,6 +43,8 @@ export interface PeerPortOptions extends ClusterSecrets, CallServerOptions {
   readonly services: () => PeerPortServices | undefined;
   /** Without it, no invitation is accepted. */
   readonly invitationKeys?: InvitationKeys;
+  /** Recognizes the notices of a cluster that this machine used to belong to. */
+  readonly findFormerCluster?: ((identity: string) => Guest | undefined) | undefined;
   /** The error with which callers are refused while `services` returns undefined. */
   readonly unavailableError: () => DepositoError;
 }
@@ -98,20 +101,23 @@ export function serveCaller(
   });
 }
 
-function serveInvited(options: PeerPortOptions, socket: Socket, invitation: Invitation): void {
+function findInvited(options: PeerPortOptions, identity: string): Guest | undefined {
+  const invitation = options.invitationKeys?.find(identity);
+  if (invitation === undefined) return undefined;
   const redeem: Redeem = async (...args) => {
     const joining = options.services()?.joining;
     if (joining === undefined) throw options.unavailableError();
     return await joining.redeem(...args);
   };
-  serveRedemption(socket, invitation, { clock: options.clock, redeem }).catch(options.fatal);
+  const serve = (socket: Socket) => serveRedemption(socket, invitation, { clock: options.clock, redeem });
+  return { psk: presharedKeyOf(invitation).psk, serve };
 }
 
 /**
  * Creates the peer server; the caller starts listening. `close` closes every connection.
  *
  *   socket ─► TLS or plain, by the first byte ─► handshake ─► the peer's calls, or its stream
- *             TLS with an invitation's key ─────► one request to redeem it
+ *             TLS with a guest's key ───────────► one request to redeem an invitation, or one notice
  */
 export function createPeerPort(options: PeerPortOptions): {
   readonly server: Server;
@@ -133,17 +139,14 @@ export function createPeerPort(options: PeerPortOptions): {
     else serveCaller(options, new SocketConnection(socket), caller, purpose);
   };
   const logRejected = (error: unknown) => logger.debug({ err: error }, "connection of a peer not accepted");
-  const acceptEncrypted = encryption.createAcceptor<{ readonly invitation: Invitation; readonly psk: Buffer }>(
+  const acceptEncrypted = encryption.createAcceptor<Guest>(
     (socket, guest) => {
       if (guest === undefined) authenticate(socket).catch(logRejected);
-      else serveInvited(options, socket, guest.invitation);
+      else guest.serve(socket).catch(options.fatal);
     },
     clock,
     handshakeMs,
-    (identity) => {
-      const invitation = options.invitationKeys?.find(identity);
-      return invitation && { invitation, psk: presharedKeyOf(invitation).psk };
-    },
+    (identity) => findInvited(options, identity) ?? options.findFormerCluster?.(identity),
   );
 
   const handleSocket = async (socket: Socket) => {

@@ -42,6 +42,8 @@ export interface PeerStreamEvents {
   disconnected(peer: NodeId): void;
   /** The peer's host refused a connection, so no process is listening on that port. */
   refused(peer: NodeId): void;
+  /** Something that is no member of this cluster answers at the peer's address. */
+  stranger?(peer: NodeId, address: Address): void;
 }
 
 /** The result of reading one blob. `peer-refused` stands for any other failure; the peer's log has the cause. */

@@ -4,23 +4,19 @@
  */
 
 import { repeatEvery } from "../base/clock.ts";
-import type { DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import { version } from "../base/version.ts";
 import type { MemberInfo } from "../catalog/model/types.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import { AckWatermark } from "../consensus/membership/ack-watermark.ts";
+import { CopyDetector } from "../consensus/membership/copy-detector.ts";
 import { GossipTable } from "../consensus/membership/gossip-table.ts";
 import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
 import { ignoredSettingsWarning } from "../consensus/membership/member-list.ts";
+import { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
 import { RosterWatch } from "../consensus/membership/roster-watch.ts";
-import {
-  LastReports,
-  lostChangesError,
-  peerLostReport,
-  StartCounter,
-  staleDirectoryError,
-} from "../consensus/membership/start-counter.ts";
+import { StartCounter } from "../consensus/membership/start-counter.ts";
+import { TwinWatch } from "../consensus/membership/twin-watch.ts";
 import { openReplicatedCatalog } from "../consensus/open-replicated-catalog.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import { diskUsage } from "../maintenance/disk/disk-usage.ts";
@@ -28,7 +24,9 @@ import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
+import { isSoleVoter } from "../raft/configuration.ts";
 import type { DataDirectory } from "../storage/types.ts";
+import { createNoticeSender } from "./former-member.ts";
 import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } from "./node-context.ts";
 
 const statusEveryMs = 1000;
@@ -43,13 +41,18 @@ export interface ClusterParticipation {
   readonly streams: AcceptingPeerStreams;
   readonly members: MemberDirectory;
   readonly sendStatusSoon: () => void;
+  /**
+   * False for a moment after the start of a sole voter. It needs no other node to serve, but those that are running
+   * must first have a chance to show that it runs on an older copy.
+   */
+  readonly mayLead: () => boolean;
 }
 
 /** Opens the replicated catalog and the streams to the peers. `self` is this node's member information. */
 export async function joinCluster(
   context: NodeContext,
   parts: {
-    readonly directory: Pick<DataDirectory, "boots" | "starts" | "countStart" | "hardStateWrites" | "markStartRefused">;
+    readonly directory: Pick<DataDirectory, "boots" | "starts" | "countStart" | "hardStateWrites">;
     readonly self: MemberInfo;
     readonly stores: StoresWithCatalog;
     readonly members: MemberDirectory;
@@ -72,8 +75,10 @@ export async function joinCluster(
   } = context;
   const { clock, random, network, tuning, observer } = environment;
   const { directory, self, stores, members, peers, disk } = parts;
-  const acks = new AckWatermark(self.incarnation, directory);
-  const replicated = await openReplicatedCatalog({
+  const startedAtMs = Math.round(clock.wallMs());
+  const currentStatus = () => buildLocalStatus(context, replicated, disk, startedAtMs);
+  const twins = new TwinWatch(clock, logger);
+  const replicated: ReplicatedCatalog = await openReplicatedCatalog({
     self: nodeConfig.id,
     incarnation: self.incarnation,
     boots: directory.boots,
@@ -85,6 +90,8 @@ export async function joinCluster(
     gossipOf: (node) => gossip.of(node),
     isAtConfiguredAddress: (node) => members.isAtConfiguredAddress(node),
     refusal: () => rosters.refusal,
+    alert: () => copies.alert ?? twins.alert,
+    onContradicted: () => copies.contradicted(),
     settings: config.raft,
     clock,
     random,
@@ -96,7 +103,7 @@ export async function joinCluster(
     onFetched: onCatalogFetched,
     onFatal: fatal,
   });
-  const ignoredSettings = ignoredSettingsWarning(self, replicated.members(), context.impliedSettings);
+  const ignoredSettings = ignoredSettingsWarning(self, replicated.members(), context.requestedSettings);
   if (ignoredSettings !== undefined) logger.warn(ignoredSettings);
   const reportOwnRecord = (): void =>
     context.onOwnRecord?.(replicated.members().find(({ id }) => id === self.id) ?? self);
@@ -106,7 +113,7 @@ export async function joinCluster(
     self: nodeConfig.id,
     clock,
     isConnected: (node) => streams.isConnected(node),
-    buildLocalStatus: () => buildLocalStatus(context, replicated, disk),
+    buildLocalStatus: currentStatus,
   });
   const streams = network.peerStreams({
     directory: members,
@@ -118,55 +125,50 @@ export async function joinCluster(
     maxQueuedBytes: maxQueuedFrameBytes,
     events: {
       frame: (from, frame) => {
-        if (frame.type === "status") {
-          const problem = detectStaleDirectory(from, frame.status);
-          if (problem !== undefined) fatal(problem);
-          gossip.markSeen(from, frame.status);
-          replicated.compareCheckpoint(from, frame.status.checkpoint);
-        } else {
-          gossip.markSeen(from);
-          // Ignore a peer until its status has arrived. The status may show that this node's directory is a stale copy,
-          // which must not vote.
-          if (!gossip.hasStatusOf(from) || late.isDirectoryForeign) return;
-          if (frame.type === "raft" && frame.message.type === "read-index-request") clientTraffic.noteRemoteActivity();
-          replicated.receive(from, frame);
-        }
+        if (frame.type === "status") return receiveStatus(from, frame.status);
+        gossip.markSeen(from);
+        // Neither side may vote or acknowledge before it knows that it does not run on an older copy.
+        if (!gossip.isChecked(from) || late.isDirectoryForeign) return;
+        if (frame.type === "raft" && copies.isForeignTerm(frame.message.term)) return;
+        if (frame.type === "raft" && frame.message.type === "read-index-request") clientTraffic.noteRemoteActivity();
+        replicated.receive(from, frame);
       },
       connected: (peer) => {
-        sendStatus(buildLocalStatus(context, replicated, disk), peer);
+        sendStatus(currentStatus(), peer);
         replicated.peerConnected(peer);
       },
       silent: (peer) => peers.abortCalls(peer),
       disconnected: (peer) => logger.info({ peer }, "connection to peer lost"),
       refused: (peer) => replicated.peerRefused(peer),
+      stranger: createNoticeSender(context, replicated),
     },
   });
-  const reports = new LastReports(replicated);
-  /**
-   * Returns an error if a peer's status shows that this node's data directory, or those of the other nodes, are stale
-   * copies.
-   */
-  const detectStaleDirectory = (
-    peer: NodeId,
-    { heardReport, heardPromises }: NodeStatus,
-  ): DepositoError | undefined => {
-    const hasForgotten = !gossip.hasStatusOf(peer) && acks.isBehind(heardPromises);
-    if (hasForgotten || replicated.startCounter.isOlderThan(heardReport, replicated.epoch)) {
-      if (!late.isDirectoryForeign) directory.markStartRefused().catch(fatal);
-      return staleDirectoryError(nodeConfig.id);
-    }
-    return peerLostReport(heardReport, reports.of(nodeConfig.id)) ? lostChangesError(nodeConfig.id) : undefined;
+  const copies = new CopyDetector({
+    self: nodeConfig.id,
+    replicated,
+    acks: new AckWatermark(self.incarnation, directory),
+    gossipOf: (node) => gossip.of(node),
+    logger,
+    onOutdated: (reason) => fatal(new OutdatedDirectoryError(nodeConfig.id, reason)),
+    onRefuted: () => sendStatusToAll(),
+  });
+  const receiveStatus = (from: NodeId, status: NodeStatus): void => {
+    const isFirst = !copies.hasCheckedWith(from);
+    twins.note(from, status.startedAtMs);
+    copies.check(from, status);
+    if (late.isDirectoryForeign) return;
+    gossip.markSeen(from, status);
+    if (isFirst) sendStatus(currentStatus(), from);
+    // Digests also differ after a fork, and that must not cost either side its catalog.
+    const { term } = replicated.freshness.applied;
+    if ((status.appliedTerm ?? term) === term) replicated.compareCheckpoint(from, status.checkpoint);
   };
   const sendStatus = (status: NodeStatus, to: NodeId) => {
-    // A stale node sends no status, so that the peers keep what they know about it and its next start is refused too.
     if (late.isDirectoryForeign) return;
-    const peerStatus = gossip.of(to)?.status;
-    const peerHistory = {
-      heardReport: reports.of(to),
-      heardPromises: peerStatus?.promises,
-      promises: peerStatus && acks.current,
-    };
-    streams.send(to, { type: "status", status: Object.assign(peerHistory, status) });
+    streams.send(to, { type: "status", status: Object.assign(copies.fieldsFor(to), status) });
+  };
+  const sendStatusToAll = (): void => {
+    for (const { id } of members.peers()) sendStatus(gossip.localStatus, id);
   };
   resources.defer(() => streams.close());
   late.replicated = replicated;
@@ -176,6 +178,7 @@ export async function joinCluster(
     membersByLog: (roster) => replicated.membersByLog(roster),
     hasLeader: () => replicated.raft().leader !== undefined,
     addresses: () => members.addresses(),
+    contacts: context.contacts,
     hello: (address) => peers.hello(address),
     clock,
     logger,
@@ -202,18 +205,20 @@ export async function joinCluster(
   supervisor.start();
   rosters.start();
   let cancelEarlyStatus: (() => void) | undefined;
-  const sendStatuses = () => {
-    for (const { id } of members.peers()) sendStatus(gossip.localStatus, id);
-  };
   const sendStatusSoon = () => {
     cancelEarlyStatus ??= clock.after(earlyStatusMs, () => {
       cancelEarlyStatus = undefined;
-      sendStatuses();
+      sendStatusToAll();
     });
   };
   resources.defer(() => cancelEarlyStatus?.());
-  resources.defer(repeatEvery(clock, statusEveryMs, sendStatuses));
-  return { replicated, gossip, streams, members, sendStatusSoon };
+  resources.defer(repeatEvery(clock, statusEveryMs, sendStatusToAll));
+  const hasHeardOthers = () =>
+    replicated
+      .members()
+      .every(({ id, state }) => state === "lost" || gossip.of(id) !== undefined || gossip.isSilent(id));
+  const mayLead = () => !isSoleVoter(replicated.raft().configuration, nodeConfig.id) || hasHeardOthers();
+  return { replicated, gossip, streams, members, sendStatusSoon, mayLead };
 }
 
 /** Builds the status that this node gossips to its peers. */
@@ -221,8 +226,10 @@ function buildLocalStatus(
   { nodeConfig, config, environment, late, carryOver }: NodeContext,
   replicated: ReplicatedCatalog,
   disk: LocalDisk,
+  startedAtMs: number,
 ): NodeStatus {
   const { term, last, applied, lostAcks } = replicated.raft();
+  const { freshness } = replicated;
   const freeBytes = disk.freeBytes();
   const remotes = late.remotes?.states() ?? [];
   const trustedPrograms = late.trustedPrograms?.() ?? [];
@@ -236,6 +243,9 @@ function buildLocalStatus(
     term,
     match: last.index,
     applied,
+    appliedTerm: freshness.applied.term,
+    changes: freshness.changes,
+    startedAtMs,
     lostPromises: lostAcks,
     files,
     bytes,

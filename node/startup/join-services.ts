@@ -50,7 +50,9 @@ export function createJoinServices(
       logger.info({ peer: nodeId, address: formatAddress(request.peer) }, "an invitation was used");
       audit?.append({ ...entry, member: nodeId, outcome: "done" });
       const members = [...invitations.contacts()];
-      return { nodeId, cluster: config.cluster, members, secrets: secretsOf(config), settings: sharedSettings(config) };
+      const machine = invitations.machineName(nodeId, request.peer);
+      const settings = sharedSettings(config);
+      return { nodeId, cluster: config.cluster, machine, members, secrets: secretsOf(config), settings };
     },
   };
 }

@@ -3,10 +3,10 @@
 import type { NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
-import type { MemberInfo } from "../catalog/model/types.ts";
+import type { Address, CatalogView, MemberInfo } from "../catalog/model/types.ts";
 import type { CertificateWatcher } from "../config/certificate-watcher.ts";
 import type { Config, NodeConfig } from "../config/config.ts";
-import type { MemberSetting } from "../consensus/membership/member-list.ts";
+import type { RequestedSettings } from "../consensus/membership/member-list.ts";
 import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import type { CatalogReplacement } from "../consensus/snapshot/catalog-fetch.ts";
 import type { InitialCatalogPull } from "../consensus/snapshot/initial-catalog-pull.ts";
@@ -40,8 +40,16 @@ export interface NodeOptions {
   readonly onServing?: (() => void) | undefined;
   /** Called with what the cluster has stored about this node, at the start and whenever that may have changed. */
   readonly onOwnRecord?: ((record: MemberInfo) => void) | undefined;
-  /** Settings in `config` that the operator did not give. If the cluster has other values, that is no mistake. */
-  readonly impliedSettings?: readonly MemberSetting[] | undefined;
+  /** The role, zone and machine that the operator gave, if `config` has values that nobody asked for. */
+  readonly requestedSettings?: RequestedSettings | undefined;
+  /** Called before the node takes part in its cluster. The node exits with the error that it throws. */
+  readonly checkCatalog?: ((catalog: CatalogView) => void) | undefined;
+  /** The peer address of the previous start, if the directory may have been on another machine then. */
+  readonly formerAddress?: Address | undefined;
+  /** Peer addresses to which members have moved. */
+  readonly contacts?: readonly Address[] | undefined;
+  /** Set if this node has just founded its cluster, and may stand where a member of another one has lost its disk. */
+  readonly newlyFounded?: { readonly rootSecret: string | undefined } | undefined;
 }
 
 /** State that survives a restart of the node within the process. */

@@ -19,6 +19,7 @@ import { defaultTuning, type StorageContext, type StorageTuning } from "./disk/s
 import type { DiskLock, StorageDisk } from "./disk/storage-disk.ts";
 import { newLogBase } from "./log/entry-codec.ts";
 import { createHardState, type HardStateFile, type HardStateWrites, loadHardState } from "./log/hard-state-file.ts";
+import type { Outdated } from "./log/hard-state-slot.ts";
 import { createLog } from "./log/log-generations.ts";
 import { openStores, removeStrayGenerations } from "./open-stores.ts";
 import type { DataDirectory, NodeIdentity, OpenedStores } from "./types.ts";
@@ -164,6 +165,10 @@ class DataDirectoryOnDisk implements DataDirectory {
     return this.#hardState?.state.restored;
   }
 
+  get outdated(): Outdated | undefined {
+    return this.#hardState?.state.outdated;
+  }
+
   async claim(incarnation: Incarnation): Promise<NodeIdentity> {
     invariant(this.#hardState === undefined, () => `${this.path} is already claimed`);
     this.#hardState = await createHardState(
@@ -260,8 +265,8 @@ class DataDirectoryOnDisk implements DataDirectory {
     await this.#hardState?.countStart();
   }
 
-  async markStartRefused(): Promise<void> {
-    await this.#hardState?.markStartRefused();
+  async markOutdated(outdated: Outdated): Promise<void> {
+    await this.#hardState?.update({ outdated });
   }
 
   async markReplicasCompared(): Promise<void> {

@@ -19,6 +19,7 @@ import type { Entry, HardState, LogPosition } from "../raft/types.ts";
 import type { StoredBlob } from "./blobs/blob-format.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { HardStateWrites } from "./log/hard-state-file.ts";
+import type { Outdated } from "./log/hard-state-slot.ts";
 
 /** The node that owns a data directory. `clusterId` is undefined until the node bootstraps or joins a cluster. */
 export interface NodeIdentity {
@@ -46,13 +47,15 @@ export interface DataDirectory {
    * returned.
    */
   readonly boots: number;
-  /** `boots`, minus earlier starts that were never reported to the cluster or that peers refused. */
+  /** `boots`, minus earlier starts that were never reported to the cluster. */
   readonly starts: number;
   readonly hardStateWrites: HardStateWrites;
   /**
    * The backup that the catalog was restored from. Cleared once this node's replicas are reconciled with that catalog.
    */
   readonly restored: BackupId | undefined;
+  /** Set if an earlier start has found that no node may run on this directory. */
+  readonly outdated: Outdated | undefined;
   claim(incarnation: Incarnation): Promise<NodeIdentity>;
   bootstrap(founding: Founding, catalog: readonly Write[], base: LogPosition): Promise<void>;
   /**
@@ -65,11 +68,8 @@ export interface DataDirectory {
   open(): Promise<OpenedStores>;
   /** Counts this start durably. Call it before reporting the start number to the cluster. */
   countStart(): Promise<void>;
-  /**
-   * Leaves this start uncounted, because peers have shown that the directory is a stale copy. The next start must see
-   * the same counters, so that it is refused too.
-   */
-  markStartRefused(): Promise<void>;
+  /** Durably sets `outdated`. Only a restore clears it. */
+  markOutdated(reason: Outdated): Promise<void>;
   /** Records that the replicas on this disk have been reconciled with the backup's catalog. */
   markReplicasCompared(): Promise<void>;
   /** Closes every store and releases the lock. */

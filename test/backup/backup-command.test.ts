@@ -389,7 +389,7 @@ describe("restoring", () => {
     const restoring = restoreNode({ self: whileRestoring, from: out, replace: false, logger });
     await assert.rejects(restoring, fails("backup-damaged", /changed while it was being read/));
     assert.equal(existsSync(join(dataDir, "hard-state")), false);
-    assert.equal((await restoreNode({ self, from: out, replace: false, logger })).applied.index, 12);
+    assert.equal((await restoreNode({ self, from: out, replace: false, logger })).header.applied.index, 12);
   });
 
   const wholeBackup = async () => Buffer.from(await backupOf(catalogWith(10).catalog));

@@ -14,11 +14,12 @@ import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";
 
 /** A stub log that contains only these entries. */
-function logOf(entries: ReturnType<typeof commandEntry>[]): LogStore {
+function logOf(entries: ReturnType<typeof commandEntry>[], commitIndex = 0): LogStore {
   return {
+    recovered: { commitIndex },
     read: async (from: number, maxBytes: number) =>
       entries.filter(({ index }) => index >= from).slice(0, Math.max(1, maxBytes >> 18)),
-  } as Partial<LogStore> as LogStore;
+  } as unknown as LogStore;
 }
 
 /** All rows of the range, read `limit` at a time. */
@@ -41,7 +42,7 @@ describe("the catalog of a stopped node", () => {
       const entries = [commandEntry(2), commandEntry(3, registerClient(clientId)), commandEntry(4)];
       await log.persist({ hardState: { term: term(1), votedFor: undefined }, append: entries });
       await catalog.write(applyEntries(catalog, readMeta(catalog), entries.slice(0, 1)).writes, { sync: true });
-      const tail = await withLogTail(catalog, log);
+      const { view: tail } = await withLogTail(catalog, log);
       assert.equal(readMeta(tail).applied.index, 4);
       assert.ok(readClient(tail, clientId));
       const { header, catalog: restored } = await contentOf(await backupOf(tail));
@@ -51,9 +52,18 @@ describe("the catalog of a stopped node", () => {
     });
   });
 
+  test("counts only the changes that are known to be committed", async (t) => {
+    const path = join(temporaryFolder(t), "n1");
+    const append = [2, 3, 4].map((index) => commandEntry(index, registerClient(newClientId())));
+    await withDisk(path, foundingOf("n1"), async ({ catalog }) => {
+      const { view, committed } = await withLogTail(catalog, logOf(append, 3));
+      assert.deepEqual([committed.changes, readMeta(view).changes], [2, 3]);
+    });
+  });
+
   test("is unchanged if the log has no unapplied entries", async () => {
     const { catalog } = catalogWith(5);
-    assert.deepEqual(await rowsOf(await withLogTail(catalog, logOf([]))), await rowsOf(catalog));
+    assert.deepEqual(await rowsOf((await withLogTail(catalog, logOf([]))).view), await rowsOf(catalog));
   });
 
   test("omits rows that unapplied entries delete", async () => {
@@ -66,7 +76,7 @@ describe("the catalog of a stopped node", () => {
       entries.push(founded.entry(remove({ name: `f${at}` })));
       founded.apply(remove({ name: `f${at}` }));
     }
-    const tail = await withLogTail(catalog, logOf(entries));
+    const { view: tail } = await withLogTail(catalog, logOf(entries));
     const files = { from: Buffer.of(0x30), before: Buffer.of(0x31) };
     const rows = await inPages(tail, { ...files, limit: 3 });
     assert.equal(rows.length, 20);
@@ -79,7 +89,7 @@ describe("the catalog of a stopped node", () => {
     const expected = new MapCatalog();
     expected.write(await rowsOf(catalog));
     expected.write(applyEntries(catalog, meta, entries).writes);
-    const tail = await withLogTail(catalog, logOf(entries));
+    const { view: tail } = await withLogTail(catalog, logOf(entries));
     assert.equal(readMeta(tail).applied.index, logIndex(meta.applied.index + 500));
     const bounds = { from: Buffer.of(0), before: Buffer.of(0xff) };
     for (const limit of [1, 7, 256])

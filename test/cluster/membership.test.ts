@@ -60,7 +60,7 @@ describe("Membership", () => {
     const [n4, n5] = [await cluster.createSpareNode("n4"), await cluster.createSpareNode("n5", "voter")];
     assert.equal(slugOf(await addNode(cluster, "n1", n4)), "node-unreachable");
     for (const member of [n4, n5]) member.start();
-    assert.match(await waitForJoinHint(cluster, n4), /\\"id\\":\\"n4\\"/);
+    assert.match(await waitForJoinHint(cluster, n4), /deposito node add n4 /);
     assert.match((await readiness(n4.api)).reasons, /not in the cluster yet: add this node/);
     await waitForJoinHint(cluster, n5);
     const wrong = await cluster.adminRequest("n1", "POST", "/v1/cluster/nodes", { id: "n6", peer: n5.node.peer });
@@ -169,7 +169,7 @@ describe("Membership", () => {
         ];
         await emptied.kill();
         for (const name of readdirSync(emptied.dataDir)) rmSync(join(emptied.dataDir, name), { recursive: true });
-        assert.match(await emptied.startAndAwaitExit(), /new or was emptied.*DELETE \/v1\/cluster\/nodes/);
+        assert.match(await emptied.startAndAwaitExit(), /new or was emptied.*deposito node remove/);
 
         assert.equal((await removeNode(cluster, leader.id, emptied.id)).status, 202);
         await waitForMembership(cluster, emptied.id, "removed");

@@ -26,6 +26,15 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+/** Like `freePorts`, but returns only the first of `count` consecutive ports, for a server that counts up from it. */
+export async function freePortRange(count: number): Promise<number> {
+  for (;;) {
+    const ports = (await reserveBlock()).slice(0, count);
+    if ((await Promise.all(ports.map((port) => isPortFree("127.0.0.1", port)))).every(Boolean))
+      return ports[0] as number;
+  }
+}
+
 /** Reserves a block, and returns its ports except the first, which marks it as taken. */
 async function reserveBlock(): Promise<number[]> {
   for (let tried = 0; tried < blocks; tried++) {

@@ -30,7 +30,7 @@ export async function waitForMembership(
 
 /** Waits until a blank node logs how to add it, and returns that line. */
 export async function waitForJoinHint(cluster: Cluster, member: ClusterMember): Promise<string> {
-  const line = () => member.logLines(3).find((each) => each.includes("POST /v1/cluster/nodes"));
+  const line = () => member.logLines(3).find((each) => each.includes("deposito node add"));
   return cluster.eventually(`${member.id} logs how to add it`, async () => line());
 }
 

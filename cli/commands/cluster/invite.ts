@@ -2,15 +2,19 @@
 
 import type { Command } from "commander";
 import { joinCommand } from "../../../client/display/join-command.ts";
+import { DepositoProblem } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import { timeText } from "../../output/format.ts";
-import { type CommonOptions, inSession } from "../../session.ts";
+import type { Inviter } from "../../server/join/find-inviter.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
 interface InviteOptions extends CommonOptions {
   /** In seconds. */
   readonly expires?: number;
+  readonly moved?: boolean;
 }
 
 const withoutDirectory: OptionScope = { description: "use without a directory", includes: (all) => all.length === 0 };
@@ -25,9 +29,11 @@ export function addInvite(program: Command): void {
           "dir is the directory of deposito server, and may be omitted if you are not logged in. Elsewhere, log in " +
           "as an operator, or give --endpoint and set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD.",
       )
-      .option("--expires <duration>", "how long the token works, such as 30m or 7d (default: 1h)", durationParser(7)),
+      .option("--expires <duration>", "how long the token works, such as 30m or 7d (default: 1h)", durationParser(7))
+      .option("--moved", "print the line with which the other machines find this one after all addresses have changed"),
     {
       "--expires": "always",
+      "--moved": { conflicts: ["--expires", "--profile", "--endpoint", "--ca"] },
       "--profile": { only: withoutDirectory },
       "--endpoint": { only: withoutDirectory },
       "--ca": { only: withoutDirectory },
@@ -38,7 +44,14 @@ export function addInvite(program: Command): void {
       const { joining } = output.texts;
       const { findInviter } = await import("../../server/join/find-inviter.ts");
       const inviter = findInviter(session, directory, options);
-      const invitation = await inviter.operator.invite({ expiresInSeconds: options.expires }, { signal });
+      if (options.moved === true) return printMoved(session, inviter);
+      const invitation = await inviter.operator
+        .invite({ expiresInSeconds: options.expires }, { signal })
+        .catch((error: unknown) => {
+          // Machines that have all moved cannot form a majority by themselves.
+          if (inviter.movedToken !== undefined && !output.isJson && lacksMajority(error)) printMoved(session, inviter);
+          throw error;
+        });
       const command = joinCommand(invitation, inviter);
       const addresses = invitation.addresses.join(", ");
       output.note(joining.paste(timeText(invitation.expiresAt)));
@@ -47,4 +60,17 @@ export function addInvite(program: Command): void {
       output.note(invitation.isLocalOnly ? joining.localOnly(addresses) : joining.mustReach(addresses));
     }),
   );
+}
+
+function printMoved({ output }: Session, inviter: Inviter): void {
+  const { joining } = output.texts;
+  const token = inviter.movedToken?.();
+  if (token === undefined) throw new CommandError("usage", joining.movedNeedsServer, joining.severalServersHint);
+  const command = joinCommand({ token, needsTls: inviter.certsDir !== undefined }, inviter);
+  output.note(joining.moved);
+  output.result({ token, command }, command);
+}
+
+function lacksMajority(error: unknown): boolean {
+  return error instanceof DepositoProblem && error.slug === "no-quorum";
 }

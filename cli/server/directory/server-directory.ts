@@ -52,6 +52,12 @@ const factsSchema = z.looseObject({
   nodeId: z.string(),
   machine: z.string(),
   zone: z.string().optional(),
+  /** What the cluster had for this node in the backup that was restored. It overrides `machine` and `zone`. */
+  restoredAs: z.object({ machine: z.string(), zone: z.string() }).optional(),
+  /** When this machine founded its cluster on an empty directory. Absent after `--separate`. */
+  foundedAtMs: z.int().optional(),
+  /** Set once another cluster has shown that its member belongs here (`MemberNotice`). The server then does not start. */
+  formerMember: z.object({ cluster: z.string(), node: z.string(), hasMajority: z.boolean() }).optional(),
   /** The last `--advertise`. */
   advertise: z.string().optional(),
   peerPort: z.int(),
@@ -85,6 +91,9 @@ export type ServerFacts = z.infer<typeof factsSchema>;
 const lastStartSchema = z.object({
   api: address,
   s3: address,
+  /** The advertised peer address, and the machine's own address. They show that a directory has moved or was copied. */
+  peer: address.optional(),
+  ownHost: z.string().optional(),
   certificate: z.string().optional(),
   /** Set for a while after the first start without TLS: the former certificate, and the time of that start. */
   lostTls: z.object({ certificate: z.string(), atMs: z.int() }).optional(),

@@ -7,8 +7,10 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { isWildcardAddress } from "../../../node/base/addresses.ts";
 import type { Logger } from "../../../node/base/telemetry/logger.ts";
-import { advertisedHost, choosePeerPort } from "../choose-facts.ts";
+import { formerMemberRefusal } from "../changed-machine.ts";
+import { choosePeerPort, peerBindHost } from "../choose-facts.ts";
 import type { ServerDirectory } from "../directory/server-directory.ts";
 import type { MachineNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
@@ -72,6 +74,11 @@ export class Machine {
   /** Calls must not overlap. @throws {DepositoError} `config-invalid` if the directories are refused. */
   async advance(): Promise<void> {
     const { disks } = this.#options;
+    // One disk has learned it, but all of them belong to that store.
+    for (const { state } of this.#settings.isSeparate ? [] : disks) {
+      const formerMember = state?.type === "member" ? formerMemberRefusal(state.directory) : undefined;
+      if (formerMember !== undefined) throw formerMember;
+    }
     this.#hasBegun ||= this.#begin();
     if (!this.#hasBegun) return;
     for (const disk of disks) if (disk.phase === "idle") await this.#decide(disk);
@@ -146,9 +153,10 @@ export class Machine {
     if (disk.state !== state || disk.phase !== "idle") return;
     this.#assignedPorts.push(peerPort);
     const nodeId = nodeIdFor(disk.path, randomBytes(3).toString("hex"));
-    const host = advertisedHost(this.#settings, this.#options.network, sibling.facts);
+    const bound = peerBindHost(this.#settings, this.#options.network);
+    const host = isWildcardAddress(bound) ? "127.0.0.1" : bound;
     const joined = this.#known.map((known) => ({ id: known.nodeId, peer: { host, port: known.peerPort } }));
-    const facts = { ...sibling.facts, nodeId, peerPort, needsRootKey: false, joined };
+    const facts = { ...sibling.facts, nodeId, peerPort, needsRootKey: false, restoredAs: undefined, joined };
     disk.run({
       settings: { ...this.#settingsWith(peerPort), join: undefined, rootKey: undefined, buckets: [] },
       initial: { facts, secrets: sibling.secrets },

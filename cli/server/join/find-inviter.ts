@@ -10,12 +10,15 @@ import { findRunningNodes } from "../running-nodes.ts";
 import { readRootKey } from "../settings/root-key.ts";
 import { readVariables } from "../settings/variables.ts";
 import { localOperator } from "./local-operator.ts";
+import { movedToken } from "./moved-token.ts";
 
 export interface Inviter {
   readonly operator: OperatorClient;
   /** The paths that a local server uses, which probably suit the next machine too. */
   readonly directory?: string;
   readonly certsDir?: string | undefined;
+  /** Set for a local server. @throws {CommandError} */
+  readonly movedToken?: () => string;
 }
 
 const defaultEndpoint = "http://127.0.0.1:9001";
@@ -31,14 +34,19 @@ export function findInviter(session: Session, directory: string | undefined, opt
   const local = (server: LocalServer): Inviter => {
     const { certificate = "" } = server.lastStart;
     const certsDir = basename(certificate) === "public.crt" ? dirname(certificate) : undefined;
-    return { operator: localOperator(server, environment, timeoutMs), directory: server.layout.root, certsDir };
+    return {
+      operator: localOperator(server, environment, timeoutMs),
+      directory: server.layout.root,
+      certsDir,
+      movedToken: () => asUsage(() => movedToken(server, environment)),
+    };
   };
   const withRootKey = (endpoints: readonly string[]): Inviter | undefined => {
     const key = readRootKey(readVariables(environment));
     const retry = { timeoutMs };
     return key && { operator: new OperatorClient({ endpoints, clientId: key.id, secret: key.secret, retry }) };
   };
-  try {
+  const inviter = asUsage(() => {
     if (directory !== undefined) return local(readServerDirectory(directory));
     const { endpoints } = session;
     // A profile has its own credentials, and may be of another cluster than the root key.
@@ -46,13 +54,19 @@ export function findInviter(session: Session, directory: string | undefined, opt
     if (endpoints.length > 0)
       return (isProfile ? undefined : withRootKey(endpoints)) ?? { operator: session.operator() };
     const running = findRunningServer(session);
-    const inviter = running === undefined ? withRootKey([defaultEndpoint]) : local(running);
-    if (inviter !== undefined) return inviter;
+    return running === undefined ? withRootKey([defaultEndpoint]) : local(running);
+  });
+  if (inviter !== undefined) return inviter;
+  const { noServer, noServerHint } = session.output.texts.joining;
+  throw new CommandError("usage", noServer, noServerHint);
+}
+
+function asUsage<T>(work: () => T): T {
+  try {
+    return work();
   } catch (error) {
     throw error instanceof DepositoError ? new CommandError("usage", error.message) : error;
   }
-  const { noServer, noServerHint } = session.output.texts.joining;
-  throw new CommandError("usage", noServer, noServerHint);
 }
 
 function findRunningServer({ output }: Session): LocalServer | undefined {

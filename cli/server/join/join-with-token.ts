@@ -35,16 +35,18 @@ import { refusal } from "../refusal.ts";
 import type { ServerConfig } from "../server-config.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { JoinAttempt } from "./join-attempt.ts";
+import { isMovedToken } from "./moved-token.ts";
 
 /** What is known before the cluster has been asked. `config` is derived from `planned`. */
 interface Start extends ServerConfig {
-  readonly settings: Pick<ServerSettings, "join" | "secrets">;
+  readonly settings: Pick<ServerSettings, "join" | "secrets" | "machine">;
   readonly planned: ServerDirectory;
   readonly isBlank: boolean;
 }
 
 /**
- * Returns the facts and secrets to store. A token that is still given at a later start is not sent anywhere.
+ * Returns the facts and secrets to store. A token that is still given at a later start is not redeemed; the node checks
+ * it against its catalog (`node-checks.ts`).
  * @throws {DepositoError} `config-invalid`, `port-in-use`
  */
 export async function joinWithToken(start: Start): Promise<ServerDirectory> {
@@ -55,12 +57,17 @@ export async function joinWithToken(start: Start): Promise<ServerDirectory> {
     throw refusal(
       "the token for --join is incomplete or was altered: copy the whole line that deposito invite printed, or run it again",
     );
+  if (isBlank && isMovedToken(token))
+    throw refusal(
+      `${planned.layout.root} is empty, and this token only tells a member where the cluster has moved: mount the ` +
+        "member's disk, or run deposito invite when the cluster has a majority",
+    );
   if (isBlank) return directoryOf(start, token, await redeem(start, token));
   const isOwn = new InvitationKeys(config).find(presharedKeyOf(token).identity) !== undefined;
   if (isOwn || planned.facts.joinedClusterId === token.clusterId) return planned;
   throw refusal(
     `${planned.layout.root} already belongs to the cluster ${planned.facts.cluster}, and the token is for another one: ` +
-      "join with an empty directory, or omit --join and DEPOSITO_JOIN to start this one as it is",
+      "empty the directory with deposito reset, or omit --join and DEPOSITO_JOIN to start this one as it is",
   );
 }
 
@@ -132,10 +139,11 @@ function directoryOf({ settings, planned }: Start, token: InvitationToken, welco
   const differing = Object.keys(secrets).find((name) => (settings.secrets[name] ?? secrets[name]) !== secrets[name]);
   if (differing !== undefined)
     throw refusal(`${differing} is set to another value than the cluster has: unset it, and run this command again`);
+  const machine = settings.machine ?? welcome.machine ?? planned.facts.machine;
   const joined = { joined: members, joinedClusterId: token.clusterId, inherited: welcome.settings };
   return {
     layout: planned.layout,
-    facts: { ...planned.facts, ...joined, cluster, nodeId, needsRootKey: false },
+    facts: { ...planned.facts, ...joined, cluster, nodeId, machine, needsRootKey: false, foundedAtMs: undefined },
     secrets: Object.fromEntries(Object.entries(secrets).filter(([name]) => settings.secrets[name] === undefined)),
   };
 }

@@ -49,7 +49,7 @@ export async function openLoan(settings: ServerSettings, flags: LendFlags): Prom
     const url = `${baseUrlOf({ host, port: self.s3.port }, { isSecure: config.tls !== undefined })}/${lentBucket}`;
     const lent: ServerDirectory = {
       ...planned,
-      facts: { ...planned.facts, needsRootKey: false, lent: { quotaBytes, url } },
+      facts: { ...planned.facts, needsRootKey: false, foundedAtMs: undefined, lent: { quotaBytes, url } },
     };
     return flags.newKey === true || loanOf(lent) === undefined ? withNewKey(lent) : lent;
   });

@@ -29,6 +29,8 @@ export interface ServerSettings {
   readonly zone: string | undefined;
   /** The token of an invitation, as given. */
   readonly join: string | undefined;
+  readonly isExisting: boolean;
+  readonly isSeparate: boolean;
   readonly tls: CertificateFiles | undefined;
   readonly rootKey: RootKey | undefined;
   readonly buckets: readonly WantedBucket[];
@@ -67,6 +69,8 @@ export function readServerSettings(
     machine: flags.machine,
     zone: flags.zone,
     join: flags.join ?? variables["DEPOSITO_JOIN"],
+    isExisting: flags.existing === true,
+    isSeparate: flags.separate === true,
     tls: readTls(flags, variables, environment["HOME"]),
     rootKey: readRootKey(variables),
     buckets: readBucketList(variables),

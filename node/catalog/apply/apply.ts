@@ -86,6 +86,7 @@ class ApplyBatch {
   #applied: LogPosition;
   #configuration: Configuration;
   #configured = false;
+  #changeCount = 0;
 
   constructor(view: CatalogView, meta: CatalogMeta, windowEntries: number) {
     this.#windowEntries = windowEntries;
@@ -135,6 +136,7 @@ class ApplyBatch {
         nodes: addNodeTotals(before.nodes, nodes),
       }),
       digest: digestAfter(this.#before, changes),
+      ...(this.#changeCount > 0 && { changes: (this.#before.changes ?? 0) + this.#changeCount }),
     };
     const writes = changes.map(writeOf);
     writes.push(metaWrite(meta));
@@ -153,12 +155,13 @@ class ApplyBatch {
   #outcomeOf(index: LogIndex, proposal: EncodedProposal): Outcome {
     const expired = refuseExpired(proposal, index, this.#windowEntries);
     if (expired !== undefined) return expired;
-    const { outcome, response } = decideEncoded(
+    const { outcome, response, changeCount } = decideEncoded(
       this.#draft,
       { index, configuration: this.#configuration },
       proposal.fields,
     );
     this.#journal.add({ index, id: proposal.id }, response);
+    this.#changeCount += changeCount;
     return outcome;
   }
 }

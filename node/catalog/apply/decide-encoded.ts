@@ -9,6 +9,7 @@ import { decodeFields, type Fields, idOf, listOf, logIndexOf } from "../codec/fi
 import { commandOf, commandTypes, fileCommandTypes } from "../commands/command-layouts.ts";
 import type { Command, Proposal } from "../commands/command-types.ts";
 import { encodeStoredResponse, isFinalOutcome } from "../journal/stored-responses.ts";
+import { hasFeature } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
 import type { DecisionContext, Outcome } from "../model/types.ts";
 import type { Draft } from "../tables/draft.ts";
@@ -37,6 +38,8 @@ export interface Decision {
   readonly outcome: Outcome;
   /** The encoded response, if the command stores one for retries. */
   readonly response: Uint8Array | undefined;
+  /** What to add to the meta row's `changes`. */
+  readonly changeCount: number;
 }
 
 export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fields): Decision {
@@ -51,17 +54,20 @@ export function decideEncoded(draft: Draft, context: DecisionContext, fields: Fi
  */
 function decideBatch(draft: Draft, context: DecisionContext, [commands, storesResponse]: Fields): Decision {
   let response: Uint8Array | undefined;
+  let changeCount = 0;
   const results = listOf(commands).map((command) => {
     const typed = listOf(command);
     const fields = typed.slice(1);
     const decision = decideOne(draft, context, fileCommandTypes[typed[0] as number], fields);
     response = decision.response ?? response;
+    changeCount += decision.changeCount;
     return { name: fields[nameIndex] as FileName, outcome: decision.outcome };
   });
   const outcome: Outcome = { type: "batch", results };
   return {
     outcome,
     response: storesResponse === undefined ? response : encodeStoredResponse(context.index, outcome, encodeFile),
+    changeCount,
   };
 }
 
@@ -79,8 +85,34 @@ function decideOne(
     outcome.type !== "refused" || draft.writeCount === writeCount,
     () => `entry ${index} was refused, but it wrote rows`,
   );
-  if (!("storesResponse" in command) || !isFinalOutcome(outcome)) return { outcome, response: undefined };
-  return { outcome, response: encodeStoredResponse(index, outcome, (record) => draft.fileRow(record)) };
+  const isCounted =
+    draft.writeCount > writeCount && isRequested(command) && hasFeature(draft.cluster.level, "changeCount");
+  const isStored = "storesResponse" in command && isFinalOutcome(outcome);
+  const response = isStored ? encodeStoredResponse(index, outcome, (record) => draft.fileRow(record)) : undefined;
+  return { outcome, response, changeCount: Number(isCounted) };
+}
+
+/** The commands that lose somebody's work if they are lost. The cluster makes all others again by itself. */
+const requestedTypes: ReadonlySet<Command["type"]> = new Set([
+  ...fileCommandTypes,
+  "register-client",
+  "rotate-secret",
+  "edit-client",
+  "remove-client",
+  "add-key",
+  "remove-key",
+  "set-rules",
+  "set-publication",
+  "create-bucket",
+  "set-bucket",
+  "set-bucket-rules",
+  "delete-bucket",
+  "add-remote",
+] as const);
+
+function isRequested(command: SingleCommand): boolean {
+  if (command.type === "remove") return (command.isExpiry ?? command.isEviction ?? command.agesFrom) === undefined;
+  return command.type === "edit" ? command.isByRule === undefined : requestedTypes.has(command.type);
 }
 
 function decodeOrFail<T>(index: LogIndex, read: () => T): T {

@@ -104,6 +104,8 @@ const featureLevels = {
   machineRemoval: 5,
   /** The refusal of a membership change names a command, not a route. */
   commandInBusyRefusal: 5,
+  /** The meta row counts the changes that clients and operators have made. */
+  changeCount: 5,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

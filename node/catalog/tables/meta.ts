@@ -42,6 +42,8 @@ export interface CatalogMeta {
   /** The digest of all rows except this one. */
   readonly digest: Digest;
   readonly totals: CatalogTotals;
+  /** How many changes clients and operators have made since level 5; omitted if none. */
+  readonly changes?: number | undefined;
   /** The version of the row format. */
   readonly format: number;
 }
@@ -56,10 +58,10 @@ export function readMeta(view: CatalogView): CatalogMeta {
   return decodeFields(value, "catalog-damaged", "the meta row", (fields) => {
     // Check the format first, because a newer format may have other fields.
     const format = requireKnownFormat(integerOf(fields[rowLength] ?? firstFormat));
-    const [noncurrent = null, capped] = fields.slice(rowLength + 1);
+    const [noncurrent = null, capped = null, changes] = fields.slice(rowLength + 1);
     const values =
       fields.length > rowLength + 1
-        ? fieldsOf(fields, rowLength + (capped === undefined ? 2 : 3))
+        ? fieldsOf(fields, Math.min(fields.length, rowLength + 4))
         : fieldsWithExtrasOf(fields, rowLength);
     const meta = row.read(values.slice(0, rowLength));
     return {
@@ -67,18 +69,19 @@ export function readMeta(view: CatalogView): CatalogMeta {
       totals: {
         ...meta.totals,
         ...(noncurrent !== null && { noncurrent: noncurrentTotalsField.read(noncurrent) }),
-        ...(capped !== undefined && { capped: cappedField.read(capped) }),
+        ...(capped !== null && { capped: cappedField.read(capped) }),
       },
+      ...(changes !== undefined && { changes: integerOf(changes) }),
       format,
     };
   });
 }
 
 export function metaWrite(meta: CatalogMeta): Write {
-  const { format, totals } = meta;
+  const { format, totals, changes } = meta;
   const noncurrent = totals.noncurrent && noncurrentTotalsField.write(totals.noncurrent);
-  const trailing =
-    format === firstFormat ? [] : [format, noncurrent, totals.capped && cappedField.write(totals.capped)];
+  const capped = totals.capped && cappedField.write(totals.capped);
+  const trailing = format === firstFormat ? [] : [format, noncurrent, capped, changes];
   // Earlier releases read the row only without the fields that they do not know.
   const length = trailing.findLastIndex((field) => field !== undefined) + 1;
   return { key: metaKey, value: encodeFields([...(row.write(meta) as Fields), ...trailing.slice(0, length)]) };
@@ -115,7 +118,7 @@ const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
 };
 
 const rowLength = 6;
-const row = rowOf<Omit<CatalogMeta, "format">>({
+const row = rowOf<Omit<CatalogMeta, "format" | "changes">>({
   clusterId: { write: uuidField, read: clusterIdOf },
   clusterName: verbatim((value) => textOf(value, 1024)),
   applied: rowOf<LogPosition>({ index: logIndex, term: verbatim((value) => term(integerOf(value))) }),

@@ -207,7 +207,7 @@ function createWaitLogger({ clusterName, self, onWaiting, clock, logger }: Omit<
 
 /** Tells an operator how to add a node. */
 export function addNodeHint({ id, peer }: Pick<MemberInfo, "id" | "peer">): string {
-  return `add this node with POST /v1/cluster/nodes ${JSON.stringify({ id, peer })} on any node of the cluster`;
+  return `add this node with deposito node add ${id} ${formatAddress(peer)}`;
 }
 
 /**
@@ -270,7 +270,7 @@ function foreignDirectoryMessage(
   { clusterId, clusterName }: Roster,
   { self, restored }: Omit<FoundingOptions, "seeds">,
 ): string {
-  const reAddHint = `remove the node with DELETE /v1/cluster/nodes/${self.id}, start it, and add it again`;
+  const reAddHint = `run deposito node remove ${self.id} --wait, start the node, and add it again`;
   if (restored === undefined)
     return (
       `node ${self.id} is a known member of ${clusterName}, but its data directory is new or was emptied: put the old ` +

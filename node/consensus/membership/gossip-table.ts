@@ -14,7 +14,8 @@ const livenessTimeoutMs = 2500;
 const localStatusCacheMs = 20;
 
 interface PeerEntry {
-  status: NodeStatus | undefined;
+  readonly status: NodeStatus;
+  isChecked: boolean;
   seenMs: number;
   seenWallMs: number;
 }
@@ -38,32 +39,34 @@ export class GossipTable implements Gossip {
     this.#startedMs = options.clock.monotonicMs();
   }
 
-  /** Records that a frame arrived from the peer. Any frame proves that the peer is running. */
+  /**
+   * Records that a frame arrived from the peer. A peer that has just started counts only once it has checked its
+   * directory against what this node remembers. Otherwise an older copy would be up for a moment at each start.
+   */
   markSeen(node: NodeId, status?: NodeStatus): void {
     const { clock } = this.#options;
-    let entry = this.#peers.get(node);
-    if (entry === undefined) {
-      entry = { status: undefined, seenMs: 0, seenWallMs: 0 };
-      this.#peers.set(node, entry);
-    }
-    entry.seenMs = clock.monotonicMs();
-    entry.seenWallMs = clock.wallMs();
-    if (status === undefined) return;
-    // A restarted node omits its ack counter until it has received the remembered one (`AckWatermark`), so keep the old
-    // value.
-    entry.status = status.promises === undefined ? { ...status, promises: entry.status?.promises } : status;
+    const entry = this.#peers.get(node);
+    // It sends its ack counter after that check (`AckWatermark`). Older releases may take a second to do so.
+    const isChecked = status && (status.promises !== undefined || status.startedAtMs === undefined);
+    if (entry !== undefined) entry.isChecked = isChecked ?? entry.isChecked;
+    if (!(isChecked ?? entry?.isChecked)) return;
+    const [seenMs, seenWallMs] = [clock.monotonicMs(), clock.wallMs()];
+    if (status !== undefined) {
+      const whole = status.promises === undefined ? { ...status, promises: entry?.status.promises } : status;
+      this.#peers.set(node, { status: whole, isChecked: true, seenMs, seenWallMs });
+    } else if (entry !== undefined) [entry.seenMs, entry.seenWallMs] = [seenMs, seenWallMs];
   }
 
-  /** Whether a status of this peer has arrived since this node started. */
-  hasStatusOf(peer: NodeId): boolean {
-    return this.#peers.get(peer)?.status !== undefined;
+  /** Whether the peer's latest status came after its check. */
+  isChecked(peer: NodeId): boolean {
+    return this.#peers.get(peer)?.isChecked === true;
   }
 
   of(node: NodeId): ReturnType<Gossip["of"]> {
     const { self, clock } = this.#options;
     if (node === self) return { status: this.localStatus, lastSeenWallMs: clock.wallMs(), alive: true };
     const entry = this.#peers.get(node);
-    if (entry?.status === undefined) return undefined;
+    if (entry === undefined) return undefined;
     return { status: entry.status, lastSeenWallMs: entry.seenWallMs, alive: !this.isSilent(node) };
   }
 
@@ -71,7 +74,7 @@ export class GossipTable implements Gossip {
     const { self, clock, isConnected } = this.#options;
     if (node === self) return false;
     const entry = this.#peers.get(node);
-    if (entry !== undefined && !isConnected(node)) return true;
+    if (entry !== undefined && !(entry.isChecked && isConnected(node))) return true;
     return clock.monotonicMs() - (entry?.seenMs ?? this.#startedMs) >= livenessTimeoutMs;
   }
 

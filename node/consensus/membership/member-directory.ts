@@ -17,6 +17,11 @@ export interface MemberDirectoryOptions {
   readonly configured: readonly { readonly id: NodeId; readonly peer: Address }[];
   /** What `withLastKnownAddress` returned earlier. While this node has no catalog, these count as members. */
   readonly remembered?: () => readonly { readonly id: NodeId; readonly peer: Address }[];
+  /**
+   * This node's advertised host, if it listens on all interfaces. Members at that host are called over loopback first,
+   * so that the disks of a machine stay connected when its address changes.
+   */
+  readonly ownHost?: string | undefined;
   /** The members according to the catalog; undefined while this node has no catalog. */
   readonly members: () => readonly MemberInfo[] | undefined;
 }
@@ -49,7 +54,10 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
   isAtConfiguredAddress(node: NodeId): boolean {
     const configured = this.#knownWithoutCatalog().find(({ id }) => id === node);
     const found = this.peers().find(({ id }) => id === node);
-    return configured !== undefined && found !== undefined && isSameAddress(configured.peer, found.address);
+    if (configured === undefined || found === undefined) return false;
+    return [configured.peer, this.#overLoopback(configured.peer)].some(
+      (each) => each && isSameAddress(each, found.address),
+    );
   }
 
   readonly reportUnreachable: PeerDirectory["reportUnreachable"] = (node, address) => {
@@ -113,6 +121,10 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
     return [...configured, ...others];
   }
 
+  #overLoopback(address: Address | undefined): Address | undefined {
+    return address && address.host === this.#options.ownHost ? { host: "127.0.0.1", port: address.port } : undefined;
+  }
+
   #isKnown(node: NodeId): boolean {
     const { configured, members } = this.#options;
     return (members()?.some(({ id }) => id === node) ?? false) || configured.some(({ id }) => id === node);
@@ -124,6 +136,7 @@ export class MemberDirectory implements PeerDirectory, AddressBook {
    */
   #addressOf(node: NodeId, configured: Address | undefined, rosterAddress: Address): Address {
     const candidates = [
+      this.#overLoopback(configured) ?? this.#overLoopback(rosterAddress),
       configured,
       rosterAddress,
       ...(this.#advertisedAddresses.get(node) ?? []),

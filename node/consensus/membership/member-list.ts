@@ -39,20 +39,19 @@ export class MemberList {
 }
 
 const memberSettings = ["role", "zone", "machine"] as const;
-export type MemberSetting = (typeof memberSettings)[number];
+export type RequestedSettings = Readonly<Partial<Record<(typeof memberSettings)[number], string | undefined>>>;
 
 /** A warning if the configured role, zone or machine is ignored. After a node has joined, the catalog's values apply. */
 export function ignoredSettingsWarning(
   self: MemberInfo,
   members: readonly MemberInfo[],
-  implied: readonly MemberSetting[] = [],
+  requested?: RequestedSettings,
 ): string | undefined {
   const settingsOf = (member: MemberInfo) => ({ ...member, role: roleSettingOf(member) });
-  const configured = settingsOf(self);
+  const configured = requested ?? settingsOf(self);
   const known = settingsOf(members.find(({ id }) => id === self.id) ?? self);
   const changed = memberSettings.filter(
-    (setting) =>
-      !implied.includes(setting) && configured[setting] !== undefined && known[setting] !== configured[setting],
+    (setting) => configured[setting] !== undefined && known[setting] !== configured[setting],
   );
   if (changed.length === 0) return undefined;
   const settings = changed.map(
@@ -66,7 +65,7 @@ export function removedError(self: string, clusterName: string): DepositoError {
   return new DepositoError(
     "not-a-member",
     `node ${self} was removed from the cluster ${clusterName} and is exiting; its data directory cannot be used again. ` +
-      "To bring the node back, empty the directory and run the line that deposito invite prints. With a configuration " +
-      "file, start the node instead, and add it with POST /v1/cluster/nodes",
+      "To bring the machine back, run deposito reset on the directory, and then the line that deposito invite prints. " +
+      "With a configuration file, start the node with an empty directory, and run deposito node add",
   );
 }

@@ -10,6 +10,7 @@ import { votersOf } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { RaftStatus } from "../../raft/types.ts";
 import type { Gossip } from "../types.ts";
+import { restoreAdvice } from "./outdated-directory.ts";
 
 export interface QuorumMonitorOptions {
   readonly self: NodeId;
@@ -94,5 +95,4 @@ export class QuorumMonitor {
 }
 
 /** Shared by all messages about a damaged majority, so that they point to the same section of the manual. */
-export const disasterRecoveryHint =
-  'Restore the cluster from a backup, or from the data directory of the most up-to-date node: see "Disaster recovery" in docs/operations.md';
+export const disasterRecoveryHint = `To go on, ${restoreAdvice}`;

@@ -20,6 +20,8 @@ export interface RosterWatchOptions {
   readonly hasLeader: () => boolean;
   /** The addresses at which other nodes of the cluster may be reachable. */
   readonly addresses: () => readonly Address[];
+  /** Further addresses, each called until it answers. The handshake tells a member there where this node is. */
+  readonly contacts?: readonly Address[] | undefined;
   readonly hello: (address: Address) => Promise<Hello>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -41,9 +43,11 @@ export class RosterWatch {
   #cancel: () => void = () => undefined;
   #isPolling = false;
   #stopped = false;
+  readonly #silentContacts: Set<Address>;
 
   constructor(options: RosterWatchOptions) {
     this.#options = options;
+    this.#silentContacts = new Set(options.contacts);
   }
 
   start(): void {
@@ -73,7 +77,7 @@ export class RosterWatch {
 
   #poll(): void {
     const { hasLeader, onFatal } = this.#options;
-    if (this.#isPolling || this.#stopped || hasLeader()) return;
+    if (this.#isPolling || this.#stopped || (hasLeader() && this.#silentContacts.size === 0)) return;
     this.#isPolling = true;
     this.#queryPeers().then(
       () => {
@@ -90,13 +94,14 @@ export class RosterWatch {
     const refusals: string[] = [];
     let isAccepted = false;
     // Handle each response as it arrives, so that a paused node does not delay the others.
-    const queries = this.#options.addresses().map(async (address) => {
+    const queries = [...this.#silentContacts, ...this.#options.addresses()].map(async (address) => {
       const response = await this.#sendHello(address);
       if (response instanceof DepositoError) {
         if (response.code === "not-a-member") refusals.push(response.message);
         return;
       }
       isAccepted = true;
+      this.#silentContacts.delete(address);
       if (response.roster !== undefined) this.#acceptRoster(response.roster);
     });
     await Promise.all(queries);

@@ -15,7 +15,7 @@ const positionsPerStart = 2 ** 30;
 
 /**
  * Numbers the starts of a data directory, so that each start's reports have higher positions than earlier ones. A start
- * does not count if it makes no report or the peers refuse it.
+ * does not count if it makes no report.
  */
 export class StartCounter {
   readonly #startNumber: number;
@@ -85,22 +85,4 @@ export class LastReports {
 export function peerLostReport(peerReport: AcceptedReport | undefined, last: AcceptedReport | undefined): boolean {
   if (peerReport?.applied === undefined || last?.applied === undefined || peerReport.life !== last.life) return false;
   return peerReport.applied >= last.applied && peerReport.position < last.position;
-}
-
-export function staleDirectoryError(node: NodeId): DepositoError {
-  return new DepositoError(
-    "data-directory-foreign",
-    `the data directory of node ${node} is an older copy: the cluster has seen later activity from this node. Put the newest directory back; ` +
-      `if it is gone, remove the node with DELETE /v1/cluster/nodes/${node}, start it with an empty directory, and add it again`,
-  );
-}
-
-/** The cluster has lost changes that a majority had acknowledged, and this directory may hold the only copy. */
-export function lostChangesError(node: NodeId): DepositoError {
-  return new DepositoError(
-    "data-directory-foreign",
-    `the cluster has lost changes that the data directory of node ${node} holds: most voters run on older copies of their directories. This directory ` +
-      "was not modified. To keep those changes, run disaster recovery from this directory, as for a damaged majority; to discard them, " +
-      `remove the node with DELETE /v1/cluster/nodes/${node}, start it with an empty directory, and add it again`,
-  );
 }

@@ -17,7 +17,7 @@ import { decodeMembers } from "../../catalog/tables/member-codec.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { PeerClient, SnapshotChunk, SnapshotCursor } from "../../peers/types.ts";
 import type { CatalogInstaller, CatalogStore } from "../../storage/types.ts";
-import { lostChangesError } from "../membership/start-counter.ts";
+import { OutdatedDirectoryError } from "../membership/outdated-directory.ts";
 import { addDigests, CatalogDraft } from "./catalog-draft.ts";
 
 export interface SnapshotPullOptions {
@@ -257,7 +257,7 @@ class Transfer {
       const { rows } = await this.#fetchChunk({ session, after: keyBefore(wanted) });
       return rows.find(({ key }) => keyText(key) === keyText(wanted))?.value;
     });
-    if (index === undefined || index < from || index > through) throw lostChangesError(self.id);
+    if (index === undefined || index < from || index > through) throw new OutdatedDirectoryError(self.id, "forked");
   }
 
   #reportTransfer(result: SnapshotTransfer["result"]): void {

@@ -13,7 +13,7 @@ import type { ReplicaReport } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readLastReport, readMembers } from "../../catalog/tables/read-rows.ts";
-import { staleDirectoryError } from "../../consensus/membership/start-counter.ts";
+import { OutdatedDirectoryError } from "../../consensus/membership/outdated-directory.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
 
@@ -166,7 +166,7 @@ export class ReplicaReporter {
     const { catalog, epoch, startCounter } = this.#replication;
     const fence = memberInEpoch(readMembers(catalog), this.#self, epoch)?.collectionFence ?? 0;
     if (startCounter.isOlderThan(readLastReport(catalog, this.#self), epoch) || fence > this.#holder.lastStaged)
-      throw staleDirectoryError(this.#self);
+      throw new OutdatedDirectoryError(this.#self, "older");
   }
 
   #retry(batch: readonly Waiter[], error: Error): void {

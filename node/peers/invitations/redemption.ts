@@ -6,11 +6,8 @@
  *     │  request: joiner id, peer address, level, TLS  ────►  refused if the invitation is used or expired
  *     │  ◄────  a second connection, to that peer address     refused if it fails
  *     │  ◄────  welcome: node id, secrets, settings           unless the request is a dry run
- *
- * Each message is u32 length │ JSON. Later versions may add fields.
  */
 
-import { once } from "node:events";
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { z } from "zod";
@@ -18,9 +15,10 @@ import { formatAddress } from "../../base/addresses.ts";
 import type { Clock } from "../../base/clock.ts";
 import { asExpectedError, DepositoError } from "../../base/errors.ts";
 import type { Address } from "../../catalog/model/types.ts";
-import { connectWithKey, isKeyMismatchError, type PresharedKey, tlsProtocol } from "../transport/encryption.ts";
-import { readExactly, unreachableError } from "../transport/handshake.ts";
+import { tlsProtocol } from "../transport/encryption.ts";
+import { unreachableError } from "../transport/handshake.ts";
 import { type Refusal, refusalOf, refusalSchema } from "../transport/refusal.ts";
+import { connect, encode, receive } from "./guest-messages.ts";
 import { callbackKeyOf, type Invitation, presharedKeyOf } from "./token.ts";
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
@@ -37,6 +35,8 @@ const requestSchema = z.object({
 const welcomeSchema = z.object({
   nodeId: z.string(),
   cluster: z.string(),
+  /** The name for the machine, unless its operator has chosen one. */
+  machine: z.string().optional(),
   members: z.array(z.object({ id: z.string(), peer: address })).min(1),
   /** By the names of their environment variables. */
   secrets: z.record(z.string(), z.string()),
@@ -53,8 +53,6 @@ export type RedeemResponse = { readonly refused?: Refusal | undefined; readonly 
 /** Returns undefined for a dry run. @throws {DepositoError} which is sent to the joiner as a refusal */
 export type Redeem = (invitation: Invitation, request: RedeemRequest) => Promise<Welcome | undefined>;
 
-const maxMessageBytes = 1 << 20;
-const connectMs = 5000;
 /** Leaves a member the time to call back and to wait for a leader. */
 const responseMs = 60_000;
 
@@ -125,32 +123,4 @@ export function createCallbackServer(
     await closed;
   };
   return { server, close };
-}
-
-async function connect(to: Address, key: PresharedKey, clock: Clock): Promise<Socket> {
-  const socket = connectWithKey(to, key).on("error", () => undefined);
-  const cancel = clock.after(connectMs, () => socket.destroy(new Error(`no answer within ${connectMs / 1000} s`)));
-  try {
-    await once(socket, "secureConnect");
-    return socket;
-  } catch (error) {
-    socket.destroy();
-    if (!isKeyMismatchError(error)) throw unreachableError(formatAddress(to), error);
-    throw new DepositoError("not-a-member", `${formatAddress(to)}: something else answers there`, { cause: error });
-  } finally {
-    cancel();
-  }
-}
-
-function encode(message: RedeemRequest | RedeemResponse): Buffer {
-  const body = Buffer.from(JSON.stringify(message));
-  const length = Buffer.alloc(4);
-  length.writeUInt32BE(body.length);
-  return Buffer.concat([length, body]);
-}
-
-async function receive(socket: Socket): Promise<unknown> {
-  const length = (await readExactly(socket, 4)).readUInt32BE(0);
-  if (length === 0 || length > maxMessageBytes) throw new Error(`a message of ${length} bytes`);
-  return JSON.parse((await readExactly(socket, length)).toString());
 }

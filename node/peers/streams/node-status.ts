@@ -95,6 +95,14 @@ const status = z.object({
   /** The last log index that the node has synced. */
   match: index,
   applied: index,
+  /** The term of the entry at `applied`. Older nodes omit it, and the next two fields. */
+  appliedTerm: nonNegativeInt.transform(term).optional(),
+  /** See `Freshness`. */
+  changes: nonNegativeInt.optional(),
+  /** When the node started, which tells its processes apart. */
+  startedAtMs: lenient(nonNegativeInt).optional(),
+  /** The term of a leader that lacks changes of the sender, and has fewer. See `CopyDetector`. */
+  refutedTerm: nonNegativeInt.transform(term).optional(),
   /** Whether the log lost entries that the node had acknowledged. It cannot lead until peers have restored them. */
   lostPromises: z.boolean(),
   files: nonNegativeInt,

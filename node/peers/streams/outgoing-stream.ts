@@ -203,6 +203,7 @@ export class OutgoingStream {
     const nowMs = clock.monotonicMs();
     this.#outage ??= { sinceMs: nowMs, isLogged: false };
     this.#refusals = hasCode(error, "not-a-member") ? this.#refusals + 1 : 0;
+    if (this.#refusals > 0) events.stranger?.(this.#peer, { host, port });
     // Warn only once, because such a failure lasts until an operator acts. Brief failures, as during bootstrap or a
     // restart, get no warning.
     const isRefused = this.#refusals === warnAfterRefusals;

@@ -98,7 +98,7 @@ export class ChosenSecrets {
 }
 
 /** The key's generated id is the salt, so two keys with the same secret have different hashes and fingerprints. */
-async function slowHash(keyId: KeyId, secret: string): Promise<Sha256> {
+export async function slowHash(keyId: KeyId, secret: string): Promise<Sha256> {
   const derive = promisify<string, string, number, typeof cost, Buffer>(scrypt);
   return (await derive(secret, `deposito: key ${keyId}`, hashBytes, cost)).toString("hex") as Sha256;
 }

@@ -8,7 +8,8 @@ import type { RandomSource } from "../../base/random-source.ts";
 import { refuseInvitation } from "../../catalog/apply/decide-invitations.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
-import type { Address } from "../../catalog/model/types.ts";
+import type { Address, MemberRecord } from "../../catalog/model/types.ts";
+import { machineOf } from "../../catalog/placement/machines.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { readUsedInvitations } from "../../catalog/tables/invitations.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
@@ -115,6 +116,23 @@ export class Invitations {
     return [self, ...ranked.map((member) => directory.withLastKnownAddress(member))].filter(
       ({ peer }) => !isWildcardAddress(peer.host),
     );
+  }
+
+  /**
+   * The default name of a joiner's machine. A machine keeps its first address as its name, so the joiner shares a
+   * member's machine only if that member runs at its address now.
+   */
+  machineName(joiner: NodeId, peer: Address): string {
+    const { self, replication, gossip, directory } = this.#options;
+    const name = machineOf({ peer });
+    if (isLoopback(peer.host)) return name;
+    const members = replication.members();
+    const isNeighbor = (member: MemberRecord) =>
+      gossip.of(member.id)?.alive === true &&
+      (member.id === self.id ? self : directory.withLastKnownAddress(member)).peer.host === peer.host;
+    const neighbor = members.find(isNeighbor);
+    if (neighbor !== undefined) return machineOf(neighbor);
+    return members.some((member) => machineOf(member) === name) ? `${name}-${joiner}` : name;
   }
 
   #requireMatchingJoiner({ peer, level, isSecure }: RedeemRequest): void {

@@ -170,12 +170,11 @@ export class HardStateFile {
   readonly #failStop: FailStop;
   readonly #keepsFirstFormat: boolean;
   readonly #writesAtOpen: number;
-  /** The number of earlier starts that were never reported to the cluster or that peers refused. */
+  /** The number of earlier starts that were never reported to the cluster. */
   readonly uncountedStarts: number;
   #sequence: number;
   #state: StoredHardState;
   #counts: WriteCounts;
-  #isRefused = false;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -226,15 +225,6 @@ export class HardStateFile {
     return this.#serialize(() => this.#apply({}, { ...this.#counts, start: true }));
   }
 
-  /**
-   * Rolls the counters back after peers refused this start, so that the next start sees the same values.
-   * @throws {DepositoError} `storage-failed`
-   */
-  markStartRefused(): Promise<void> {
-    this.#isRefused = true;
-    return this.#serialize(() => this.#apply({}, this.#counts));
-  }
-
   #serialize(work: () => Promise<void>): Promise<void> {
     const done = this.#queue.then(work);
     // A failed update does not block the queue: its caller gets the error, and `FailStop` remembers it.
@@ -247,7 +237,7 @@ export class HardStateFile {
     this.#disk.close(this.#fd);
   }
 
-  async #apply(change: Partial<StoredHardState>, wanted: WriteCounts): Promise<void> {
+  async #apply(change: Partial<StoredHardState>, counts: WriteCounts): Promise<void> {
     const next = { ...this.#state, ...change };
     invariant(
       next.term > this.#state.term ||
@@ -256,7 +246,6 @@ export class HardStateFile {
       () =>
         `the vote cannot change from ${this.#state.votedFor} in term ${this.#state.term} to ${next.votedFor} in term ${next.term}`,
     );
-    const counts = this.#isRefused ? { ackWrites: this.#writesAtOpen, start: false } : wanted;
     const fields = Object.keys(change);
     const isOneWrite = fields.length > 0 && fields.every((field) => field === "promised" || field === "commitIndex");
     await this.#write(next, counts);
@@ -268,7 +257,8 @@ export class HardStateFile {
   async #write(state: StoredHardState, { ackWrites, start }: WriteCounts): Promise<void> {
     const sequence = this.#sequence + 1;
     const refused: StoredHardState["refused"] = [sequence - ackWrites, this.uncountedStarts + (start ? 0 : 1)];
-    const slot = encodeSlot(sequence, this.#keepsFirstFormat ? state : { ...state, refused });
+    const hasCounts = !this.#keepsFirstFormat && state.outdated === undefined;
+    const slot = encodeSlot(sequence, { ...state, refused: hasCounts ? refused : undefined });
     await this.#failStop.guard("writing the hard-state file", async () => {
       await this.#disk.writeSynced(this.#fd, [slot], (sequence % 2) * pageBytes);
     });

@@ -90,6 +90,17 @@ function parseJson(text: string): unknown {
   }
 }
 
+/**
+ * Why a directory cannot stand for its member.
+ *
+ *   clone    its original is running
+ *   older    it is an older copy, and the other voters are a majority
+ *   needed   it is an older copy, and the cluster cannot go on without a restore
+ *   forked   it holds changes that the cluster has lost, but the cluster is fresher
+ */
+export type Outdated = z.output<typeof outdated>;
+const outdated = z.enum(["clone", "older", "needed", "forked"]);
+
 const nonNegativeInt = z.int().nonnegative();
 const storedHardState = z.strictObject({
   nodeId: idSchema(parseNodeId),
@@ -116,9 +127,11 @@ const storedHardState = z.strictObject({
   restored: idSchema(parseBackupId).optional(),
   /**
    * The numbers of uncounted writes and uncounted starts. A write is uncounted if no vote or acknowledgement depends on
-   * it. A start is uncounted if it was never reported or peers refused it.
+   * it. A start is uncounted if it was never reported.
    */
   refused: z.tuple([nonNegativeInt, nonNegativeInt]).optional(),
+  /** Once this is set, no node starts on the directory. It takes the place of `refused`, because a slot is small. */
+  outdated: outdated.optional(),
 });
 
 /** Everything in the hard-state file. */

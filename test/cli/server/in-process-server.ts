@@ -17,7 +17,7 @@ import { readServerSettings } from "../../../cli/server/settings/server-settings
 import { DepositoClient } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
-import { systemEnvironment } from "../../../node/startup/environment.ts";
+import { type Environment, systemEnvironment } from "../../../node/startup/environment.ts";
 import { signRequest } from "../../api/s3/support/sign-request.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { recordingLogger } from "../../support/recording-logger.ts";
@@ -40,6 +40,9 @@ export class InProcessServer {
   /** What the latest start has printed, and the messages that it has logged. */
   printed: string[] = [];
   logged: string[] = [];
+  /** The message with which the latest start has ended by itself. */
+  failure: string | undefined;
+  environment: Environment = { ...systemEnvironment, newMetrics: createMetrics };
   #stop = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
@@ -103,13 +106,18 @@ export class InProcessServer {
     run: (opened: OpenServer, options: RunOptions & { readonly onReady: () => void }) => Promise<void>,
   ): Promise<void> {
     await this.stop();
-    const opened = await open();
+    this.failure = undefined;
+    const fail = (error: Error): never => {
+      this.failure = error.message;
+      throw error;
+    };
+    const opened = await open().catch(fail);
     const { logger, messages } = recordingLogger("info");
     const ready = Promise.withResolvers<void>();
     [this.printed, this.logged, this.#stop] = [[], messages, new AbortController()];
     const print = (lines: readonly string[]) => void this.printed.push(...lines);
     this.#running = run(opened, {
-      environment: { ...systemEnvironment, newMetrics: createMetrics },
+      environment: this.environment,
       logger,
       stop: this.#stop.signal,
       die: (error) =>
@@ -118,7 +126,9 @@ export class InProcessServer {
         }),
       print,
       onReady: ready.resolve,
-    }).catch(ready.reject);
+    })
+      .catch(fail)
+      .catch(ready.reject);
     await ready.promise;
   }
 

@@ -182,7 +182,7 @@ describe("founding from a backup", () => {
       seeds.start(n2, [n1, n2, n3], backup),
       (error) =>
         hasCode(error, "data-directory-foreign") &&
-        /Do not restore that cluster again: .* DELETE \/v1\/cluster\/nodes\/n2/.test(error.message),
+        /Do not restore that cluster again: .* deposito node remove n2/.test(error.message),
     );
   });
 });
@@ -277,9 +277,7 @@ describe("founding", () => {
     seeds.hellos.set(1, { self: n1, roster: rosterOf(founding) });
     const decision = seeds.start(n3);
     await seeds.rounds(2);
-    assert.deepEqual(seeds.logged, [
-      'not in the cluster yet: add this node with POST /v1/cluster/nodes {"id":"n3","peer":{"host":"127.0.0.1","port":3}} on any node of the cluster',
-    ]);
+    assert.deepEqual(seeds.logged, ["not in the cluster yet: add this node with deposito node add n3 127.0.0.1:3"]);
     assert.deepEqual([...seeds.reasons], seeds.logged, "/readyz reports the same");
     const roster = rosterOf(founding, [n1, n2, n3], 7);
     seeds.hellos.set(1, { self: n1, roster });

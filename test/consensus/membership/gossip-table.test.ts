@@ -47,7 +47,7 @@ describe("gossip", () => {
     assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, false], "this process may have just started");
     clock.advance(3000);
     assert.deepEqual([gossip.isSilent(n1), gossip.isSilent(n2)], [false, true]);
-    gossip.markSeen(n2);
+    gossip.markSeen(n2, nodeStatus(n2));
     assert.equal(gossip.isSilent(n2), false);
   });
 

@@ -41,6 +41,19 @@ describe("Member directory", () => {
     assert.equal(withoutCatalog.isMember(n4, newIncarnation()), false);
   });
 
+  test("another disk of this machine is called over loopback, and at its address only if that fails", () => {
+    const members = [
+      { ...member(n2, 2), peer: { host: "10.0.0.1", port: 2 } },
+      { ...member(n3, 3), peer: { host: "10.0.0.3", port: 3 } },
+    ];
+    const self = () => ({ nodeId: n1, incarnation: newIncarnation(), clusterId: undefined });
+    const known = new MemberDirectory({ self, configured: [], ownHost: "10.0.0.1", members: () => members });
+    const hosts = () => known.peers().map(({ address }) => address.host);
+    assert.deepEqual(hosts(), ["127.0.0.1", "10.0.0.3"]);
+    known.reportUnreachable(n2, { host: "127.0.0.1", port: 2 });
+    assert.deepEqual(hosts(), ["10.0.0.1", "10.0.0.3"]);
+  });
+
   test("a member's address comes from the configuration, or else from the roster", () => {
     const peers = directory([member(n1, 1), member(n2, 2), member(n4, 4)]).peers();
     assert.deepEqual(

@@ -46,8 +46,7 @@ describe("member list", () => {
     assert.throws(
       () => new MemberList(self, cluster),
       (error: unknown) =>
-        hasCode(error, "not-a-member") &&
-        /n1 was removed.*deposito invite.*POST \/v1\/cluster\/nodes/.test(error.message),
+        hasCode(error, "not-a-member") && /n1 was removed.*deposito invite.*deposito node add/.test(error.message),
     );
   });
 });

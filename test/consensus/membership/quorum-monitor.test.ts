@@ -50,7 +50,7 @@ test("Quorum monitor: if a majority lost acknowledged entries, it reports that n
   clock.advance(5000);
   assert.equal(health.operatorAlert, undefined, "a leader may exist that this node has not seen yet");
   clock.advance(1000);
-  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/operations\.md/);
+  assert.match(health.operatorAlert ?? "", /no node can be elected: n1, n3 lost log entries .*docs\/recovery\.md/);
   assert.deepEqual(said, [health.operatorAlert]);
   clock.advance(60_000);
   assert.equal(said.length, 2, "once a minute");

@@ -221,6 +221,8 @@ export class ReplicationGroup {
       peers,
       gossipOf,
       isAtConfiguredAddress: (node) => this.isAtConfiguredAddress(node),
+      alert: () => undefined,
+      onContradicted: () => assert.fail("a leader contradicts a committed entry"),
       refusal: () => undefined,
       settings: this.#settings,
       clock: this.clock,

@@ -98,7 +98,7 @@ test("Reports: a node on an older copy of its data directory exits before it rep
     const { reports, commands, fatal } = reporting({ boots });
     await assert.rejects(reports.announceStart(), { code: "no-quorum" });
     assert.deepEqual([commands, fatal.length], [[], 1]);
-    assert.match(String(fatal[0]), /an older copy.*DELETE \/v1\/cluster\/nodes\/n1/);
+    assert.match(String(fatal[0]), /an older copy.*deposito node remove n1/);
   }
 });
 

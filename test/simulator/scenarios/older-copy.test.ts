@@ -49,6 +49,10 @@ class OlderCopyCluster {
     return this.world.hosts.apis.get(id)?.options.replication.readiness().ready === true;
   }
 
+  async status({ id }: SimulatedNode) {
+    return await this.world.hosts.apis.get(id)?.options.service.clusterStatus();
+  }
+
   async until(condition: () => boolean): Promise<void> {
     while (!condition()) await this.world.timeline.sleep(20);
   }
@@ -205,6 +209,14 @@ test("Older copy: two of three nodes on older copies elect no leader while the t
   await cluster.run(scenario());
 });
 
+/** The test forks the cluster's history on purpose, which the checkers would report. */
+function allowFork(world: World): void {
+  world.resetForNewCluster([]);
+  const fail = world.fail.bind(world);
+  world.fail = (violation) =>
+    ["EqualCatalogs", "Invariant", "StateMachineSafety", "WholeStaysIn"].includes(violation.check) || fail(violation);
+}
+
 const trimming = { syncEveryEntries: 1, keepEntries: 0 };
 
 for (const { where, changes, tuning, reports, isKilled = reports } of [
@@ -231,12 +243,7 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
       else newest.stop();
       await cluster.until(() => newest.process === undefined);
       for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
-      // This test forks the cluster's history on purpose, which the checkers would report.
-      world.resetForNewCluster([]);
-      const fail = world.fail.bind(world);
-      world.fail = (violation) =>
-        ["EqualCatalogs", "Invariant", "StateMachineSafety", "WholeStaysIn"].includes(violation.check) ||
-        fail(violation);
+      allowFork(world);
       for (const node of copied) node.start();
       await cluster.until(() => copied.every((node) => cluster.isReady(node)));
       for (let count = 0; count < changes; count += 1)
@@ -245,12 +252,64 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
       for (const start of [1, 2]) {
         newest.start();
         await world.timeline.sleep(12_000);
-        assert.match(String(newest.exitError), /run disaster recovery from this directory/, `start ${start}`);
+        assert.match(String(newest.exitError), /holds changes that the cluster has lost/, `start ${start}`);
       }
       assert.ok(copied.every((node) => cluster.isReady(node)));
     };
     await cluster.run(scenario());
   });
+
+for (const tuning of [{}, trimming])
+  test(`Older copy: two nodes that have lost more changes than they have made stop, and the third stays${tuning === trimming ? ", with a trimmed log" : ""}`, async () => {
+    const cluster = new OlderCopyCluster(tuning);
+    const { world } = cluster;
+    const scenario = async () => {
+      const [newest, ...copied] = await cluster.start();
+      const copies = copied.map((node) => ({ node, copy: copyDirectory(node.disk) }));
+      for (const _ of [1, 2, 3]) await cluster.commitChange(newest);
+      newest.crash("kill");
+      for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
+      allowFork(world);
+      // Each start adds a term and some entries, but no change.
+      for (const _ of [1, 2, 3, 4]) {
+        for (const node of copied) node.crash("kill");
+        for (const node of copied) node.start();
+        await cluster.until(() => copied.every((node) => cluster.isReady(node)));
+      }
+      await cluster.commitChange(copied[0]);
+      newest.start();
+      await world.timeline.sleep(12_000);
+      assert.match((await cluster.status(newest))?.trouble ?? "", /runs on an older copy/);
+      assert.equal(newest.exitError, undefined);
+      newest.crash("kill");
+      // The finding is stored, so the copies stay out while the newest node is down.
+      for (const node of copied) assert.match(String(node.exitError), /is an older copy: another node holds changes/);
+      for (const node of copied) node.start();
+      for (const node of copied) await untilRefused(cluster, node);
+    };
+    await cluster.run(scenario());
+  });
+
+test("Older copy: a copy that is refused never counts as up", async () => {
+  const cluster = new OlderCopyCluster();
+  const { world } = cluster;
+  const scenario = async () => {
+    const [leader, copied] = await cluster.start();
+    const copy = await cluster.copy(copied);
+    await cluster.commitChange(leader);
+    await cluster.restoreCopy(copied, copy);
+    await world.timeline.sleep(3000);
+    const lastSeen = async () =>
+      (await cluster.status(leader))?.nodes.find(({ member }) => member.id === copied.id)?.lastSeenWallMs;
+    const before = await lastSeen();
+    copied.start();
+    await untilRefused(cluster, copied);
+    await world.timeline.sleep(1000);
+    assert.ok(before !== undefined);
+    assert.equal(await lastSeen(), before);
+  };
+  await cluster.run(scenario());
+});
 
 test("Older copy: no deposit is acknowledged whose only replica is on a node with an older copy", async () => {
   const cluster = new OlderCopyCluster();

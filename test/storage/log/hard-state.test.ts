@@ -185,14 +185,13 @@ onEachDisk((newLocation) => {
     assert.equal(await found(), 0);
   });
 
-  test("hard state: writes during a start that peers refused are not counted at the next start", async () => {
+  test("hard state: a directory stays outdated through later starts and writes", async () => {
     const location = await newLocation();
-    const written = await withStores(location, async ({ directory }) => directory.hardStateWrites.now);
-    for (const start of [1, 2, 3])
+    await withStores(location, ({ directory }) => directory.markOutdated("older"));
+    for (const start of [1, 2])
       await withStores(location, async ({ directory, log }) => {
-        assert.equal(directory.hardStateWrites.found, written, `start ${start}`);
+        assert.equal(directory.outdated, "older", `start ${start}`);
         await log.persist({ hardState: vote(start, "n3"), append: [] });
-        await directory.markStartRefused();
       });
   });
 

@@ -13,7 +13,7 @@ import { findServerDirectory } from "../../../../../cli/server/directory/server-
 import type { ClusterNodeJson } from "../../../../../client/index.ts";
 import { signRequest } from "../../../../api/s3/support/sign-request.ts";
 import { hangTimeoutMs } from "../../../../support/cluster-options.ts";
-import { freePorts } from "../../../../support/free-ports.ts";
+import { freePortRange } from "../../../../support/free-ports.ts";
 import { bundled } from "../../../../support/node-bundle.ts";
 
 /** The peer ports count up from the third. */
@@ -30,20 +30,21 @@ export class TestMachine {
   rootKey = { clientId: "root-user", secret: "root-password" };
   /** Set it to speak TLS. */
   ca: string | undefined;
+  host = "127.0.0.1";
   readonly #peerPort: number;
   #supervisor: ChildProcess | undefined;
   #hasExited = true;
   #adminToken: string | undefined;
   readonly #stored: string[] = [];
 
-  private constructor([s3Port = 0, apiPort = 0, peerPort = 0]: readonly number[]) {
-    this.s3Port = s3Port;
-    this.apiPort = apiPort;
-    this.#peerPort = peerPort;
+  private constructor(firstPort: number) {
+    this.s3Port = firstPort;
+    this.apiPort = firstPort + 1;
+    this.#peerPort = firstPort + 2;
   }
 
   static async create(t: TestContext): Promise<TestMachine> {
-    const machine = new TestMachine(await freePorts(portCount));
+    const machine = new TestMachine(await freePortRange(portCount));
     t.after(() => machine.#close());
     return machine;
   }
@@ -55,7 +56,7 @@ export class TestMachine {
   /** `args` are names of directories in `folder`, and further flags. */
   launch(args: readonly string[]): void {
     const ports = { "--address": this.s3Port, "--console-address": this.apiPort, "--peer-address": this.#peerPort };
-    const addresses = Object.entries(ports).flatMap(([flag, port]) => [flag, `127.0.0.1:${port}`]);
+    const addresses = Object.entries(ports).flatMap(([flag, port]) => [flag, `${this.host}:${port}`]);
     const env = {
       ...process.env,
       DEPOSITO_ROOT_USER: this.rootKey.clientId,
@@ -126,7 +127,7 @@ export class TestMachine {
   /** Each request has a connection of its own, and so reaches any node. */
   async send(port: number, method: string, path: string, headers: Readonly<Record<string, string>>, body = "") {
     const dispatcher = new Agent({ connect: this.ca === undefined ? {} : { ca: this.ca } });
-    const url = `${this.ca === undefined ? "http" : "https"}://127.0.0.1:${port}${path}`;
+    const url = `${this.ca === undefined ? "http" : "https"}://${this.host}:${port}${path}`;
     try {
       const response = await request(url, { method, headers, body, dispatcher, signal: AbortSignal.timeout(10_000) });
       return { status: response.statusCode, text: await response.body.text() };

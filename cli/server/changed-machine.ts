@@ -1,0 +1,69 @@
+/** What `deposito server` tells the operator of a machine that has come back blank, cloned or rolled back. */
+
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import type { OutdatedDirectoryError } from "../../node/consensus/membership/outdated-directory.ts";
+import type { ServerDirectory, ServerFacts } from "./directory/server-directory.ts";
+import { refusal } from "./refusal.ts";
+
+type Directory = Pick<ServerDirectory, "layout" | "facts">;
+
+const invitedLine = "the line that `deposito invite` prints on a running machine";
+const manual = 'See "A machine comes back changed" in docs/recovery.md';
+
+/** Replaces the advice for a node with a configuration file. */
+export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }: Directory): DepositoError {
+  const root = shellQuote(layout.root);
+  const reset = `\`deposito reset ${root}\``;
+  const join =
+    facts.disks.length === 0 ? `then ${invitedLine}` : `if no other disk of this machine runs, ${invitedLine}`;
+  // The removal comes first, because it does not finish while a file is only on this disk.
+  const rejoin = `run \`deposito node remove ${facts.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
+  const restore =
+    `stop every server, and run \`deposito backup ${root} --offline --out metadata.backup\` with each directory of the ` +
+    `cluster. Take the backup with the most changes, run \`deposito restore ${root} --from metadata.backup --replace ` +
+    "--with all` with it and each directory, and start the servers";
+  const advice = {
+    clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
+    older: `Put the newest directory back. If it is gone, ${rejoin}`,
+    needed: `Put the newest directory back. If it is gone, ${restore}`,
+    forked: `To give up the lost changes, ${rejoin}`,
+  }[error.reason];
+  return new DepositoError(error.code, `${error.finding}. ${advice}. ${manual}`, { cause: error });
+}
+
+/** The refusal of a store that was founded in the place of a member; undefined for any other. */
+export function formerMemberRefusal({ layout, facts }: Directory): DepositoError | undefined {
+  if (facts.formerMember === undefined) return undefined;
+  const { cluster, node, hasMajority } = facts.formerMember;
+  const reset = `\`deposito reset ${rootsOf(layout.root, facts)}\``;
+  const rejoin = hasMajority
+    ? `run ${reset}, then ${invitedLine}, and then \`deposito node remove ${node} --wait\` as an operator`
+    : "the cluster has no majority. Stop its other machine, run `deposito backup DIR --offline --out metadata.backup` and " +
+      `\`deposito restore DIR --from metadata.backup --replace\` with the directory there, and start it. Then run ${reset} ` +
+      `here, and ${invitedLine}`;
+  return refusal(
+    `${layout.root} was empty, so a new store was created in it, but the cluster ${cluster} expects its node ${node} on ` +
+      "this machine. To fetch files that were stored here meanwhile, or to keep this store, start it with --separate. " +
+      `Otherwise, if the node's disk is only not mounted, run ${reset} and mount it. If the disk is gone, ${rejoin}. ${manual}`,
+  );
+}
+
+export function unusedInvitationRefusal({ layout, facts }: Directory): DepositoError {
+  return refusal(
+    `the token invites a new machine, but ${layout.root} already holds the node ${facts.nodeId} of that cluster. If this ` +
+      `machine is a clone, run \`deposito reset ${rootsOf(layout.root, facts)}\`, and then this command again. If it is the ` +
+      "original, omit --join and DEPOSITO_JOIN",
+  );
+}
+
+export function blankDirectoryRefusal({ layout }: Pick<Directory, "layout">): DepositoError {
+  return refusal(
+    `${layout.root} is empty, and --existing forbids a new store there. Mount its disk. If the disk is gone, run ` +
+      `${invitedLine}. To create the first server of a cluster, start it once without --existing. ${manual}`,
+  );
+}
+
+function rootsOf(root: string, { disks }: ServerFacts): string {
+  return [...new Set([root, ...disks.map(({ path }) => path)])].map(shellQuote).join(" ");
+}

@@ -1,0 +1,32 @@
+/** The options with which the node of `deposito server` finds out that its machine has come back changed. */
+
+import { readUsedInvitations } from "../../node/catalog/tables/invitations.ts";
+import { readMeta } from "../../node/catalog/tables/meta.ts";
+import { parseToken } from "../../node/peers/invitations/token.ts";
+import type { NodeOptions } from "../../node/startup/node-context.ts";
+import { unusedInvitationRefusal } from "./changed-machine.ts";
+import { isMovedToken } from "./join/moved-token.ts";
+import type { OpenServer } from "./open-server.ts";
+
+/** After this long, a store has its own users, and an old machine that is switched on again must not stop it. */
+const newlyFoundedMs = 7 * 86_400_000;
+
+export function nodeChecks(
+  { settings, directory, formerAddress }: OpenServer,
+  nowMs: number,
+): Pick<NodeOptions, "formerAddress" | "contacts" | "newlyFounded" | "checkCatalog"> {
+  const token = parseToken(settings.join?.trim() ?? "");
+  const { foundedAtMs } = directory.facts;
+  const isNew = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
+  return {
+    formerAddress,
+    contacts: token && isMovedToken(token) ? token.addresses : undefined,
+    newlyFounded: isNew ? { rootSecret: settings.rootKey?.secret } : undefined,
+    checkCatalog: (catalog) => {
+      // A token that was used or has expired may stay in a unit file.
+      if (token === undefined || token.expiresAtMs <= nowMs || token.clusterId !== readMeta(catalog).clusterId) return;
+      if (!readUsedInvitations(catalog).used.some(({ invitation }) => invitation === token.id))
+        throw unusedInvitationRefusal(directory);
+    },
+  };
+}

@@ -1,0 +1,43 @@
+/** The error with which a node exits when its data directory cannot stand for its member. The finding is then stored. */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { NodeId } from "../../base/ids.ts";
+import type { Outdated } from "../../storage/log/hard-state-slot.ts";
+
+const findings: Readonly<Record<Outdated, string>> = {
+  clone: "is a copy of a node that runs elsewhere",
+  older: "is an older copy: the cluster has seen later activity from this node",
+  needed: "is an older copy: another node holds changes that it lacks, and the cluster has no majority without it",
+  forked:
+    "holds changes that the cluster has lost, because most voters were started on older copies. The cluster has gone on " +
+    "without them, so a restore from this directory would lose its later changes",
+};
+
+export const restoreAdvice = 'follow "Restore the cluster" in docs/recovery.md';
+
+export class OutdatedDirectoryError extends DepositoError {
+  readonly reason: Outdated;
+  /** The message without its advice, which is for a node with a configuration file. */
+  readonly finding: string;
+
+  constructor(node: NodeId, reason: Outdated) {
+    const finding = `the data directory of node ${node} ${findings[reason]}`;
+    super("data-directory-foreign", `${finding}. ${adviceFor(node, reason)}`);
+    this.reason = reason;
+    this.finding = finding;
+  }
+}
+
+function adviceFor(node: NodeId, reason: Outdated): string {
+  const rejoin = `run deposito node remove ${node} --wait, start the node with an empty directory, and run deposito node add`;
+  switch (reason) {
+    case "clone":
+      return "To add a node, give it another id and an empty directory";
+    case "older":
+      return `Put the newest directory back. If it is gone, ${rejoin}. If the cluster has no majority, ${restoreAdvice}`;
+    case "needed":
+      return `Put the newest directory back. If it is gone, ${restoreAdvice}`;
+    case "forked":
+      return `To give up the lost changes, ${rejoin}`;
+  }
+}
