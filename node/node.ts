@@ -204,7 +204,7 @@ async function runOnDirectory(context: NodeContext, directory: DataDirectory, ex
   const stores = await openStores(context, directory, members, peers);
   if (stores === undefined) return;
   try {
-    context.checkCatalog?.(stores.catalog);
+    await context.checkCatalog?.(stores.catalog);
     const disk = await openLocalDisk(context, directory, peers);
     const self = describeSelf(context, directory);
     const cluster = await joinCluster(context, { directory, self, stores, members, peers, disk });

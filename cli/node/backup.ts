@@ -17,6 +17,7 @@ import type { NodeConfig } from "../../node/config/config.ts";
 import { readPemFile } from "../../node/config/settings-file.ts";
 import { migrateCatalogFormat } from "../../node/storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../node/storage/data-directory.ts";
+import type { Outdated } from "../../node/storage/log/hard-state-slot.ts";
 import { replaceFile } from "../../node/storage/system/atomic-file.ts";
 import { chownToDirectoryOwner } from "../../node/storage/system/directory-owner.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
@@ -48,17 +49,23 @@ export interface BackupOptions extends BackupSource {
 export interface SavedBackup {
   readonly header: BackupHeader;
   readonly sizeBytes: number;
+  /** Whether a start has found that the directory was rolled back. */
+  readonly isOlderCopy: boolean;
 }
 
 /** @throws {DepositoError} with advice for the operator; the output file is then unchanged */
 export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
   await mkdir(dirname(options.out), { recursive: true });
+  let outdated: Outdated | undefined;
   const { checked: header, sizeBytes } = await replaceFile(
     options.out,
-    (consume) => (options.offline ? fromDirectory(options, consume) : consume(fromNode(options))),
+    async (consume) => {
+      if (options.offline) outdated = await fromDirectory(options, consume);
+      else await consume(fromNode(options));
+    },
     (bytes) => readBackup(bytes, async () => options.stop?.throwIfAborted()),
   );
-  return { header, sizeBytes };
+  return { header, sizeBytes, isOlderCopy: outdated === "older" || outdated === "needed" };
 }
 
 async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
@@ -113,7 +120,7 @@ function describeError(error: unknown): string {
 async function fromDirectory(
   { self, logger, stop }: BackupOptions,
   consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<void> {
+): Promise<Outdated | undefined> {
   const directory = await openDataDirectory({
     path: self.dataDir,
     nodeId: self.id,
@@ -143,6 +150,7 @@ async function fromDirectory(
     throwIfAborted();
     const { view, committed } = await withLogTail(upgraded, log);
     await consume(abortable(writeBackup(view, new Date(), committed), throwIfAborted));
+    return directory.outdated;
   } finally {
     await directory.close();
   }

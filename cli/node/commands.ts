@@ -77,8 +77,12 @@ export async function backup(options: RecoveryTarget & BackupOptions): Promise<v
       ? backupSourceOf(options.directory, { ...fileSecrets(options.secrets), ...process.env }, offline)
       : configuredSource(options);
   const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
-  const { header, sizeBytes } = await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
+  const { header, sizeBytes, isOlderCopy } = await runUntilSignal((stop) =>
+    saveBackup({ ...source, out, offline, logger, stop }),
+  );
   print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`);
+  if (isOlderCopy)
+    printNotes(["this directory is an older copy: restore from it only if no other backup has as many changes"]);
 }
 
 function configuredSource(options: NodeSelection & BackupOptions): BackupSource {
@@ -189,7 +193,6 @@ function print(text: string): void {
   process.stdout.write(`${sanitize(text, process.stdout)}\n`);
 }
 
-/** The changes, the term and the entry are the backup's `Freshness`. */
 function describeBackup({ clusterName, applied, changes = 0, totals, madeAt }: BackupHeader): string {
   const position = `up to term ${applied.term}, entry ${applied.index}`;
   return `cluster ${clusterName} ${position}; ${totals.files} files, made ${madeAt}; ${changes} changes`;

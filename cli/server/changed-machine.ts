@@ -1,12 +1,16 @@
 /** What `deposito server` tells the operator of a machine that has come back blank, cloned or rolled back. */
 
+import { resolve } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import type { OutdatedDirectoryError } from "../../node/consensus/membership/outdated-directory.ts";
-import type { ServerDirectory, ServerFacts } from "./directory/server-directory.ts";
+import type { ServerDirectory } from "./directory/server-directory.ts";
+import { expandDirectories } from "./disks/ellipsis.ts";
 import { refusal } from "./refusal.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
 
 type Directory = Pick<ServerDirectory, "layout" | "facts">;
+type Settings = Pick<ServerSettings, "directories">;
 
 const invitedLine = "the line that `deposito invite` prints on a running machine";
 const manual = 'See "A machine comes back changed" in docs/recovery.md';
@@ -20,9 +24,10 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
   // The removal comes first, because it does not finish while a file is only on this disk.
   const rejoin = `run \`deposito node remove ${facts.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
   const restore =
-    `stop every server, and run \`deposito backup ${root} --offline --out metadata.backup\` with each directory of the ` +
-    `cluster. Take the backup with the most changes, run \`deposito restore ${root} --from metadata.backup --replace ` +
-    "--with all` with it and each directory, and start the servers";
+    `stop every server, and run \`deposito backup ${root} --offline --out ${facts.nodeId}.backup\` with each directory of ` +
+    "the cluster and a file of its own. Take the backup with the most changes, or among equals one that is not called an " +
+    `older copy. Run \`deposito restore ${root} --from CHOSEN.backup --replace --with all\` with each directory, and ` +
+    "start the servers";
   const advice = {
     clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
     older: `Put the newest directory back. If it is gone, ${rejoin}`,
@@ -33,10 +38,10 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
 }
 
 /** The refusal of a store that was founded in the place of a member; undefined for any other. */
-export function formerMemberRefusal({ layout, facts }: Directory): DepositoError | undefined {
+export function formerMemberRefusal({ layout, facts }: Directory, settings: Settings): DepositoError | undefined {
   if (facts.formerMember === undefined) return undefined;
   const { cluster, node, hasMajority } = facts.formerMember;
-  const reset = `\`deposito reset ${rootsOf(layout.root, facts)}\``;
+  const reset = `\`deposito reset ${rootsOf(settings)}\``;
   const rejoin = hasMajority
     ? `run ${reset}, then ${invitedLine}, and then \`deposito node remove ${node} --wait\` as an operator`
     : "the cluster has no majority. Stop its other machine, run `deposito backup DIR --offline --out metadata.backup` and " +
@@ -49,10 +54,10 @@ export function formerMemberRefusal({ layout, facts }: Directory): DepositoError
   );
 }
 
-export function unusedInvitationRefusal({ layout, facts }: Directory): DepositoError {
+export function unusedInvitationRefusal({ layout, facts }: Directory, settings: Settings): DepositoError {
   return refusal(
     `the token invites a new machine, but ${layout.root} already holds the node ${facts.nodeId} of that cluster. If this ` +
-      `machine is a clone, run \`deposito reset ${rootsOf(layout.root, facts)}\`, and then this command again. If it is the ` +
+      `machine is a clone, run \`deposito reset ${rootsOf(settings)}\`, and then this command again. If it is the ` +
       "original, omit --join and DEPOSITO_JOIN",
   );
 }
@@ -64,6 +69,9 @@ export function blankDirectoryRefusal({ layout }: Pick<Directory, "layout">): De
   );
 }
 
-function rootsOf(root: string, { disks }: ServerFacts): string {
-  return [...new Set([root, ...disks.map(({ path }) => path)])].map(shellQuote).join(" ");
+/** Only what this command was given. The stored paths of the other disks may be those of a copy's original. */
+function rootsOf({ directories }: Settings): string {
+  return expandDirectories(directories)
+    .map((path) => shellQuote(resolve(path)))
+    .join(" ");
 }

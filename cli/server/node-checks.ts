@@ -5,6 +5,7 @@ import { readMeta } from "../../node/catalog/tables/meta.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
 import type { NodeOptions } from "../../node/startup/node-context.ts";
 import { unusedInvitationRefusal } from "./changed-machine.ts";
+import { updateFacts } from "./directory/write-directory.ts";
 import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
 
@@ -12,21 +13,23 @@ import type { OpenServer } from "./open-server.ts";
 const newlyFoundedMs = 7 * 86_400_000;
 
 export function nodeChecks(
-  { settings, directory, formerAddress }: OpenServer,
+  { settings, directory, lastStart }: OpenServer,
   nowMs: number,
 ): Pick<NodeOptions, "formerAddress" | "contacts" | "newlyFounded" | "checkCatalog"> {
   const token = parseToken(settings.join?.trim() ?? "");
-  const { foundedAtMs } = directory.facts;
+  const { foundedAtMs, refusedInvitation } = directory.facts;
   const isNew = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
   return {
-    formerAddress,
+    formerAddress: lastStart.formerPeer,
     contacts: token && isMovedToken(token) ? token.addresses : undefined,
     newlyFounded: isNew ? { rootSecret: settings.rootKey?.secret } : undefined,
-    checkCatalog: (catalog) => {
+    checkCatalog: async (catalog) => {
+      if (token === undefined || token.clusterId !== readMeta(catalog).clusterId) return;
       // A token that was used or has expired may stay in a unit file.
-      if (token === undefined || token.expiresAtMs <= nowMs || token.clusterId !== readMeta(catalog).clusterId) return;
-      if (!readUsedInvitations(catalog).used.some(({ invitation }) => invitation === token.id))
-        throw unusedInvitationRefusal(directory);
+      const isUsed = readUsedInvitations(catalog).used.some(({ invitation }) => invitation === token.id);
+      if (token.id !== refusedInvitation && (isUsed || token.expiresAtMs <= nowMs)) return;
+      await updateFacts(directory.layout.root, (facts) => ({ ...facts, refusedInvitation: token.id }));
+      throw unusedInvitationRefusal(directory, settings);
     },
   };
 }

@@ -2,13 +2,12 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../node/base/errors.ts";
-import type { Address } from "../../node/catalog/model/types.ts";
 import type { DiskLock } from "../../node/storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
 import { blankDirectoryRefusal, formerMemberRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
-import { findServerDirectory, type ServerDirectory } from "./directory/server-directory.ts";
+import { findServerDirectory, type LastStart, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
 import { lostTlsWarnings, previousStart, withLostTls } from "./lost-tls.ts";
@@ -24,8 +23,7 @@ export interface OpenServer extends ServerConfig {
   readonly lock: DiskLock;
   /** What has changed for the worse since an earlier start. */
   readonly warnings: readonly string[];
-  /** The peer address of the previous start, if the machine's addresses have changed since. */
-  readonly formerAddress: Address | undefined;
+  readonly lastStart: LastStart;
 }
 
 /**
@@ -54,15 +52,17 @@ export async function openServer(
   const directory = await adjust(await joinWithToken(start), network);
   if (settings.isExisting && stored === undefined && directory.facts.needsRootKey)
     throw blankDirectoryRefusal(directory);
-  const formerMember = formerMemberRefusal(directory);
+  const formerMember = formerMemberRefusal(directory, settings);
   if (formerMember !== undefined) throw formerMember;
   if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
   const before = previousStart(layout);
-  const lastStart = withLostTls(before, lastStartOf(config, network));
-  const isSamePlace = isDeepStrictEqual([before?.peer, before?.ownHost], [lastStart.peer, lastStart.ownHost]);
-  const formerAddress = before === undefined || isSamePlace ? undefined : (before.peer ?? lastStart.peer);
+  const present = withLostTls(before, lastStartOf(config, network));
+  const isSamePlace = isDeepStrictEqual([before?.peer, before?.ownHost], [present.peer, present.ownHost]);
+  const formerPeer =
+    before?.formerPeer ?? (before === undefined || isSamePlace ? undefined : (before.peer ?? present.peer));
+  const lastStart = { ...present, formerPeer };
   const lock = await lockServerDirectory(layout);
   try {
     if (JSON.stringify(findServerDirectory(layout.root)) !== JSON.stringify(stored))
@@ -73,5 +73,5 @@ export async function openServer(
     await lock.release();
     throw error;
   }
-  return { ...config, settings, inspection, directory, lock, formerAddress, warnings: lostTlsWarnings(lastStart) };
+  return { ...config, settings, inspection, directory, lock, lastStart, warnings: lostTlsWarnings(lastStart) };
 }

@@ -14,7 +14,7 @@ import { generatedKeyLines, readyLines } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
-import { updateFacts } from "./directory/write-directory.ts";
+import { updateFacts, writeLastStart } from "./directory/write-directory.ts";
 import { nodeChecks } from "./node-checks.ts";
 import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
@@ -57,7 +57,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
     if (!(error instanceof FormerMemberError)) throw error;
     // Stored, because the server would otherwise answer clients for a moment at each restart.
     await updateFacts(directory.layout.root, (facts) => ({ ...facts, formerMember: error.notice }));
-    throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory) ?? error;
+    throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory, settings) ?? error;
   } finally {
     await start.announced;
     await lock.release();
@@ -101,7 +101,13 @@ class ServerStart {
 
   announce(): void {
     const { print, onReady = () => print(readyLines(this.#server)), die } = this.#options;
-    this.announced ??= this.#showGeneratedKey().then(onReady, die);
+    this.announced ??= Promise.all([this.#showGeneratedKey(), this.#forgetFormerPeer()]).then(() => onReady(), die);
+  }
+
+  async #forgetFormerPeer(): Promise<void> {
+    const { directory, lastStart } = this.#server;
+    if (lastStart.formerPeer !== undefined)
+      await writeLastStart(directory.layout, { ...lastStart, formerPeer: undefined });
   }
 
   async #ensureRootKey(service: Service, onChange: ChangeListener): ReturnType<Service["ensureRootKey"]> {

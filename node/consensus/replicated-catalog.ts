@@ -10,7 +10,7 @@ import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
 import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
-import { isRecentCommand, readMeta } from "../catalog/apply/apply.ts";
+import { type CatalogMeta, isRecentCommand, readMeta } from "../catalog/apply/apply.ts";
 import { levelOfCommand } from "../catalog/commands/command-layouts.ts";
 import { validateProposals } from "../catalog/commands/proposal-codec.ts";
 import { hasFeature } from "../catalog/model/level.ts";
@@ -37,7 +37,6 @@ import { type AppliedBatch, Applier } from "./log/applier.ts";
 import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
 import { ConsensusDriver } from "./log/driver.ts";
 import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
-import { type Freshness, freshnessOf } from "./membership/freshness.ts";
 import { LeadershipHandover } from "./membership/leadership-handover.ts";
 import { type AppliedMembership, LogMembership } from "./membership/log-membership.ts";
 import { MemberList, removedError } from "./membership/member-list.ts";
@@ -254,8 +253,8 @@ export class ReplicatedCatalog implements Replication {
     return this.#applier.meta.applied.index;
   }
 
-  get freshness(): Freshness {
-    return freshnessOf(this.#applier.meta);
+  get meta(): CatalogMeta {
+    return this.#applier.meta;
   }
 
   get epoch(): LogIndex {

@@ -160,7 +160,7 @@ export async function joinCluster(
     gossip.markSeen(from, status);
     if (isFirst) sendStatus(currentStatus(), from);
     // Digests also differ after a fork, and that must not cost either side its catalog.
-    const { term } = replicated.freshness.applied;
+    const { term } = replicated.meta.applied;
     if ((status.appliedTerm ?? term) === term) replicated.compareCheckpoint(from, status.checkpoint);
   };
   const sendStatus = (status: NodeStatus, to: NodeId) => {
@@ -229,7 +229,7 @@ function buildLocalStatus(
   startedAtMs: number,
 ): NodeStatus {
   const { term, last, applied, lostAcks } = replicated.raft();
-  const { freshness } = replicated;
+  const { meta } = replicated;
   const freeBytes = disk.freeBytes();
   const remotes = late.remotes?.states() ?? [];
   const trustedPrograms = late.trustedPrograms?.() ?? [];
@@ -243,8 +243,8 @@ function buildLocalStatus(
     term,
     match: last.index,
     applied,
-    appliedTerm: freshness.applied.term,
-    changes: freshness.changes,
+    appliedTerm: meta.applied.term,
+    changes: meta.changes,
     startedAtMs,
     lostPromises: lostAcks,
     files,

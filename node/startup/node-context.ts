@@ -43,7 +43,7 @@ export interface NodeOptions {
   /** The role, zone and machine that the operator gave, if `config` has values that nobody asked for. */
   readonly requestedSettings?: RequestedSettings | undefined;
   /** Called before the node takes part in its cluster. The node exits with the error that it throws. */
-  readonly checkCatalog?: ((catalog: CatalogView) => void) | undefined;
+  readonly checkCatalog?: ((catalog: CatalogView) => Promise<void>) | undefined;
   /** The peer address of the previous start, if the directory may have been on another machine then. */
   readonly formerAddress?: Address | undefined;
   /** Peer addresses to which members have moved. */

@@ -58,6 +58,8 @@ const factsSchema = z.looseObject({
   foundedAtMs: z.int().optional(),
   /** Set once another cluster has shown that its member belongs here (`MemberNotice`). The server then does not start. */
   formerMember: z.object({ cluster: z.string(), node: z.string(), hasMajority: z.boolean() }).optional(),
+  /** The id of an unused invitation that a start has refused. Its expiry must not let a clone in. */
+  refusedInvitation: z.string().optional(),
   /** The last `--advertise`. */
   advertise: z.string().optional(),
   peerPort: z.int(),
@@ -94,6 +96,8 @@ const lastStartSchema = z.object({
   /** The advertised peer address, and the machine's own address. They show that a directory has moved or was copied. */
   peer: address.optional(),
   ownHost: z.string().optional(),
+  /** The peer address before those two changed. Kept until a start has looked for an original there. */
+  formerPeer: address.optional(),
   certificate: z.string().optional(),
   /** Set for a while after the first start without TLS: the former certificate, and the time of that start. */
   lostTls: z.object({ certificate: z.string(), atMs: z.int() }).optional(),

@@ -76,7 +76,7 @@ export class Machine {
     const { disks } = this.#options;
     // One disk has learned it, but all of them belong to that store.
     for (const { state } of this.#settings.isSeparate ? [] : disks) {
-      const formerMember = state?.type === "member" ? formerMemberRefusal(state.directory) : undefined;
+      const formerMember = state?.type === "member" ? formerMemberRefusal(state.directory, this.#settings) : undefined;
       if (formerMember !== undefined) throw formerMember;
     }
     this.#hasBegun ||= this.#begin();

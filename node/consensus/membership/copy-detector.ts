@@ -4,9 +4,11 @@
  *
  *   a peer remembers a later start or more acknowledgements ──► this node is an older copy
  *   this node is the only voter, and a peer has applied more ──► likewise
- *   a leader contradicts what this node has committed ─────────► the history has forked, and the fresher side stays:
- *       this node is fresher: it refutes the leader's term, and every node with entries of that term exits
- *       otherwise this node exits
+ *   a leader contradicts what this node has committed ─────────► the history has forked
+ *
+ * After a fork, the side with more changes by clients stays, and the original if both have as many. Terms and indexes are
+ * no measure: rolled-back voters elect a leader in a term that follows the clock, and add entries by themselves. The
+ * contradicted node decides. It exits, or it refutes the leader's term, and every node with entries of that term exits.
  */
 
 import type { NodeId, Term } from "../../base/ids.ts";
@@ -18,13 +20,12 @@ import type { Outdated } from "../../storage/log/hard-state-slot.ts";
 import type { ReplicatedCatalog } from "../replicated-catalog.ts";
 import type { Gossip } from "../types.ts";
 import type { AckWatermark } from "./ack-watermark.ts";
-import { type Freshness, isFresher } from "./freshness.ts";
 import { restoreAdvice } from "./outdated-directory.ts";
 import { LastReports, peerLostReport } from "./start-counter.ts";
 
 export interface CopyDetectorOptions {
   readonly self: NodeId;
-  readonly replicated: Pick<ReplicatedCatalog, "raft" | "freshness" | "startCounter" | "epoch" | "catalog" | "applied">;
+  readonly replicated: Pick<ReplicatedCatalog, "raft" | "meta" | "startCounter" | "epoch" | "catalog" | "applied">;
   readonly acks: AckWatermark;
   readonly gossipOf: Gossip["of"];
   readonly logger: Logger;
@@ -90,9 +91,9 @@ export class CopyDetector {
     const reason = this.#whyOutdated(peer, status);
     if (reason !== undefined) return onOutdated(reason);
     this.#checkedWith.add(peer);
-    const { term } = freshnessOfPeer(status).applied;
+    const term = appliedTermOf(status);
     // Of two sides of a fork, the one with the later term was rolled back. Only the other side decides.
-    if (term > replicated.freshness.applied.term && peerLostReport(status.heardReport, this.#reports.of(self)))
+    if (term > replicated.meta.applied.term && peerLostReport(status.heardReport, this.#reports.of(self)))
       this.#noteFork(peer, term);
     if (this.#fork?.peer === peer) this.#decideFork(status);
   }
@@ -111,10 +112,10 @@ export class CopyDetector {
     const { self, replicated, acks } = this.#options;
     const { configuration, last, lostAcks } = replicated.raft();
     if (status.refutedTerm === last.term) return "needed";
-    const { applied } = freshnessOfPeer(status);
+    // This node has gone on in a later term. If it was rolled back before that, the peer finds the fork.
+    if (last.term > appliedTermOf(status)) return undefined;
     // Nothing is committed before the only voter has synced it.
-    const lacksCommitted =
-      isSoleVoter(configuration, self) && !lostAcks && applied.term >= last.term && applied.index > last.index;
+    const lacksCommitted = isSoleVoter(configuration, self) && !lostAcks && status.applied > last.index;
     const hasForgotten = !this.hasCheckedWith(peer) && acks.isBehind(status.heardPromises);
     if (!lacksCommitted && !hasForgotten && !replicated.startCounter.isOlderThan(status.heardReport, replicated.epoch))
       return undefined;
@@ -131,13 +132,14 @@ export class CopyDetector {
     if (fork === undefined || fork.isRefuted) return;
     // After a start, a node has counted its changes only when it has applied its log again.
     if (replicated.applied < replicated.raft().commitIndex || status.applied < status.consensus.commitIndex) return;
-    if (!isFresher(replicated.freshness, freshnessOfPeer(status))) return onOutdated("forked");
+    if ((status.changes ?? 0) > (replicated.meta.changes ?? 0)) return onOutdated("forked");
     fork.isRefuted = true;
     logger.error(this.alert);
     onRefuted();
   }
 }
 
-function freshnessOfPeer({ changes = 0, appliedTerm, term, applied }: NodeStatus): Freshness {
-  return { changes, applied: { term: appliedTerm ?? term, index: applied } };
+/** Older releases report only their current term. */
+function appliedTermOf({ appliedTerm, term }: NodeStatus): Term {
+  return appliedTerm ?? term;
 }

@@ -7,10 +7,12 @@ import type { Outdated } from "../../storage/log/hard-state-slot.ts";
 const findings: Readonly<Record<Outdated, string>> = {
   clone: "is a copy of a node that runs elsewhere",
   older: "is an older copy: the cluster has seen later activity from this node",
-  needed: "is an older copy: another node holds changes that it lacks, and the cluster has no majority without it",
+  needed:
+    "is an older copy: another node holds changes that it lacks, and the cluster has no majority without it. If clients " +
+    "have written since it was rolled back, keep a copy of it",
   forked:
-    "holds changes that the cluster has lost, because most voters were started on older copies. The cluster has gone on " +
-    "without them, so a restore from this directory would lose its later changes",
+    "holds changes that the cluster has lost, because most voters were started on older copies. The cluster has made " +
+    "more changes since, which a restore from this directory would lose",
 };
 
 export const restoreAdvice = 'follow "Restore the cluster" in docs/recovery.md';

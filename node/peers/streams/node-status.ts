@@ -97,11 +97,11 @@ const status = z.object({
   applied: index,
   /** The term of the entry at `applied`. Older nodes omit it, and the next two fields. */
   appliedTerm: nonNegativeInt.transform(term).optional(),
-  /** See `Freshness`. */
+  /** The catalog's count of changes by clients. */
   changes: nonNegativeInt.optional(),
   /** When the node started, which tells its processes apart. */
   startedAtMs: lenient(nonNegativeInt).optional(),
-  /** The term of a leader that lacks changes of the sender, and has fewer. See `CopyDetector`. */
+  /** The term of a leader that lacks changes of the sender, and has no more. See `CopyDetector`. */
   refutedTerm: nonNegativeInt.transform(term).optional(),
   /** Whether the log lost entries that the node had acknowledged. It cannot lead until peers have restored them. */
   lostPromises: z.boolean(),

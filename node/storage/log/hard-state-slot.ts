@@ -96,7 +96,7 @@ function parseJson(text: string): unknown {
  *   clone    its original is running
  *   older    it is an older copy, and the other voters are a majority
  *   needed   it is an older copy, and the cluster cannot go on without a restore
- *   forked   it holds changes that the cluster has lost, but the cluster is fresher
+ *   forked   it holds changes that the cluster has lost, but the cluster has made more since
  */
 export type Outdated = z.output<typeof outdated>;
 const outdated = z.enum(["clone", "older", "needed", "forked"]);

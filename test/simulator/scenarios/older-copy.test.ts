@@ -260,13 +260,14 @@ for (const { where, changes, tuning, reports, isKilled = reports } of [
   });
 
 for (const tuning of [{}, trimming])
-  test(`Older copy: two nodes that have lost more changes than they have made stop, and the third stays${tuning === trimming ? ", with a trimmed log" : ""}`, async () => {
+  test(`Older copy: two nodes that have made no more changes than they have lost stop, and the third stays${tuning === trimming ? ", with a trimmed log" : ""}`, async () => {
     const cluster = new OlderCopyCluster(tuning);
     const { world } = cluster;
     const scenario = async () => {
       const [newest, ...copied] = await cluster.start();
       const copies = copied.map((node) => ({ node, copy: copyDirectory(node.disk) }));
-      for (const _ of [1, 2, 3]) await cluster.commitChange(newest);
+      // The copies will make as many changes, and a tie goes to the original.
+      await cluster.commitChange(newest);
       newest.crash("kill");
       for (const { node, copy } of copies) await cluster.restoreCopy(node, copy);
       allowFork(world);

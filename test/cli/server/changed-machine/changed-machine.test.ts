@@ -42,6 +42,47 @@ test("Changed machine: a voter that was rolled back and has run alone gives way 
   assert.deepEqual([machine, zone], ["rack-2", "cellar"]);
 });
 
+test("Changed machine: a rolled-back voter that has made more changes than it lost stays, although it had restarted", async (t) => {
+  const { site, servers } = await siteOf(t, 2);
+  const [voter, other] = servers;
+  const snapshot = `${voter.directory}.snapshot`;
+  await voter.stop();
+  replaceDirectory(snapshot, voter.directory);
+  await site.start(voter);
+  await site.remove(voter);
+  await site.healthy();
+  for (const server of [other, voter]) await server.stop();
+  replaceDirectory(voter.directory, snapshot);
+
+  await site.start(voter);
+  for (const _ of [1, 2]) await site.remove(voter);
+  await site.start(other);
+
+  assert.match(await refusalOf(other), /has made more changes since/);
+  assert.equal(voter.failure, undefined);
+});
+
+test("Changed machine: a clone stays refused after a failed start, and after its invitation has expired", async (t) => {
+  const { site, servers } = await siteOf(t, 2);
+  const [first, original] = servers;
+  const [clone, invited] = [await site.newServer(), await site.newServer()];
+  const join = await site.token(first);
+  await original.stop();
+  for (const { directory } of [clone, invited]) replaceDirectory(directory, original.directory);
+
+  await site.start(invited, { join });
+  assert.match(await refusalOf(invited), /the token invites a new machine/);
+  invited.environment = { ...invited.environment, clock: { ...systemClock, wallMs: () => Date.now() + 7_200_000 } };
+  await site.start(invited, { join });
+  assert.match(await refusalOf(invited), /the token invites a new machine/);
+
+  await site.start(original);
+  await site.start(clone, { consoleAddress: `127.0.0.1:${first.ports.api}` });
+  assert.match(await refusalOf(clone), /in use/);
+  await site.start(clone);
+  assert.match(await refusalOf(clone), /is a copy of a node that runs elsewhere/);
+});
+
 test("Changed machine: after all addresses have changed, one line reunites the machines", async (t) => {
   const { site, servers } = await siteOf(t, 3);
   const [first, ...others] = servers;

@@ -165,7 +165,7 @@ export class Site {
         for (const server of this.servers) await server.stop();
         const saved = [];
         for (const server of each) {
-          const printed = await this.run(server, [verb, server.directory, ...rest]);
+          const printed = await this.run(server, [verb, server.directory, ...rest.slice(0, -1), "metadata.backup"]);
           saved.push({
             path: join(server.directory, "..", "metadata.backup"),
             changes: Number(/(\d+) changes/.exec(printed)?.[1]),
@@ -173,7 +173,7 @@ export class Site {
         }
         backups = saved.toSorted((one, other) => other.changes - one.changes);
       } else if (verb === "restore") {
-        const args = rest.map((word) => (word === "metadata.backup" ? (backups[0]?.path ?? "") : word));
+        const args = rest.map((word) => (word.endsWith(".backup") ? (backups[0]?.path ?? "") : word));
         for (const server of each) await this.run(server, [verb, server.directory, ...args]);
         await Promise.all(each.map((server) => this.start(server)));
       } else if (verb === "invite") {
