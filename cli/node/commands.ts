@@ -82,7 +82,9 @@ export async function backup(options: RecoveryTarget & BackupOptions): Promise<v
   );
   print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`);
   if (isOlderCopy)
-    printNotes(["this directory is an older copy: restore from it only if no other backup has as many changes"]);
+    printNotes([
+      "this directory is an older copy: restore from it only if it has more changes than all others, or more files if changes are not counted",
+    ]);
 }
 
 function configuredSource(options: NodeSelection & BackupOptions): BackupSource {
@@ -193,9 +195,9 @@ function print(text: string): void {
   process.stdout.write(`${sanitize(text, process.stdout)}\n`);
 }
 
-function describeBackup({ clusterName, applied, changes = 0, totals, madeAt }: BackupHeader): string {
+function describeBackup({ clusterName, applied, changes, totals, madeAt }: BackupHeader): string {
   const position = `up to term ${applied.term}, entry ${applied.index}`;
-  return `cluster ${clusterName} ${position}; ${totals.files} files, made ${madeAt}; ${changes} changes`;
+  return `cluster ${clusterName} ${position}; ${totals.files} files, made ${madeAt}; ${changes === undefined ? "changes are not counted" : `${changes} changes`}`;
 }
 
 /**

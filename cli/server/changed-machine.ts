@@ -25,9 +25,10 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
   const rejoin = `run \`deposito node remove ${facts.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
   const restore =
     `stop every server, and run \`deposito backup ${root} --offline --out ${facts.nodeId}.backup\` with each directory of ` +
-    "the cluster and a file of its own. Take the backup with the most changes, or among equals one that is not called an " +
-    `older copy. Run \`deposito restore ${root} --from CHOSEN.backup --replace --with all\` with each directory, and ` +
-    "start the servers";
+    "the cluster and a file of its own. Keep them all, and choose the one with the most changes, or with the most files if " +
+    "changes are not counted; among equals, one that is not called an older copy, with the highest term and entry. Run " +
+    `\`deposito restore ${root} --from CHOSEN.backup --replace --with all\` with each directory, and start the servers. ` +
+    "If a directory is gone, name the others with --with ID=HOST:PORT instead";
   const advice = {
     clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
     older: `Put the newest directory back. If it is gone, ${rejoin}`,
@@ -41,11 +42,12 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
 export function formerMemberRefusal({ layout, facts }: Directory, settings: Settings): DepositoError | undefined {
   if (facts.formerMember === undefined) return undefined;
   const { cluster, node, hasMajority } = facts.formerMember;
-  const reset = `\`deposito reset ${rootsOf(settings)}\``;
+  // The name protects a directory on which the member's own disk has been mounted meanwhile.
+  const reset = `\`deposito reset ${rootsOf(settings)} --cluster ${shellQuote(facts.cluster)}\``;
   const rejoin = hasMajority
     ? `run ${reset}, then ${invitedLine}, and then \`deposito node remove ${node} --wait\` as an operator`
     : "the cluster has no majority. Stop its other machine, run `deposito backup DIR --offline --out metadata.backup` and " +
-      `\`deposito restore DIR --from metadata.backup --replace\` with the directory there, and start it. Then run ${reset} ` +
+      `\`deposito restore DIR --from metadata.backup --replace\` with each directory there and the same file, and start it. Then run ${reset} ` +
       `here, and ${invitedLine}`;
   return refusal(
     `${layout.root} was empty, so a new store was created in it, but the cluster ${cluster} expects its node ${node} on ` +

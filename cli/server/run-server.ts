@@ -5,7 +5,6 @@ import type { Logger } from "../../node/base/telemetry/logger.ts";
 import { OutdatedDirectoryError } from "../../node/consensus/membership/outdated-directory.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { newSecret } from "../../node/service/access/authentication.ts";
-import type { AppliedRootKey } from "../../node/service/access/root-key.ts";
 import type { ChangeListener } from "../../node/service/request/audit-changes.ts";
 import type { Service } from "../../node/service/service.ts";
 import { FormerMemberError } from "../../node/startup/former-member.ts";
@@ -28,13 +27,11 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   readonly prepare?: NodeOptions["prepare"];
   /** Called once, when the ports have opened, instead of printing the addresses. */
   readonly onReady?: (() => void) | undefined;
-  /** Called when the variables' root key is the cluster's. */
-  readonly onRootKeyApplied?: (key: AppliedRootKey) => void;
 }
 
 const supersededWarning =
-  "the root user and password in this machine's environment were not applied, because the root key has been replaced " +
-  "since they were: set the variables to the current key, or remove them. To reset the key, restart with a new password";
+  "the root user and password in this machine's environment were not applied, because they are an earlier root key: " +
+  "set the variables to the current key, or remove them. To reset the key, restart with a new password";
 
 /** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
 export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
@@ -89,9 +86,8 @@ class ServerStart {
   async prepare(service: Service, onChange: ChangeListener): Promise<void> {
     if (this.#isPrepared) return;
     const { settings, inspection } = this.#server;
-    const { grant, outcome, applied } = await this.#ensureRootKey(service, onChange);
+    const { grant, outcome } = await this.#ensureRootKey(service, onChange);
     if (outcome === "superseded") this.#options.logger.warn(supersededWarning);
-    if (applied !== undefined) await this.#rememberApplied(applied);
     if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
     else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
     await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
@@ -111,9 +107,8 @@ class ServerStart {
   }
 
   async #ensureRootKey(service: Service, onChange: ChangeListener): ReturnType<Service["ensureRootKey"]> {
-    const { settings, directory } = this.#server;
-    const context = { lastApplied: directory.facts.appliedRootKey, onChange };
-    const key = await service.ensureRootKey(settings.rootKey, context).catch((error: unknown) => {
+    const { settings } = this.#server;
+    const key = await service.ensureRootKey(settings.rootKey, onChange).catch((error: unknown) => {
       if (!hasCode(error, "name-taken")) throw error;
       throw refusal(
         "another access key has the id of the root user: choose another root user, or remove that key",
@@ -124,7 +119,7 @@ class ServerStart {
     if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
     // An earlier start stored this key, but ended before it could show it.
     const replacement = { id: "root", secret: newSecret(this.#options.environment.random) };
-    const replaced = await service.ensureRootKey(replacement, { onChange });
+    const replaced = await service.ensureRootKey(replacement, onChange);
     this.#generated = replacement;
     return replaced;
   }
@@ -143,16 +138,5 @@ class ServerStart {
 
   async #markRootKeyKnown(): Promise<void> {
     await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, needsRootKey: false }));
-  }
-
-  async #rememberApplied(appliedRootKey: AppliedRootKey): Promise<void> {
-    try {
-      await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, appliedRootKey }));
-    } catch (error) {
-      // A full disk must not keep the server from serving reads.
-      if (!(error instanceof Error && "syscall" in error)) throw error;
-      this.#options.logger.warn({ err: error }, "could not record the applied root key: the next start tries again");
-    }
-    this.#options.onRootKeyApplied?.(appliedRootKey);
   }
 }

@@ -65,7 +65,8 @@ export const english = {
   remedies: {
     wait: "replication is in progress; check again later",
     "add-node": "too few nodes can take replicas: add a node, free some space, or lower the replica count",
-    "return-node": "start the nodes that are down; deposito status shows them",
+    "return-node":
+      "start the nodes that are down; deposito status shows them. If all have new addresses, run deposito invite DIR --moved",
     "return-remote": "a remote that holds a replica cannot be read; deposito status shows its last error",
     deposit: "no node has the data any more: upload the file again with deposito put",
   },
@@ -406,7 +407,8 @@ export const english = {
   plaintextLink: (url: string) => `the link would point to ${url}, bypassing the cluster's TLS proxy`,
   plaintextLinkHint: "an operator can set s3.url in the configuration file to the proxy's S3 address",
   notLoggedIn: "not logged in to a cluster",
-  notLoggedInHint: "run deposito login http://127.0.0.1:4001, or deposito dev to start a local cluster",
+  notLoggedInHint:
+    "run deposito login with the console's address, such as http://127.0.0.1:9001, or deposito dev to start a local cluster",
   needsOperator: "this command requires the cluster's admin token or root key",
   needsOperatorHint: "set DEPOSITO_ADMIN_TOKEN, or save the token with deposito login --operator",
   noProfile: (name: string) => `the profile ${name} does not exist`,

@@ -63,7 +63,8 @@ export const portuguese: Texts = {
     wait: "a replicação está em andamento; verifique novamente mais tarde",
     "add-node":
       "não há nós suficientes para receber réplicas: adicione um nó, libere espaço ou reduza o número de réplicas",
-    "return-node": "inicie os nós parados; deposito status mostra quais são",
+    "return-node":
+      "inicie os nós parados; deposito status mostra quais são. Se todos têm endereços novos, execute deposito invite DIR --moved",
     "return-remote": "um remoto que guarda uma réplica não pode ser lido; deposito status mostra seu último erro",
     deposit: "nenhum nó tem mais os dados: envie o arquivo novamente com deposito put",
   },
@@ -405,7 +406,8 @@ export const portuguese: Texts = {
   plaintextLink: (url) => `o link apontaria para ${url}, sem passar pelo proxy TLS do cluster`,
   plaintextLinkHint: "um operador pode definir s3.url no arquivo de configuração com o endereço S3 do proxy",
   notLoggedIn: "você não fez login em nenhum cluster",
-  notLoggedInHint: "execute deposito login http://127.0.0.1:4001, ou deposito dev para iniciar um cluster local",
+  notLoggedInHint:
+    "execute deposito login com o endereço do console, como http://127.0.0.1:9001, ou deposito dev para iniciar um cluster local",
   needsOperator: "este comando exige o token de administração ou a chave root do cluster",
   needsOperatorHint: "defina DEPOSITO_ADMIN_TOKEN ou salve o token com deposito login --operator",
   noProfile: (name) => `o perfil ${name} não existe`,

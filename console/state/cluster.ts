@@ -48,7 +48,8 @@ export function originOf({ api, url }: Pick<ClusterNodeJson, "api" | "url">): st
 export const respondingNode = computed(() => {
   const local = localNode.value;
   if (local === undefined || local.state === "up") return local;
-  return cluster.value?.nodes.find((node) => originOf(node) === connectedTo.value);
+  // The disks of one machine share an address.
+  return cluster.value?.nodes.find((node) => node.state === "up" && originOf(node) === connectedTo.value);
 });
 
 /** The highest replica count of a file without a remote. Draining, leaving and lost nodes take no new replicas. */

@@ -51,7 +51,7 @@ export interface BackupHeader {
   readonly clusterName: string;
   /** The last log entry whose changes the backup contains. */
   readonly applied: LogPosition;
-  /** The committed changes of clients and operators; omitted if none were counted. */
+  /** The committed changes of clients and operators; omitted below level 5. */
   readonly changes?: number | undefined;
   /** The catalog's digest, in hex. */
   readonly digest: string;

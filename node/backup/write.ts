@@ -1,11 +1,12 @@
 /** Serializes a catalog into the backup format (see `format.ts`) as a stream of frames. */
 
 import { crc32 } from "node:zlib";
+import { hasFeature } from "../catalog/model/level.ts";
 import type { CatalogReader } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
 import { allRowsRange, keyAfter } from "../catalog/tables/keys.ts";
 import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
-import { readMembers } from "../catalog/tables/read-rows.ts";
+import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../catalog/tables/totals.ts";
 import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
 
@@ -43,7 +44,7 @@ function headerOf(view: CatalogReader, madeAt: Date, changes: number | undefined
     clusterId,
     clusterName,
     applied: { index: applied.index, term: applied.term },
-    ...(changes !== undefined && { changes }),
+    ...(hasFeature(readLevel(view), "changeCount") && { changes: changes ?? 0 }),
     digest: digestHex(digest),
     members: readMembers(view).map(({ id }) => id),
     totals: currentFileTotals(totals),

@@ -2,7 +2,7 @@
 
 import { formatAddress } from "../base/addresses.ts";
 import { asExpectedError, DepositoError } from "../base/errors.ts";
-import { machineOf } from "../catalog/placement/machines.ts";
+import { hasSeveralMachines } from "../catalog/placement/machines.ts";
 import { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
 import type { PeerClient } from "../peers/types.ts";
 import type { DataDirectory } from "../storage/types.ts";
@@ -28,7 +28,7 @@ export async function findOriginal(
   );
   const members = hello.roster?.members ?? [];
   if (members.length === 1) return;
-  if (new Set(members.map(machineOf)).size !== 1) throw new OutdatedDirectoryError(nodeId, "clone");
+  if (members.length === 0 || hasSeveralMachines(members)) throw new OutdatedDirectoryError(nodeId, "clone");
   // A copy of a whole store may be wanted, so this is not stored.
   throw new DepositoError(
     "data-directory-foreign",

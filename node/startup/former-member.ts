@@ -6,7 +6,7 @@
 import { asExpectedError, DepositoError } from "../base/errors.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
-import { machineOf } from "../catalog/placement/machines.ts";
+import { hasSeveralMachines, machineOf } from "../catalog/placement/machines.ts";
 import { type KeyId, readRootKey } from "../catalog/tables/access-keys.ts";
 import type { Replication } from "../consensus/types.ts";
 import type { Guest } from "../peers/invitations/guest-messages.ts";
@@ -82,7 +82,7 @@ export function createNoticeListener(context: NodeContext): ((identity: string) 
   return (identity) => {
     const keyId = keyIdOfNotice(identity);
     // Nobody invites a second machine to a store by accident.
-    if (keyId === undefined || new Set(late.members?.().map(machineOf)).size > 1) return undefined;
+    if (keyId === undefined || hasSeveralMachines(late.members?.() ?? [])) return undefined;
     const nowMs = clock.monotonicMs();
     nextWarningMs ??= nowMs + warnAfterMs;
     if (nowMs >= nextWarningMs) {

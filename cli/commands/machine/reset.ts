@@ -7,6 +7,11 @@ import { withOptionRules } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
 import { inSession, type Session } from "../../session.ts";
 
+interface ResetOptions {
+  readonly cluster?: string;
+  readonly force?: boolean;
+}
+
 export function addReset(program: Command): void {
   const command = program
     .command("reset <dir...>")
@@ -15,30 +20,41 @@ export function addReset(program: Command): void {
       "Deletes all that deposito server has stored in dir: its identity, metadata and replicas. Use it on a clone, on " +
         "an older copy, or after deposito node remove.",
     )
+    .option("--cluster <name>", "empty only the directories that belong to this cluster")
     .option("-f, --force", "skip the confirmation");
-  withOptionRules(command, { "--force": "always" }).action((directories: string[], { force }: { force?: boolean }) =>
-    inSession({}, (session) =>
-      reset(session, directories, force === true).catch((error: unknown) => {
-        throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
-      }),
-    ),
+  withOptionRules(command, { "--cluster": "always", "--force": "always" }).action(
+    (directories: string[], options: ResetOptions) =>
+      inSession({}, (session) =>
+        reset(session, directories, options).catch((error: unknown) => {
+          throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
+        }),
+      ),
   );
 }
 
-async function reset(session: Session, directories: readonly string[], isForced: boolean): Promise<void> {
+async function reset(
+  session: Session,
+  directories: readonly string[],
+  { cluster, force }: ResetOptions,
+): Promise<void> {
   const { output } = session;
   const texts = output.texts.joining;
   const { findServerDirectory } = await import("../../server/directory/server-directory.ts");
   const { resetDirectory } = await import("../../server/directory/reset-directory.ts");
-  const servers = directories.map((directory) => {
-    const found = findServerDirectory(directory);
-    if (found === undefined) throw new CommandError("usage", texts.nothingToReset(directory));
-    return found;
-  });
-  if (!isForced) {
-    const held = servers.map(({ layout, facts }) => texts.holdsNode(layout.root, facts.nodeId, facts.cluster));
-    if (!canPrompt(session)) throw new CommandError("usage", [...held, texts.resetRisk], texts.resetNeedsForce);
-    if (!(await confirm(session, [...held, texts.resetRisk, texts.confirmReset].join("\n")))) return;
+  const found = directories.flatMap((directory) => findServerDirectory(directory) ?? []);
+  const describe = ({ layout, facts }: (typeof found)[number]) =>
+    texts.holdsNode(layout.root, facts.nodeId, facts.cluster);
+  const servers = found.filter(({ facts }) => facts.cluster === (cluster ?? facts.cluster));
+  const held = found.map(describe);
+  if (servers.length === 0) throw new CommandError("usage", [...held, texts.nothingToReset]);
+  if (new Set(servers.map(({ facts }) => facts.cluster)).size > 1)
+    throw new CommandError("usage", held, texts.severalClusters);
+  for (const other of found.filter((server) => !servers.includes(server)))
+    output.note(`${describe(other)} ${texts.isKept}`);
+  if (force !== true) {
+    const lines = [...servers.map(describe), texts.resetRisk];
+    if (!canPrompt(session)) throw new CommandError("usage", lines, texts.resetNeedsForce);
+    if (!(await confirm(session, [...lines, texts.confirmReset].join("\n")))) return;
   }
   for (const server of servers) {
     await resetDirectory(server);

@@ -17,8 +17,6 @@ import { join, resolve } from "node:path";
 import { z } from "zod";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { baseUrlOf } from "../../../node/base/addresses.ts";
-import { idSchema } from "../../../node/base/id-schema.ts";
-import { parseClientId, parseSha256 } from "../../../node/base/ids.ts";
 import { readEnvironmentFile, readJsonFile } from "../../../node/config/settings-file.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
@@ -65,16 +63,6 @@ const factsSchema = z.looseObject({
   peerPort: z.int(),
   /** Set from the creation of a cluster until its root key has been chosen or shown. */
   needsRootKey: z.boolean().default(false),
-  /** The root key that this machine's variables last chose (`AppliedRootKey`). Each of its disks has a copy. */
-  appliedRootKey: z
-    .object({
-      name: z.string(),
-      keyId: idSchema(parseClientId),
-      clientId: idSchema(parseClientId),
-      secretHash: idSchema(parseSha256),
-      createdAt: z.int(),
-    })
-    .optional(),
   /** The members that this node asks to add it. Absent if it founded the cluster. */
   joined: z.array(z.object({ id: z.string(), peer: address })).optional(),
   /** The cluster id in the invitation with which this machine joined. */

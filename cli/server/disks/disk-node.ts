@@ -24,13 +24,12 @@ import { printLines, serverLogger } from "../output.ts";
 import { refusal } from "../refusal.ts";
 import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
-import { newestRootKey } from "./disk-rules.ts";
 import { inspectDisk } from "./inspect-disk.ts";
 import {
   diskProcessVariable,
   type FromDisk,
   heartbeatMs,
-  type MachineFacts,
+  type KnownDisk,
   type NodeStatus,
   type RunMessage,
   type ToDisk,
@@ -99,7 +98,7 @@ class DiskNode {
       case "run":
         return this.#run.resolve(message);
       case "remember":
-        return void updateFacts(this.#path, (facts) => withMachine(facts, message)).catch(reportAndExit);
+        return void updateFacts(this.#path, (facts) => withDisks(facts, message.disks)).catch(reportAndExit);
       case "connection": {
         const isTaken = socket !== undefined && this.#ports.openPorts.includes(message.port);
         // Sent before the first read: if this process dies without an answer, another node gets the connection.
@@ -128,7 +127,7 @@ class DiskNode {
     if (inspection.stored?.facts.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
     const opened = await openServer(run.settings, inspection, async (planned) => {
       const directory = { ...planned, ...run.initial };
-      return { ...directory, facts: withMachine(directory.facts, run) };
+      return { ...directory, facts: withDisks(directory.facts, run.disks) };
     });
     void send({ type: "opened", directory: opened.directory });
     releaseMemoryWhenIdle(systemClock);
@@ -141,7 +140,6 @@ class DiskNode {
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },
-      onRootKeyApplied: (key) => void send({ type: "root-key-applied", key }),
       onReady: () => {
         this.#isPrepared = true;
         this.#reportStatus();
@@ -191,7 +189,6 @@ class DiskNode {
   }
 }
 
-function withMachine(facts: ServerFacts, machine: MachineFacts): ServerFacts {
-  const disks = machine.disks.filter(({ nodeId }) => nodeId !== facts.nodeId);
-  return { ...facts, disks, appliedRootKey: newestRootKey([facts, machine]) };
+function withDisks(facts: ServerFacts, disks: readonly KnownDisk[]): ServerFacts {
+  return { ...facts, disks: disks.filter(({ nodeId }) => nodeId !== facts.nodeId) };
 }

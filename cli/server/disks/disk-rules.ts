@@ -111,11 +111,6 @@ export function nodeIdFor(path: string, unique: string): string {
   return `${words?.join("-").slice(0, 20) ?? "disk"}-${unique}`;
 }
 
-/** A disk that was away may remember an earlier root key than the others. */
-export function newestRootKey(all: readonly Pick<ServerFacts, "appliedRootKey">[]): ServerFacts["appliedRootKey"] {
-  return all.flatMap(({ appliedRootKey }) => appliedRootKey ?? []).toSorted((a, b) => b.createdAt - a.createdAt)[0];
-}
-
 export function factsOf({ state }: InspectedDisk): ServerFacts | undefined {
   return state?.type === "member" ? state.directory.facts : undefined;
 }

@@ -21,12 +21,11 @@ import {
   findRefusal,
   knownFrom,
   mergeKnown,
-  newestRootKey,
   nodeIdFor,
   sharedDeviceWarnings,
   whyNotInitialize,
 } from "./disk-rules.ts";
-import type { KnownDisk, MachineFacts } from "./messages.ts";
+import type { KnownDisk } from "./messages.ts";
 import type { SupervisedDisk } from "./supervised-disk.ts";
 
 export interface MachineOptions {
@@ -88,8 +87,8 @@ export class Machine {
   rememberDisks(): void {
     const { disks } = this.#options;
     this.#known = mergeKnown(this.#known, knownFrom(disks.filter(({ isAccepted }) => isAccepted)));
-    for (const disk of disks)
-      if (disk.phase === "running") disk.process.send({ type: "remember", ...this.#factsFor(disk) });
+    for (const { phase, process } of disks)
+      if (phase === "running") process.send({ type: "remember", disks: this.#known });
   }
 
   /** Returns false if it is too early to decide. */
@@ -141,7 +140,7 @@ export class Machine {
     const facts = factsOf(disk);
     if (facts === undefined) return await this.#initialize(disk);
     this.#known = mergeKnown(this.#known, knownFrom([...accepted, disk]));
-    disk.run({ settings: this.#settingsWith(facts.peerPort), ...this.#factsFor(disk) });
+    disk.run({ settings: this.#settingsWith(facts.peerPort), disks: this.#known });
   }
 
   async #initialize(disk: SupervisedDisk): Promise<void> {
@@ -162,12 +161,6 @@ export class Machine {
       initial: { facts, secrets: sibling.secrets },
       disks: this.#known,
     });
-  }
-
-  #factsFor(disk: SupervisedDisk): MachineFacts {
-    const all = this.#options.disks.flatMap((each) => factsOf(each) ?? []);
-    const ofCluster = all.filter(({ cluster }) => cluster === factsOf(disk)?.cluster);
-    return { disks: this.#known, appliedRootKey: newestRootKey(ofCluster) };
   }
 
   /** `--peer-address` gives every disk its host, but only one its port. */

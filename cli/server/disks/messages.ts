@@ -25,25 +25,20 @@ export function isDiskProcess(): boolean {
 /** A disk of this machine, at a path where it has been seen. */
 export type KnownDisk = ServerFacts["disks"][number];
 
-/** What the supervisor knows of the machine. Every disk stores it, because any of them may be absent at the next start. */
-export interface MachineFacts {
-  readonly disks: readonly KnownDisk[];
-  readonly appliedRootKey?: ServerFacts["appliedRootKey"];
-}
-
-export interface RunMessage extends MachineFacts {
+export interface RunMessage {
   readonly type: "run";
   readonly settings: ServerSettings;
   /** The node that the directory held when it was inspected; absent if it was blank. */
   readonly nodeId?: string | undefined;
   /** What to store in a blank directory. Absent for a member, and for the machine's first disk. */
   readonly initial?: Omit<ServerDirectory, "layout">;
+  readonly disks: readonly KnownDisk[];
 }
 
 export type ToDisk =
   | { readonly type: "inspect"; readonly settings: ServerSettings }
   | RunMessage
-  | ({ readonly type: "remember" } & MachineFacts)
+  | { readonly type: "remember"; readonly disks: readonly KnownDisk[] }
   | { readonly type: "connection"; readonly port: ClientPort }
   | { readonly type: "shed"; readonly isShedding: boolean }
   | { readonly type: "collect-metrics" }
@@ -64,7 +59,6 @@ export type FromDisk =
   | { readonly type: "inspected"; readonly state: DiskState }
   | { readonly type: "opened"; readonly directory: ServerDirectory }
   | { readonly type: "status"; readonly status: NodeStatus }
-  | { readonly type: "root-key-applied"; readonly key: NonNullable<ServerFacts["appliedRootKey"]> }
   | { readonly type: "heartbeat" }
   | { readonly type: "offer-answered"; readonly isTaken: boolean }
   | { readonly type: "metrics-wanted" }

@@ -119,11 +119,6 @@ export class SupervisedDisk implements InspectedDisk {
       this.state = { type: "member", location: this.state.location, directory: message.directory };
       this.phase = "running";
     }
-    if (message.type === "root-key-applied" && this.state?.type === "member") {
-      const { directory } = this.state;
-      const facts = { ...directory.facts, appliedRootKey: message.key };
-      this.state = { ...this.state, directory: { ...directory, facts } };
-    }
     if (this.problem !== undefined && this.process.isHealthy) {
       this.#options.logger.warn(`${this.path} is in use again`);
       this.problem = undefined;

@@ -145,7 +145,7 @@ class Supervisor {
 
   #onEvent(disk: SupervisedDisk, message: FromDisk | undefined): void {
     if (message?.type === "metrics-wanted") return void this.#sendMetrics(disk.process);
-    if (message?.type === "opened" || message?.type === "root-key-applied") this.#machine.rememberDisks();
+    if (message?.type === "opened") this.#machine.rememberDisks();
     if (message?.type !== "offer-answered") this.#advance();
   }
 

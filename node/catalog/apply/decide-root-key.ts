@@ -2,10 +2,14 @@
 
 import type { LogIndex } from "../../base/ids.ts";
 import type { SetRootKeyCommand } from "../commands/key-commands.ts";
+import { hasFeature } from "../model/level.ts";
 import { refuse } from "../model/preconditions.ts";
 import type { Outcome } from "../model/types.ts";
-import { readAccessKey, readKeyByName, readRootKey } from "../tables/access-keys.ts";
+import { hasSeveralMachines } from "../placement/machines.ts";
+import { type AccessKey, readAccessKey, readKeyByName, readRootKey } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
+import { replacedRootKeysKey } from "../tables/keys.ts";
+import { encodeReplacedRootKeys, readReplacedRootKeys } from "../tables/replaced-root-keys.ts";
 import { refuseTakenName } from "./decide-access-keys.ts";
 import { decideRegisterClient, isClientIdTaken } from "./decide-client.ts";
 import { decideFolders } from "./decide-folders.ts";
@@ -26,11 +30,20 @@ export function decideSetRootKey(draft: Draft, index: LogIndex, command: SetRoot
   if (previous === undefined) {
     const outcome = registerRootClient(draft, index, command);
     if (outcome.type === "refused") return outcome;
-  } else draft.removeAccessKey(previous);
+  } else retire(draft, previous);
   const rights = { can: "write", folder: "", endsAt: undefined, isRoot: true } as const;
   const secret = { secretHash, isSecretChosen, sealedSecret };
   draft.putAccessKey({ keyId, clientId, name, label: "root", ...secret, ...rights, createdAt: at });
   return { type: "done" };
+}
+
+function retire(draft: Draft, key: AccessKey): void {
+  draft.removeAccessKey(key);
+  const { keyId, secretHash, name } = key;
+  const { level, members } = draft.cluster;
+  if (name === undefined || !hasFeature(level, "replacedRootKeys")) return;
+  const replaced = { keyId, secretHash, name, wasShared: hasSeveralMachines(members) };
+  draft.write(replacedRootKeysKey, encodeReplacedRootKeys([replaced, ...readReplacedRootKeys(draft)]));
 }
 
 function registerRootClient(

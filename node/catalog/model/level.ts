@@ -106,6 +106,8 @@ const featureLevels = {
   commandInBusyRefusal: 5,
   /** The meta row counts the changes that clients and operators have made. */
   changeCount: 5,
+  /** The catalog keeps the hashes of the root keys that were replaced. */
+  replacedRootKeys: 5,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

@@ -10,3 +10,7 @@ export const localMachine = "localhost";
 export function machineOf({ machine, peer }: Pick<MemberInfo, "machine" | "peer">): string {
   return machine ?? (isLoopback(peer.host) ? localMachine : peer.host);
 }
+
+export function hasSeveralMachines(members: readonly Pick<MemberInfo, "machine" | "peer">[]): boolean {
+  return new Set(members.map(machineOf)).size > 1;
+}

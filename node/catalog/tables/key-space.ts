@@ -7,6 +7,7 @@
  *   14                                  level                          the cluster, from level 2 on
  *   16                                  index that raised the level    an unfinished migration to level 4
  *   18 node:ASCII                       membership epoch, position     a node's last report about its own replicas
+ *   1A                                  keyId, secret hash, id …       the root keys that were replaced, from level 5
  *   1C                                  expiry, joiner, node id …      the used invitations that have not been dropped
  *   1D                                  addresses, keys, backups …     the cluster's remotes, if it has any
  *   1E                                  index of the change            a due scan of the files for their remotes
@@ -56,6 +57,7 @@ export const table = {
   level: 0x14,
   migration: 0x16,
   lastReport: 0x18,
+  replacedRootKeys: 0x1a,
   invitations: 0x1c,
   remotes: 0x1d,
   remoteScan: 0x1e,

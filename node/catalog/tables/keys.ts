@@ -27,6 +27,7 @@ export const membersKey: Uint8Array = Buffer.of(table.members);
 export const levelKey: Uint8Array = Buffer.of(table.level);
 export const migrationKey: Uint8Array = Buffer.of(table.migration);
 export const rootKeyKey: Uint8Array = Buffer.of(table.rootKey);
+export const replacedRootKeysKey: Uint8Array = Buffer.of(table.replacedRootKeys);
 export const invitationsKey: Uint8Array = Buffer.of(table.invitations);
 export const metaKey: Uint8Array = Buffer.of(table.meta);
 

@@ -209,7 +209,11 @@ export class OutgoingStream {
     const isRefused = this.#refusals === warnAfterRefusals;
     if (isRefused || (!this.#outage.isLogged && nowMs - this.#outage.sinceMs >= warnAfterMs)) {
       this.#outage.isLogged = true;
-      logger.warn(logFields, isRefused ? "stream refused" : "peer cannot be reached");
+      const hint = this.#lastAddress === undefined && !isRefused && { hint: movedHint };
+      logger.warn(
+        { ...logFields, err: undefined, error: String(error), ...hint },
+        isRefused ? "stream refused" : "peer cannot be reached",
+      );
     } else logger.debug(logFields, "stream not opened");
     this.#dialWithBackoff();
     // A refused connection shows that the peer is down only at the address where it was last reached.
@@ -246,6 +250,7 @@ function offerStatus(session: StreamSession, status: NodeStatus): boolean {
   return isQueued;
 }
 
+const movedHint = "start it; if every machine has a new address, run deposito invite DIR --moved on one of them";
 const minBackoffMs = 20;
 const maxBackoffMs = 500;
 const warnAfterRefusals = 10;

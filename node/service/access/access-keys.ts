@@ -14,6 +14,7 @@ import { type AccessKey, decodeKeyId, readAccessKey, readKeyByPublicId } from ".
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import type { ServiceOptions } from "../options.ts";
 import { usage } from "../read/usage.ts";
+import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Credentials, Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
@@ -29,7 +30,7 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
-import { ensureRootKey, type RootCredentials, type RootKey, type RootKeyContext } from "./root-key.ts";
+import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
 const maxKeys = 1000;
@@ -54,7 +55,7 @@ export interface KeyOperations extends ClientOperations {
   /** Removes a key and aborts its in-flight requests. @throws {DepositoError} `forbidden`, `key-not-found` */
   removeKey(grant: Grant, keyId: string, context?: SettingContext): Promise<void>;
   /** See `ensureRootKey` in `root-key.ts`. */
-  ensureRootKey(wanted: RootCredentials | undefined, context?: RootKeyContext): Promise<RootKey>;
+  ensureRootKey(wanted: RootCredentials | undefined, onChange?: ChangeListener): Promise<RootKey>;
   /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
   isKnownId(id: string): boolean;
   /** Records that a request was admitted, to update `usedAt`. */

@@ -238,7 +238,7 @@ test("Server: a restart with an old password keeps the key that another machine 
   await first.start();
   await until("the first machine is prepared", () => isPrepared(first));
 
-  assert.match(first.logged.join("\n"), /were not applied, because the root key has been replaced/);
+  assert.match(first.logged.join("\n"), /were not applied, because they are an earlier root key/);
   assert.deepEqual(await first.buckets(second), []);
   assert.equal((await first.s3("GET", "/")).status, 403);
   assert.ok(first.logged.includes("a sign-in failed"));

@@ -77,34 +77,28 @@ test("Root key: a start seals its secret again if the cluster secret has changed
   assert.equal((await service.signer(admin.id))?.secret, admin.secret);
 });
 
-test("Root key: a machine's unchanged value does not undo a replacement, and a changed one does", async (t) => {
-  const { service } = (await InProcessCluster.start({ nodes: 1 }, t)).node(0);
+test("Root key: with several machines, no earlier key comes back, and each replacement is reported", async (t) => {
+  const { service, replication } = (await InProcessCluster.start({ nodes: 2 }, t)).node(0);
+  const [member = assert.fail("no member")] = replication.members();
   const changes: unknown[] = [];
-  const onChange = (change: unknown) => void changes.push(change);
-  const { applied: lastApplied } = await service.ensureRootKey(admin, { onChange });
-  const second = { id: "second", secret: "second password" };
-  await service.ensureRootKey(second, { onChange });
+  const apply = async (key: typeof admin) =>
+    (await service.ensureRootKey(key, (change) => void changes.push(change))).outcome;
+  const setMachine = (machine: string) => service.setMember(member.id, { machine });
+  const [second, third] = [
+    { id: "second", secret: "second password" },
+    { ...admin, secret: "third password" },
+  ];
+  await setMachine("another");
+  for (const key of [admin, second, third]) await apply(key);
 
-  const { outcome, applied } = await service.ensureRootKey(admin, { lastApplied, onChange });
+  assert.deepEqual([await apply(admin), await apply(second)], ["superseded", "superseded"]);
+  // As after a restore of one machine.
+  await setMachine("localhost");
+  assert.equal(await apply(second), "superseded");
 
-  assert.deepEqual([outcome, applied], ["superseded", undefined]);
   await assert.rejects(service.authenticate(login(admin)), { code: "unauthenticated" });
-  assert.deepEqual(changes, [{ change: "set-root-key", keyId: "second" }]);
-  const caughtUp = await service.ensureRootKey(second, { lastApplied });
-  assert.equal(caughtUp.outcome, "unchanged");
-  assert.equal((await service.ensureRootKey(admin, { lastApplied: caughtUp.applied })).outcome, "changed");
-  assert.equal(
-    (await service.ensureRootKey({ ...admin, secret: "third password" }, { lastApplied })).outcome,
-    "changed",
+  assert.deepEqual(
+    changes,
+    ["second", admin.id].map((keyId) => ({ change: "set-root-key", keyId })),
   );
-});
-
-test("Root key: an unchanged value is applied again to an older catalog, and to another cluster's", async (t) => {
-  const { service } = (await InProcessCluster.start({ nodes: 1 }, t)).node(0);
-  const { applied = assert.fail("no key was applied") } = await service.ensureRootKey(admin);
-  const later = { ...applied, createdAt: applied.createdAt + 86_400_000 };
-  for (const lastApplied of [later, { ...applied, clientId: applied.keyId }]) {
-    await service.ensureRootKey({ ...admin, secret: "restored password" });
-    assert.equal((await service.ensureRootKey(admin, { lastApplied })).outcome, "changed");
-  }
 });

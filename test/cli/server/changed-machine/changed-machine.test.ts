@@ -1,7 +1,9 @@
 /** What `table.long.test.ts` does not reach: machines that change together, and callers that must stop nothing. */
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
+import { readServerDirectory } from "../../../../cli/server/directory/server-directory.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
 import { newClientId, type Sha256 } from "../../../../node/base/ids.ts";
 import { sendNotice } from "../../../../node/peers/invitations/member-notice.ts";
@@ -134,5 +136,14 @@ test("Changed machine: a copy of a lone server starts beside its original, and s
   const reset = (...flags: readonly string[]) => runDeposito(["reset", copy.directory, ...flags], { LC_ALL: "C" });
   assert.match((await reset()).stderr, /holds the node n1.*add --force/s);
   assert.match((await reset("--force")).stderr, /in use/);
+  const other = await site.newServer();
+  await site.start(other);
+  await other.stop();
+  assert.match((await reset(other.directory, "--force")).stderr, /different clusters/);
+  assert.equal(
+    (await reset(other.directory, "--force", "--cluster", readServerDirectory(other.directory).facts.cluster)).code,
+    0,
+  );
+  assert.deepEqual(readdirSync(other.directory), []);
   assert.ok(await site.serves(copy));
 });

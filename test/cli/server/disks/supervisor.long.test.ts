@@ -13,7 +13,6 @@ import {
 } from "node:fs";
 import { request } from "node:http";
 import { test } from "node:test";
-import { findServerDirectory } from "../../../../cli/server/directory/server-directory.ts";
 import type { ClusterNodeJson } from "../../../../client/index.ts";
 import { basicOf } from "../../../api/support/running-api.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
@@ -226,23 +225,6 @@ test("Disks: of two disks, the survivor of the voter's loss is restored from its
   await machine.start("d1", "d2");
   await machine.settled(["d1", "d2"], 1);
   await machine.writeAndReadAll();
-});
-
-test("Disks: every disk stores the machine's latest root key, also a new one and one that was away", async (t) => {
-  const machine = await TestMachine.create(t);
-  const keyOn = (name: string) => findServerDirectory(machine.path(name))?.facts.appliedRootKey?.name;
-  await machine.start(...three);
-  await machine.eventually("all disks have the first key", () => three.every((name) => keyOn(name) === "root-user"));
-  await machine.settled(three);
-  await machine.stop();
-  machine.unmount("d1");
-  machine.rootKey = { ...machine.rootKey, clientId: "second-user" };
-  await machine.start(...three);
-  await machine.eventually("the key has changed", () => keyOn("d2") === "second-user");
-
-  machine.mount("d1");
-
-  await machine.eventually("all disks have the new key", () => three.every((name) => keyOn(name) === "second-user"));
 });
 
 test("Disks: wrong guesses do not lock out a program that has signed in through another disk", async (t) => {
