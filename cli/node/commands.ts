@@ -83,7 +83,7 @@ export async function backup(options: RecoveryTarget & BackupOptions): Promise<v
   print(`${out}: ${describeBackup(header)}; ${sizeBytes} bytes, read back and verified`);
   if (isOlderCopy)
     printNotes([
-      "this directory is an older copy: restore from it only if it has more changes than all others, or more files if changes are not counted",
+      "this directory is an older copy: restore from it only if it has more changes than all others. Keep its backup if clients have written to it since",
     ]);
 }
 

@@ -24,11 +24,8 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
   // The removal comes first, because it does not finish while a file is only on this disk.
   const rejoin = `run \`deposito node remove ${facts.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
   const restore =
-    `stop every server, and run \`deposito backup ${root} --offline --out ${facts.nodeId}.backup\` with each directory of ` +
-    "the cluster and a file of its own. Keep them all, and choose the one with the most changes, or with the most files if " +
-    "changes are not counted; among equals, one that is not called an older copy, with the highest term and entry. Run " +
-    `\`deposito restore ${root} --from CHOSEN.backup --replace --with all\` with each directory, and start the servers. ` +
-    "If a directory is gone, name the others with --with ID=HOST:PORT instead";
+    `stop every server. With each directory of the cluster, ${restoreSteps(root, facts.nodeId, " --with all")}, and start the ` +
+    "servers. If a directory is gone, name the others with --with ID=HOST:PORT instead";
   const advice = {
     clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
     older: `Put the newest directory back. If it is gone, ${rejoin}`,
@@ -46,9 +43,8 @@ export function formerMemberRefusal({ layout, facts }: Directory, settings: Sett
   const reset = `\`deposito reset ${rootsOf(settings)} --cluster ${shellQuote(facts.cluster)}\``;
   const rejoin = hasMajority
     ? `run ${reset}, then ${invitedLine}, and then \`deposito node remove ${node} --wait\` as an operator`
-    : "the cluster has no majority. Stop its other machine, run `deposito backup DIR --offline --out metadata.backup` and " +
-      `\`deposito restore DIR --from metadata.backup --replace\` with each directory there and the same file, and start it. Then run ${reset} ` +
-      `here, and ${invitedLine}`;
+    : `the cluster has no majority. Stop its other machine. With each directory there, ${restoreSteps("DIR", "NAME")}, and ` +
+      `start it. Then run ${reset} here, and ${invitedLine}`;
   return refusal(
     `${layout.root} was empty, so a new store was created in it, but the cluster ${cluster} expects its node ${node} on ` +
       "this machine. To fetch files that were stored here meanwhile, or to keep this store, start it with --separate. " +
@@ -68,6 +64,14 @@ export function blankDirectoryRefusal({ layout }: Pick<Directory, "layout">): De
   return refusal(
     `${layout.root} is empty, and --existing forbids a new store there. Mount its disk. If the disk is gone, run ` +
       `${invitedLine}. To create the first server of a cluster, start it once without --existing. ${manual}`,
+  );
+}
+
+function restoreSteps(root: string, name: string, flags = ""): string {
+  return (
+    `run \`deposito backup ${root} --offline --out ${name}.backup\` into a file of its own, and keep them all. Choose the one ` +
+    "with the most changes; among equals, one that is not called an older copy, with the highest term and entry. With " +
+    `each of those directories, run \`deposito restore ${root} --from CHOSEN.backup --replace${flags}\``
   );
 }
 

@@ -16,6 +16,8 @@ export const englishJoining = {
   nothingToReset: "found no such server: nothing was deleted",
   severalClusters: "these are different clusters: name one with --cluster",
   isKept: "It is kept.",
+  noDirectory: (directory: string) => `${directory} does not exist: nothing was deleted`,
+  holdsNoServer: (directory: string) => `${directory} holds no server.`,
   holdsNode: (directory: string, node: string, cluster: string) =>
     `${directory} holds the node ${node} of the cluster ${cluster}.`,
   resetRisk: "Files that have no replica elsewhere will be lost.",
@@ -57,6 +59,8 @@ export const portugueseJoining: typeof englishJoining = {
   nothingToReset: "não há tal servidor: nada foi apagado",
   severalClusters: "são clusters diferentes: informe um com --cluster",
   isKept: "Ele é mantido.",
+  noDirectory: (directory) => `${directory} não existe: nada foi apagado`,
+  holdsNoServer: (directory) => `${directory} não contém um servidor.`,
   holdsNode: (directory, node, cluster) => `${directory} contém o nó ${node} do cluster ${cluster}.`,
   resetRisk: "Arquivos sem réplica em outro lugar serão perdidos.",
   confirmReset: "Apagar tudo definitivamente?",

@@ -188,7 +188,11 @@ class DataDirectoryOnDisk implements DataDirectory {
         restored: undefined,
       },
       this.#context,
-    );
+    ).catch(async (error: unknown) => {
+      // After a failed sync, no later one makes the name durable. No peer knows this incarnation, so start over.
+      await this.#context.disk.unlink(this.#context.layout.hardState).catch(() => undefined);
+      throw error;
+    });
     return { nodeId: this.#options.nodeId, incarnation, clusterId: undefined };
   }
 

@@ -62,7 +62,7 @@ describe("a backup", () => {
       assert.deepEqual(await rowsOf(content.catalog), await rowsOf(catalog));
       const { clusterId, clusterName, applied } = meta;
       const { digest, members, totals, madeAt, ...header } = content.header;
-      assert.deepEqual(header, { clusterId, clusterName, applied });
+      assert.deepEqual(header, { clusterId, clusterName, applied, changes: 6000 });
       assert.deepEqual([digest, members], [digestHex(meta.digest), ["n1", "n2", "n3"]]);
       assert.deepEqual([totals, madeAt], [{ files: 0, bytes: 0 }, "1970-01-01T00:00:00.000Z"]);
     }

@@ -42,10 +42,13 @@ test("Clock: a task that repeats every second moves to whole seconds after its f
   assert.deepEqual(ranAt, [1250, 2000, 3000]);
 });
 
-test("Clock: aligned timers fire in order, except cancelled ones, even if an earlier timer cancels them", async () => {
+test("Clock: aligned timers fire in order, except cancelled ones, even if an earlier timer cancels them", async (t) => {
   const ran: string[] = [];
   const { promise, resolve } = Promise.withResolvers<void>();
   const awake = setInterval(() => undefined, 1000);
+  // A pause of the process between two calls would move a timer off the beat.
+  const nowMs = performance.now();
+  const frozen = t.mock.method(performance, "now", () => nowMs);
   const beatMs = Math.ceil(systemClock.monotonicMs() / 250) * 250 + 250;
   const onBeat = (task: () => void) => systemClock.after(beatMs + 0.5 - systemClock.monotonicMs(), task);
   onBeat(() => ran.push("cancelled"))();
@@ -56,6 +59,7 @@ test("Clock: aligned timers fire in order, except cancelled ones, even if an ear
   const cancelSecond = onBeat(() => ran.push("second"));
   onBeat(() => ran.push("third"));
   onBeat(resolve);
+  frozen.mock.restore();
   await promise;
   clearInterval(awake);
   assert.deepEqual(ran, ["first", "third"]);

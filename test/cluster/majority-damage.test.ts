@@ -83,7 +83,7 @@ test("Damage on a majority of the nodes", async (t) => {
         await cluster.waitFullyReplicated();
         await client.record("n3", "b");
       });
-      await waitAllReport(cluster, /no node can be elected: n1, n2 lost log entries.*Disaster recovery/, back);
+      await waitAllReport(cluster, /no node can be elected: n1, n2 lost log entries.*Restore the cluster/, back);
       assert.match((await cluster.status())?.trouble ?? "", /no node can be elected: n1, n2/);
       cluster.node("n3").start();
       await cluster.waitReady();
@@ -99,7 +99,7 @@ test("Damage on a majority of the nodes", async (t) => {
 
   await t.test("if no node has a catalog, none serves requests, and each reports why and what to do", async () => {
     await damageAndRestart(cluster, ["n1", "n2", "n3"], "catalog");
-    await waitAllReport(cluster, /no node of the cluster has a usable catalog.*Disaster recovery/);
+    await waitAllReport(cluster, /no node of the cluster has a usable catalog.*Restore the cluster/);
     const reply = await client.record("n2", "a");
     assert.equal(reply.slug, "no-quorum");
     assert.match(reply.bytes.toString(), /no node of the cluster has a usable catalog/);

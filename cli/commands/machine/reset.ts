@@ -1,5 +1,6 @@
 /** `deposito reset`: empties the directories of a stopped server. `rm -r DIR/*` would leave its hidden folder. */
 
+import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { CommandError } from "../../errors/command-error.ts";
@@ -41,7 +42,12 @@ async function reset(
   const texts = output.texts.joining;
   const { findServerDirectory } = await import("../../server/directory/server-directory.ts");
   const { resetDirectory } = await import("../../server/directory/reset-directory.ts");
-  const found = directories.flatMap((directory) => findServerDirectory(directory) ?? []);
+  const found = directories.flatMap((directory) => {
+    if (!existsSync(directory)) throw new CommandError("usage", texts.noDirectory(directory));
+    const server = findServerDirectory(directory);
+    if (server === undefined) output.note(texts.holdsNoServer(directory));
+    return server ?? [];
+  });
   const describe = ({ layout, facts }: (typeof found)[number]) =>
     texts.holdsNode(layout.root, facts.nodeId, facts.cluster);
   const servers = found.filter(({ facts }) => facts.cluster === (cluster ?? facts.cluster));

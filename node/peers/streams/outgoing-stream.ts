@@ -210,10 +210,7 @@ export class OutgoingStream {
     if (isRefused || (!this.#outage.isLogged && nowMs - this.#outage.sinceMs >= warnAfterMs)) {
       this.#outage.isLogged = true;
       const hint = this.#lastAddress === undefined && !isRefused && { hint: movedHint };
-      logger.warn(
-        { ...logFields, err: undefined, error: String(error), ...hint },
-        isRefused ? "stream refused" : "peer cannot be reached",
-      );
+      logger.warn({ ...logFields, ...hint }, isRefused ? "stream refused" : "peer cannot be reached");
     } else logger.debug(logFields, "stream not opened");
     this.#dialWithBackoff();
     // A refused connection shows that the peer is down only at the address where it was last reached.

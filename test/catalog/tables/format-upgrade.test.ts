@@ -8,14 +8,14 @@ import type { Row } from "../../../node/catalog/tables/read-rows.ts";
 import { isPresentReplicaRow } from "../../../node/catalog/tables/row-codec.ts";
 import { rowsOfFirstFormat } from "../../support/first-format.ts";
 import { examples } from "../../support/long-form.ts";
-import { ann, bob, count, deposit, founding, n1, n2, TestCatalog } from "../support/fixture.ts";
+import { ann, bob, count, deposit, founding, n1, n2, nodes, TestCatalog } from "../support/fixture.ts";
 import { anyWalk, commandOf, walkMembers } from "../support/random-commands.ts";
 
 test("First format: upgrading a first-release catalog gives the same rows as applying its log, with any page size", () => {
   const states = new Set<string>();
   fc.assert(
     fc.property(anyWalk({ withLoss: true }), fc.integer({ min: 1, max: 20 }), (steps, pageRows) => {
-      const catalog = new TestCatalog(founding(walkMembers), [ann, bob]);
+      const catalog = new TestCatalog({ ...founding(walkMembers), level: 4 }, [ann, bob]);
       for (const [at, step] of steps.entries()) {
         const command = commandOf(catalog, step, 1000 + at);
         // The first release had no noncurrent versions.
@@ -44,7 +44,7 @@ test("First format: upgrading a first-release catalog gives the same rows as app
 });
 
 test("First format: a first-release backup restores to the same cluster as a backup in the current format", () => {
-  const catalog = new TestCatalog();
+  const catalog = new TestCatalog({ ...founding(nodes(3)), level: 4 });
   catalog.apply(deposit("x", 1, [n1, n2], { replicas: count(3) }));
   const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
   const restored = (rows: readonly Row[]) => {

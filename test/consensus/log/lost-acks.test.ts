@@ -197,7 +197,7 @@ describe("a voter whose log lost acknowledged entries, on real stores", () => {
     const reasonsOf = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
     await group.until("both nodes report the problem", () =>
       group.nodes.every((node) =>
-        /no node can be elected: n2, n3 lost log entries.*docs\/operations\.md/.test(reasonsOf(node)),
+        /no node can be elected: n2, n3 lost log entries.*docs\/recovery\.md/.test(reasonsOf(node)),
       ),
     );
     for (const { replicated } of group.nodes) {

@@ -76,7 +76,7 @@ test("Initial catalog pull: if no peer has a catalog, the node reports that and 
   assert.deepEqual(said, []);
   clock.advance(5000);
   await turn();
-  assert.match(said.join("\n"), /^no node of the cluster has a usable catalog\. .*docs\/operations\.md$/);
+  assert.match(said.join("\n"), /^no node of the cluster has a usable catalog\. .*docs\/recovery\.md$/);
   assert.deepEqual(first.reasons.slice(1), ["node n2 has none itself", "node n3 has none itself"]);
   for (let round = 0; round < 10; round += 1) {
     clock.advance(5000);
@@ -101,8 +101,8 @@ test("Initial catalog pull: a node removed before its first catalog asks to be a
   ]);
   const blank = startPull(responses, 0);
   await turn();
-  assert.match(blank.first.reasons[0] ?? "", /^not in the cluster any more: add this node with POST .*"id":"n1"/);
-  assert.ok(blank.said.some((line) => line.includes("add this node with POST")));
+  assert.match(blank.first.reasons[0] ?? "", /^not in the cluster any more: add this node with deposito node add n1 /);
+  assert.ok(blank.said.some((line) => line.includes("add this node with deposito node add")));
   await blank.ended();
   const previousMember = startPull(responses, 5);
   await turn();

@@ -15,7 +15,7 @@ import { rowsOfFirstFormat } from "../../support/first-format.ts";
 import { isChange, spyDisk } from "../spy-disk.ts";
 import { type DiskLocation, onEachDisk } from "../test-disks.ts";
 
-const catalog = new TestCatalog();
+const catalog = new TestCatalog({ ...founding(nodes(3)), level: 4 });
 for (let file = 1; file <= 40; file++) catalog.apply(deposit("x", file, [n1, n2, n3], { name: `f${file}` }));
 catalog.apply(deposit("y", 99, [n1, n2], { name: "short", replicas: count(3) }));
 catalog.apply(remove({ name: "f1" }));

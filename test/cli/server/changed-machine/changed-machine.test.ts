@@ -136,6 +136,7 @@ test("Changed machine: a copy of a lone server starts beside its original, and s
   const reset = (...flags: readonly string[]) => runDeposito(["reset", copy.directory, ...flags], { LC_ALL: "C" });
   assert.match((await reset()).stderr, /holds the node n1.*add --force/s);
   assert.match((await reset("--force")).stderr, /in use/);
+  assert.match((await reset(`${copy.directory}-typo`, "--force")).stderr, /-typo does not exist/);
   const other = await site.newServer();
   await site.start(other);
   await other.stop();
