@@ -14,7 +14,7 @@ import { ShareLinks } from "./api/server/share-links.ts";
 import { isWildcardAddress } from "./base/addresses.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { sleep, waitForAbort } from "./base/flow/abort.ts";
-import { newIncarnation, staged } from "./base/ids.ts";
+import { newIncarnation, writeSequence } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
 import { readMeta } from "./catalog/apply/apply.ts";
 import { readLevel } from "./catalog/tables/read-rows.ts";
@@ -362,7 +362,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     freeBytes,
     minFreeBytes,
     collectionFence: () =>
-      late.replicated?.members().find(({ id }) => id === nodeConfig.id)?.collectionFence ?? staged(0),
+      late.replicated?.members().find(({ id }) => id === nodeConfig.id)?.collectionFence ?? writeSequence(0),
     clock,
     logger,
   });

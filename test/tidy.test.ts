@@ -75,7 +75,8 @@ test("Tidy: no comment marks unfinished work", () => {
 
 test("Tidy: the product uses standard terminology", () => {
   // Write instead: orphaned blob, garbage collection, pending deletion, stale report, lost response, randomness.
-  const others = /\b(litter|sweep(s|ers?)?|doomed (replica|row|blob|cop)\w*|late words?|lost answers?|draws? lots)\b/i;
+  const others =
+    /\b(litter|sweep(s|ers?)?|pendingDeletion (replica|row|blob|cop)\w*|late words?|lost answers?|draws? lots)\b/i;
   assert.deepEqual(
     findings(others, (path) => /^(node|client|cli|console)\//.test(path)),
     [],

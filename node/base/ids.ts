@@ -30,11 +30,11 @@ export type LogIndex = Brand<number, "LogIndex">;
 /** The version of a file: the index of the log entry that last changed it. Increases cluster-wide. */
 export type Version = Brand<number, "Version">;
 /**
- * The sequence number that a node assigns to a blob that it stores. Stored fields call it `staged`. The number is
+ * The sequence number that a node assigns to a blob that it stores. Stored fields call it `writeSequence`. The number is
  * assigned after the bytes are verified and before they are synced, so blobs can become durable out of order. The
  * numbers increase across restarts, and begin again only in a new data directory.
  */
-export type BlobSequence = Brand<number, "Staged">;
+export type WriteSequence = Brand<number, "WriteSequence">;
 /** How many replicas a file should have: an integer ≥ 1. */
 export type ReplicaCount = Brand<number, "ReplicaCount">;
 /** A SHA-256 digest as 64 lower-case hexadecimal digits. */
@@ -72,7 +72,7 @@ export function nodeOfUpload(uploadId: UploadId): NodeId {
 export const term = brandedInteger<Term>;
 export const logIndex = brandedInteger<LogIndex>;
 export const version = brandedInteger<Version>;
-export const staged = brandedInteger<BlobSequence>;
+export const writeSequence = brandedInteger<WriteSequence>;
 
 function brandedInteger<Branded extends number>(value: number): Branded {
   invariant(Number.isSafeInteger(value) && value >= 0, () => `expected a non-negative integer, got ${value}`);

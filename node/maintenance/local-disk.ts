@@ -3,19 +3,19 @@
  * use, with listing, garbage collection and space reservation. `BlobHolder` implements it.
  */
 
-import type { BlobId, BlobSequence } from "../base/ids.ts";
+import type { BlobId, WriteSequence } from "../base/ids.ts";
 import type { LocalHolder } from "../storage/local-holder.ts";
 import type { CollectResult } from "../storage/types.ts";
 import type { Reservation } from "./disk/space-budget.ts";
 
 export interface LocalDisk extends LocalHolder {
-  /** See `blobIds`, `missingIds` and `lastStaged` in `BlobStore`. */
+  /** See `blobIds`, `missingIds` and `lastWriteSequence` in `BlobStore`. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   missingIds(): AsyncIterable<readonly BlobId[]>;
-  readonly lastStaged: BlobSequence;
+  readonly lastWriteSequence: WriteSequence;
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
-  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): BlobSequence | undefined;
-  collect(blobIds: readonly BlobId[], upTo: BlobSequence): Promise<CollectResult>;
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined;
+  collect(blobIds: readonly BlobId[], upTo: WriteSequence): Promise<CollectResult>;
   /** Reserves space for bytes that are not a blob yet. @throws {DepositoError} `not-enough-space` */
   reserve(bytes: number): Reservation;
 }

@@ -3,7 +3,7 @@
  * and `PeerClient` for request-response calls that move blobs and catalog snapshots.
  */
 
-import type { BlobId, BlobSequence, LogIndex, NodeId, Term } from "../base/ids.ts";
+import type { BlobId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../storage/local-holder.ts";
@@ -66,7 +66,7 @@ export interface PeerClient {
    * Stores small blobs on the peer; concurrent calls share one request. An undefined result means that the blob arrived
    * damaged.
    */
-  storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (BlobSequence | undefined)[]>;
+  storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (WriteSequence | undefined)[]>;
   /**
    * Opens a sink that writes a blob to the peer, which reserves `expectedBytes` of space. For `hasChecksum`, see
    * `LocalHolder.openSink`.
@@ -95,9 +95,9 @@ export interface PeerClient {
    */
   verify(node: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   /** Asks `node` to copy the blob from the node `from`. Resolves once the copy is durable. */
-  requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<BlobSequence>;
+  requestPull(node: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence>;
   /** Asks `node` to create a blob from its own replica of `source`. Older releases refuse this call. */
-  requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<BlobSequence>;
+  requestCopy(node: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence>;
   /** Runs `LocalHolder.linkParts` on `node`. Older releases refuse this call. */
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** Asks `node` to delete blobs that no command can refer to any more. */

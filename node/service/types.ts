@@ -144,7 +144,7 @@ export interface NodeMembership {
 export type NodeCondition = "lost" | "leaving" | "draining" | "away" | NodeState;
 
 /** How many replicas a node has, must still create, and must still delete. */
-export type NodeReplicas = Pick<NodeTotals, "present" | "missing" | "doomed">;
+export type NodeReplicas = Pick<NodeTotals, "present" | "missing" | "pendingDeletion">;
 
 /** The replicas of all files, counted by state. `present` may exceed `wanted`. */
 export interface ReplicaTotals {

@@ -6,7 +6,7 @@
  * The sink for a peer is in `peers/calls/remote-sink.ts`.
  */
 
-import type { BlobId, BlobSequence, NodeId, Sha256 } from "../base/ids.ts";
+import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
@@ -21,7 +21,7 @@ export interface BlobSink {
    * `BlockTable` checksum of the bytes; pass it if the sink was opened with `hasChecksum`.
    * @throws {DepositoError} `peer-unreachable`, `digest-mismatch`, `not-enough-space`.
    */
-  commit(info: BlobInfo, checksum?: number): Promise<BlobSequence>;
+  commit(info: BlobInfo, checksum?: number): Promise<WriteSequence>;
   /** Discards what was written. Idempotent, and may be called at any time. */
   abort(): Promise<void>;
 }
@@ -89,12 +89,12 @@ export interface LocalHolder {
    * may still refer to it. If `from` is this node, the existing blob gets a new staging number, so that commands may
    * refer to it. `onBytes` reports the progress of a large blob.
    */
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence>;
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence>;
   /**
    * Copies a local blob to a new blob id, and verifies and syncs the copy.
    * @throws {DepositoError} `blob-not-found`, `blob-damaged`, `digest-mismatch`, `not-enough-space`. Nothing is kept on
    * failure.
    */
-  copy(source: BlobId, info: BlobInfo): Promise<BlobSequence>;
+  copy(source: BlobId, info: BlobInfo): Promise<WriteSequence>;
   discard(blobIds: readonly BlobId[]): Promise<void>;
 }

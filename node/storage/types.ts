@@ -6,13 +6,13 @@
 import type {
   BackupId,
   BlobId,
-  BlobSequence,
   ClusterId,
   Incarnation,
   LogIndex,
   NodeId,
   Sha256,
   Term,
+  WriteSequence,
 } from "../base/ids.ts";
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
@@ -264,12 +264,12 @@ export interface BlobStore {
   /** Yields the ids of small blobs that are invisible because their segment is missing. `collect` forgets them. */
   missingIds(): AsyncIterable<readonly BlobId[]>;
   /** The highest staging number issued so far. No visible blob has a higher one. */
-  readonly lastStaged: BlobSequence;
+  readonly lastWriteSequence: WriteSequence;
   /**
-   * Removes each of the given blobs whose staging number is at most `maxStaged`; durable when it resolves. The check
+   * Removes each of the given blobs whose staging number is at most `maxWriteSequence`; durable when it resolves. The check
    * and the removal are atomic for each blob, so a newer blob that has just replaced it is kept.
    */
-  collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<CollectResult>;
+  collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<CollectResult>;
   /** Compacts segments in the background, more aggressively than usual, until `freeBytes` of the disk are free. */
   reclaimSpace(freeBytes: number): void;
   /**
@@ -288,7 +288,7 @@ export interface CollectResult {
   /** The content size of the removed blobs. */
   readonly bytes: number;
   /** The lowest staging number among the blobs that were kept; undefined if none was kept. */
-  readonly lowestRemaining: BlobSequence | undefined;
+  readonly lowestRemaining: WriteSequence | undefined;
 }
 
 /**

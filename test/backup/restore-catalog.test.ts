@@ -43,7 +43,11 @@ describe("the first catalog of a restored cluster", () => {
     const founding = foundingOf("n1", "n2");
     catalog.write(restoredCatalogWrites(catalog, id, founding));
     const meta = readMeta(catalog);
-    assert.ok(readMembers(catalog).every(({ life, state }) => state === "lost" || life === meta.applied.index));
+    assert.ok(
+      readMembers(catalog).every(
+        ({ membershipEpoch, state }) => state === "lost" || membershipEpoch === meta.applied.index,
+      ),
+    );
     const entry = commandEntry(meta.applied.index + 1, registerClient(newClientId()));
     const { results } = applyEntries(catalog, meta, [entry]);
     assert.deepEqual(

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { DepositoError, type ErrorCode, hasCode } from "../../node/base/errors.ts";
-import { type BackupId, type NodeId, newIncarnation, staged } from "../../node/base/ids.ts";
+import { type BackupId, type NodeId, newIncarnation, writeSequence } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { readMeta, restoredWrites } from "../../node/catalog/apply/apply.ts";
 import type { Founding, Write } from "../../node/catalog/model/types.ts";
@@ -193,12 +193,17 @@ describe("the first catalog of a cluster bootstrapped from a backup", () => {
     assert.equal(after.clusterId, founding.clusterId);
     assert.deepEqual(after.configuration, { voters: ["n1", "n4"], outgoing: [], learners: [], learnersNext: [] });
     assert.deepEqual(
-      readMembers(catalog).map(({ id, state, life, collectionFence }) => [id, state, life, collectionFence]),
+      readMembers(catalog).map(({ id, state, membershipEpoch, collectionFence }) => [
+        id,
+        state,
+        membershipEpoch,
+        collectionFence,
+      ]),
       [
-        ["n1", "member", 4, staged(0)],
-        ["n2", "lost", 1, staged(0)],
-        ["n3", "lost", 1, staged(0)],
-        ["n4", "member", 4, staged(0)],
+        ["n1", "member", 4, writeSequence(0)],
+        ["n2", "lost", 1, writeSequence(0)],
+        ["n3", "lost", 1, writeSequence(0)],
+        ["n4", "member", 4, writeSequence(0)],
       ],
     );
   });

@@ -62,18 +62,18 @@ async function reconcile({ id: node, replication, holder }: InProcessNode): Prom
   for (const { state, blob } of rows.map(taskOfRow)) {
     const { blobId } = blob;
     await holder.discard([blobId]);
-    if (state === "doomed") reports.push({ type: "dropped", blobId });
+    if (state === "pendingDeletion") reports.push({ type: "dropped", blobId });
     else {
       const sink = await holder.openSink(blobId, blob.sizeBytes);
       await sink.write([Buffer.from(bytesOf(blob.sizeBytes))]);
-      reports.push({ type: "made", blobId, staged: await sink.commit(blob) });
+      reports.push({ type: "made", blobId, writeSequence: await sink.commit(blob) });
     }
   }
   if (reports.length > 0)
     await replication.propose({
       type: "report-replicas",
       node,
-      life: replication.epoch,
+      membershipEpoch: replication.epoch,
       position: nextPosition(),
       reports,
     });

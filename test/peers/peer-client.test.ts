@@ -96,7 +96,7 @@ test("A node without a catalog fails calls with no-catalog, which distinguishes 
 
 for (const [what, args] of [
   ["nothing", null],
-  ["something else", { staged: -1, self: 1 }],
+  ["something else", { writeSequence: -1, self: 1 }],
   ["one result too many", [1, 2]],
 ] as const)
   test(`A response with ${what} is rejected as malformed, for every call`, async () => {
@@ -182,8 +182,10 @@ test("requestPull: the peer gets the source node and the blob, and may take long
   const { coordinator, holder } = await pair({ clock });
   holder.holder.beforePull = () => clock.advancePastTimeout();
   const info = blobInfoOf(bytesOf("to be pulled"));
-  const staged = await coordinator.client({ clock, deadlines: clock }).requestPull(holder.id, coordinator.id, info);
-  assert.equal(staged, 77);
+  const writeSequence = await coordinator
+    .client({ clock, deadlines: clock })
+    .requestPull(holder.id, coordinator.id, info);
+  assert.equal(writeSequence, 77);
   assert.deepEqual(holder.holder.pulls, [{ from: coordinator.id, info }]);
 });
 

@@ -14,8 +14,8 @@ import {
   newCommandId,
   newIncarnation,
   type ReplicaCount,
-  staged,
   term,
+  writeSequence,
 } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { applyEntries, foundingWrites, readMeta } from "../../node/catalog/apply/apply.ts";
@@ -198,7 +198,9 @@ function commandsOf(
       contentType: "image/jpeg",
       replicas,
       defaultReplicas: replicas,
-      copies: holders.flatMap((node) => (node === undefined ? [] : { node, life: foundingIndex, staged: staged(1) })),
+      copies: holders.flatMap((node) =>
+        node === undefined ? [] : { node, membershipEpoch: foundingIndex, writeSequence: writeSequence(1) },
+      ),
       ranking: [],
       preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
       at,
@@ -210,6 +212,6 @@ function commandsOf(
 function writeReplicas(command: Command, segmentWriters: ReadonlyMap<NodeId, SegmentWriter>): void {
   if (command.type !== "deposit" || command.blobId === undefined) return;
   const { name, copies, blobId } = command;
-  for (const { node, staged } of copies)
-    segmentWriters.get(node)?.put({ ...command, blobId, staged }, Buffer.from(name));
+  for (const { node, writeSequence } of copies)
+    segmentWriters.get(node)?.put({ ...command, blobId, writeSequence }, Buffer.from(name));
 }

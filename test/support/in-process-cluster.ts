@@ -15,7 +15,7 @@ import {
   newClientId,
   newIncarnation,
   parseNodeId,
-  staged,
+  writeSequence,
 } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
 import type { RepairSettings } from "../../node/base/settings.ts";
@@ -206,7 +206,7 @@ export class InProcessCluster implements TestNetwork {
     for (const { id: node, blobs, replication } of this.nodes) {
       if (!holders.some((holder) => holder.node === node)) continue;
       if (!keepsBytes) await blobs.remove([blobId]);
-      const from = { node, life: replication.epoch, position: nextPosition() };
+      const from = { node, membershipEpoch: replication.epoch, position: nextPosition() };
       await replication.propose({ type: "report-replicas", ...from, reports: [{ type: "lost", blobId }] });
     }
   }
@@ -355,7 +355,7 @@ export class InProcessCluster implements TestNetwork {
       peers,
       freeBytes,
       minFreeBytes,
-      collectionFence: () => readMember(replication.catalog, id)?.collectionFence ?? staged(0),
+      collectionFence: () => readMember(replication.catalog, id)?.collectionFence ?? writeSequence(0),
       clock,
       logger,
     });

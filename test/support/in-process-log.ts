@@ -123,7 +123,7 @@ export class InProcessReplication implements Replication {
   caughtUp: Promise<void> = Promise.resolve();
   readonly startCounter = new StartCounter(nextPosition(), async () => undefined);
   get epoch(): LogIndex {
-    const epoch = this.members().find(({ id }) => id === this.#self)?.life;
+    const epoch = this.members().find(({ id }) => id === this.#self)?.membershipEpoch;
     if (epoch === undefined) throw new Error(`${this.#self} is not a member`);
     return epoch;
   }

@@ -3,7 +3,7 @@
 import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { unlessAborted } from "../../node/base/flow/abort.ts";
-import type { BlobId, BlobSequence, NodeId } from "../../node/base/ids.ts";
+import type { BlobId, NodeId, WriteSequence } from "../../node/base/ids.ts";
 import type { Address, BlobInfo } from "../../node/catalog/model/types.ts";
 import type { LocalDisk } from "../../node/maintenance/local-disk.ts";
 import type { ReplicaMaintenance } from "../../node/maintenance/replica-maintenance.ts";
@@ -62,10 +62,10 @@ export class InProcessPeers implements PeerClient {
     this.#network = network;
   }
 
-  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (BlobSequence | undefined)[]> {
+  async storeSmall(to: NodeId, blobs: readonly SmallBlob[]): Promise<readonly (WriteSequence | undefined)[]> {
     await this.#intercept("store", to);
     const results = await this.#network.holder(to).storeSmall(blobs);
-    return results.map((stored) => ("failed" in stored ? undefined : stored.staged));
+    return results.map((stored) => ("failed" in stored ? undefined : stored.writeSequence));
   }
 
   async openSink(to: NodeId, blobId: BlobId, expectedBytes?: number, hasChecksum?: boolean): Promise<BlobSink> {
@@ -101,12 +101,12 @@ export class InProcessPeers implements PeerClient {
     return unlessAborted(signal, this.#network.prove(on, blobs, signal));
   }
 
-  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<BlobSequence> {
+  async requestPull(on: NodeId, from: NodeId, info: BlobInfo): Promise<WriteSequence> {
     await this.#intercept("pull", on);
     return this.#network.holder(on).pull(from, info);
   }
 
-  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<BlobSequence> {
+  async requestCopy(on: NodeId, source: BlobId, info: BlobInfo): Promise<WriteSequence> {
     await this.#intercept("copy", on);
     return this.#network.holder(on).copy(source, info);
   }
@@ -200,8 +200,8 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
     },
     blobIds: (after) => holder.blobIds(after),
     missingIds: () => holder.missingIds(),
-    get lastStaged() {
-      return holder.lastStaged;
+    get lastWriteSequence() {
+      return holder.lastWriteSequence;
     },
     lowestUncommitted: (isNamed) => holder.lowestUncommitted(isNamed),
     collect: (blobIds, upTo) => holder.collect(blobIds, upTo),

@@ -17,10 +17,10 @@ for (const scan of [locateReplicas, replicasIn])
     const dataDir = mkdtempSync(join(tmpdir(), "replicas-on-disk-"));
     t.after(() => rmSync(dataDir, { recursive: true }));
     const segment = new SegmentWriter(dataDir);
-    for (let staged = 1; staged <= replicas; staged++) {
-      const bytes = Buffer.from(`replica ${staged}`);
+    for (let writeSequence = 1; writeSequence <= replicas; writeSequence++) {
+      const bytes = Buffer.from(`replica ${writeSequence}`);
       segment.put(
-        { blobId: randomUUID(), sha256: sha256Of(bytes), sizeBytes: bytes.length, staged } as StoredBlob,
+        { blobId: randomUUID(), sha256: sha256Of(bytes), sizeBytes: bytes.length, writeSequence } as StoredBlob,
         bytes,
       );
     }

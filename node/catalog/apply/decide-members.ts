@@ -4,7 +4,7 @@
  * progress, and to record the roles of automatic members.
  */
 
-import { type NodeId, staged } from "../../base/ids.ts";
+import { type NodeId, writeSequence } from "../../base/ids.ts";
 import { isVoter } from "../../raft/configuration.ts";
 import type { Configuration } from "../../raft/types.ts";
 import type { Command } from "../commands/command-types.ts";
@@ -45,7 +45,13 @@ export function decideAddMember(
     !hasFeature(level, "addDuringRemoval") || node === info.id || (isStayingNode(members, node) && !info.isAutomatic);
   const busy = refuseWhileBusy({ members, level }, nodesInTransition(members, configuration).filter(isBlocking));
   if (busy !== undefined) return busy;
-  const added: MemberRecord = { ...info, state: "member", away: false, life: index, collectionFence: staged(0) };
+  const added: MemberRecord = {
+    ...info,
+    state: "member",
+    away: false,
+    membershipEpoch: index,
+    collectionFence: writeSequence(0),
+  };
   draft.putMembers([...members, added].sort((a, b) => (a.id < b.id ? -1 : 1)));
   return { type: "done" };
 }
@@ -89,10 +95,10 @@ export function decideRemoveMember(
 export function decideSetMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, life, ...settings }: Extract<Command, { type: "set-member" }>,
+  { node, membershipEpoch, ...settings }: Extract<Command, { type: "set-member" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInEpoch(members, node, life);
+  const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
   const changed = withSettings(member, settings, configuration);
@@ -114,10 +120,10 @@ export function recordAutomaticRoles(draft: Draft, configuration: Configuration)
  */
 export function decideDrainMember(
   draft: Draft,
-  { node, life, cancel }: Extract<Command, { type: "drain-member" }>,
+  { node, membershipEpoch, cancel }: Extract<Command, { type: "drain-member" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInEpoch(members, node, life);
+  const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return refuse("node-not-found", `there is no node ${node} in the cluster`);
   if (!isStaying(member)) return refuse("node-busy", `node ${node} is being removed`);
   if (!cancel && !hasOtherStoringMember(members, [node])) return refuseLastStoring([node]);
@@ -126,9 +132,12 @@ export function decideDrainMember(
 }
 
 /** Records whether a node is away. Ignored if the command names a membership epoch that has ended. */
-export function decideNoteAway(draft: Draft, { node, life, away }: Extract<Command, { type: "note-away" }>): Outcome {
+export function decideNoteAway(
+  draft: Draft,
+  { node, membershipEpoch, away }: Extract<Command, { type: "note-away" }>,
+): Outcome {
   const members = readMembers(draft);
-  const member = memberInEpoch(members, node, life);
+  const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return { type: "done" };
   draft.changeMember(members, member, member.isStarting && !away ? { away, isStarting: undefined } : { away });
   return { type: "done" };
@@ -180,13 +189,13 @@ function isStayingNode(members: readonly MemberRecord[], node: NodeId): boolean 
 /** Removes the pending deletions of a leaving node that will never report them as done. */
 export function decideForgetReplicas(
   draft: Draft,
-  { node, life, blobIds }: Extract<Command, { type: "forget-replicas" }>,
+  { node, membershipEpoch, blobIds }: Extract<Command, { type: "forget-replicas" }>,
 ): Outcome {
-  const member = memberInEpoch(readMembers(draft), node, life);
+  const member = memberInEpoch(readMembers(draft), node, membershipEpoch);
   if (member === undefined || isStaying(member)) return { type: "done" };
   for (const blobId of blobIds) {
     const task = readTask(draft, node, blobId);
-    if (task?.state === "doomed") draft.removeTask(task);
+    if (task?.state === "pendingDeletion") draft.removeTask(task);
   }
   return { type: "done" };
 }
@@ -195,10 +204,10 @@ export function decideForgetReplicas(
 export function decideForgetMember(
   draft: Draft,
   { configuration }: DecisionContext,
-  { node, life }: Extract<Command, { type: "forget-member" }>,
+  { node, membershipEpoch }: Extract<Command, { type: "forget-member" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInEpoch(members, node, life);
+  const member = memberInEpoch(members, node, membershipEpoch);
   if (member === undefined) return { type: "done" };
   if (isStaying(member) || isVoter(configuration, node))
     return refuse("node-busy", `node ${node} is still a voter, or is not being removed`);

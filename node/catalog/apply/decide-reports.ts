@@ -7,7 +7,7 @@
  *           ◄──────────                                                                │
  *              lost                     missing ◄──────────── count raised ────────────┘
  *
- * `doomed` means pending deletion. Such a replica becomes `present` again if it is still intact and no live node has
+ * `pendingDeletion` means pending deletion. Such a replica becomes `present` again if it is still intact and no live node has
  * the file.
  *
  * A stale report must be ignored, because the copy that it names may have been deleted since. Reports therefore carry a
@@ -36,19 +36,19 @@ import { readCluster, readFileByBlob, readLastReport, readMembers, readReplica }
 
 export function decideReports(
   draft: Draft,
-  { node, life, position, reports }: Extract<Command, { type: "report-replicas" }>,
+  { node, membershipEpoch, position, reports }: Extract<Command, { type: "report-replicas" }>,
 ): Outcome {
   const cluster = readCluster(draft);
-  const member = memberInEpoch(cluster.members, node, life);
-  if (member === undefined || isStaleReport(draft, { node, life, position })) return { type: "done" };
-  draft.putLastReport(node, { node, life, position });
+  const member = memberInEpoch(cluster.members, node, membershipEpoch);
+  if (member === undefined || isStaleReport(draft, { node, membershipEpoch, position })) return { type: "done" };
+  draft.putLastReport(node, { node, membershipEpoch, position });
   for (const report of reports) applyReport(draft, cluster, member, report);
   return { type: "done" };
 }
 
-function isStaleReport(draft: Draft, { node, life, position }: LastReport): boolean {
+function isStaleReport(draft: Draft, { node, membershipEpoch, position }: LastReport): boolean {
   const last = readLastReport(draft, node);
-  return last?.life === life && position <= last.position;
+  return last?.membershipEpoch === membershipEpoch && position <= last.position;
 }
 
 function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, report: ReplicaReport): void {
@@ -59,11 +59,11 @@ function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, 
     case "made":
       if (row.state === "present") return;
       // Rewriting the unchanged row sends the task to the node again: it must delete the copy or fetch it again.
-      if (!isWanted(draft, row) || report.staged <= member.collectionFence) return draft.putTask(row);
+      if (!isWanted(draft, row) || report.writeSequence <= member.collectionFence) return draft.putTask(row);
       return changeHolder(draft, cluster, row, {
         node: row.node,
         state: "present",
-        staged: report.staged,
+        writeSequence: report.writeSequence,
         yielding: false,
       });
     case "lost":
@@ -71,34 +71,34 @@ function applyReport(draft: Draft, cluster: ClusterState, member: MemberRecord, 
         changeHolder(draft, cluster, row, { node: row.node, state: "missing", lane: "repair", damaged: true });
       return;
     case "dropped":
-      if (row.state === "doomed") draft.removeTask(row);
+      if (row.state === "pendingDeletion") draft.removeTask(row);
       return;
   }
 }
 
 function isWanted(draft: Draft, row: Replica): boolean {
-  return row.state !== "doomed" || unreadableFileOf(draft, row) !== undefined;
+  return row.state !== "pendingDeletion" || unreadableFileOf(draft, row) !== undefined;
 }
 
 /** Replaces a holder's entry in the file's record, and drops the replicas that become surplus. */
 function changeHolder(draft: Draft, cluster: ClusterState, row: Replica, holder: Holder): void {
   const record = recordOf(draft, row);
   const holders =
-    row.state === "doomed"
+    row.state === "pendingDeletion"
       ? [...record.holders, holder]
       : record.holders.map((previous) => (previous.node === holder.node ? holder : previous));
   draft.changeFile(record, { ...record, holders: trimHolders(holders, nodeReplicaCount(record), cluster) });
 }
 
 /**
- * The file that a replica belongs to. A replica that is not `doomed` always has a file and is among its holders. A
- * `doomed` replica gets here only if it is wanted again, so its file exists too.
+ * The file that a replica belongs to. A replica that is not `pendingDeletion` always has a file and is among its holders. A
+ * `pendingDeletion` replica gets here only if it is wanted again, so its file exists too.
  */
 function recordOf(draft: Draft, row: Replica): FileRecord {
-  // Look up by blob id: a row that became `doomed` before the file was moved still has the old name.
+  // Look up by blob id: a row that became `pendingDeletion` before the file was moved still has the old name.
   const record = readFileByBlob(draft, row.blob.blobId);
   invariant(
-    record?.holders.some(({ node }) => node === row.node) === (row.state !== "doomed"),
+    record?.holders.some(({ node }) => node === row.node) === (row.state !== "pendingDeletion"),
     () => `the ${row.state} replica ${row.blob.blobId} on ${row.node} does not match its file's holders`,
   );
   return record;

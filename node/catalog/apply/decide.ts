@@ -158,10 +158,10 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
  */
 export function decideCollectionFence(
   draft: Draft,
-  { node, life, upTo }: Extract<Command, { type: "collection-fence" }>,
+  { node, membershipEpoch, upTo }: Extract<Command, { type: "collection-fence" }>,
 ): Outcome {
   const members = readMembers(draft);
-  const member = memberInEpoch(members, node, life);
+  const member = memberInEpoch(members, node, membershipEpoch);
   if (member !== undefined && member.collectionFence < upTo)
     draft.changeMember(members, member, { collectionFence: upTo });
   return { type: "done" };

@@ -58,7 +58,7 @@ export function placeCopies(
   if (refusal !== undefined) return refusal;
   const present = copies
     .slice(0, replicas)
-    .map(({ node, staged }): Holder => ({ node, state: "present", staged, yielding: false }));
+    .map(({ node, writeSequence }): Holder => ({ node, state: "present", writeSequence, yielding: false }));
   return growHolders(present, replicas, { ranking: deposit.ranking, members, lane: "repair" });
 }
 
@@ -69,7 +69,7 @@ export function deleteUnusedCopies(draft: Draft, deposit: DepositWithBytes, hold
   const { clientId, name } = deposit;
   const surplus = deposit.copies.filter(({ node }) => !holders.some((holder) => holder.node === node));
   for (const { node } of usableCopies(surplus, draft.cluster.members))
-    draft.putTask({ node, blob: blobInfoOf(deposit), clientId, name, state: "doomed" });
+    draft.putTask({ node, blob: blobInfoOf(deposit), clientId, name, state: "pendingDeletion" });
 }
 
 export function refuseByUpload(draft: Draft, { clientId, completes, isNewVersion }: Deposit): Outcome | undefined {
@@ -108,12 +108,12 @@ export function depositOutcomeOf(before: FileRecord, after: FileRecord): Deposit
 function refuseByCopies(copies: readonly Copy[], members: readonly MemberRecord[]): Outcome | undefined {
   if (copies.length === 0)
     return refuse("behind-fence", "no copy is on a node that remains in the cluster: deposit again");
-  for (const { node, staged } of copies) {
+  for (const { node, writeSequence } of copies) {
     const collectionFence = members.find(({ id }) => id === node)?.collectionFence ?? 0;
-    if (staged <= collectionFence)
+    if (writeSequence <= collectionFence)
       return refuse(
         "behind-fence",
-        `copy ${staged} on ${node} is behind the collection fence ${collectionFence} and may be deleted: deposit again`,
+        `copy ${writeSequence} on ${node} is behind the collection fence ${collectionFence} and may be deleted: deposit again`,
       );
   }
   return undefined;
@@ -137,12 +137,12 @@ function refuseTooFew(
 
 /**
  * The copies on nodes that will keep them. A leaving node gets no new replicas. A copy from an earlier membership epoch
- * (`life`) is gone, because its node has been removed since. A copy on a node that has started draining counts until
+ * (`membershipEpoch`) is gone, because its node has been removed since. A copy on a node that has started draining counts until
  * replacements are made, but is listed last.
  */
 function usableCopies(copies: readonly Copy[], members: readonly MemberRecord[]): readonly Copy[] {
   const copiesInState = (state: MemberRecord["state"]) =>
-    copies.filter(({ node, life }) => memberInEpoch(members, node, life)?.state === state);
+    copies.filter(({ node, membershipEpoch }) => memberInEpoch(members, node, membershipEpoch)?.state === state);
   const staying = copiesInState("member");
   return staying.length === copies.length ? staying : [...staying, ...copiesInState("draining")];
 }

@@ -3,7 +3,7 @@
  * any log entry is applied.
  */
 
-import { type LogIndex, logIndex, staged, term } from "../../base/ids.ts";
+import { type LogIndex, logIndex, term, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Configuration } from "../../raft/types.ts";
 import { firstLevel } from "../model/level.ts";
@@ -81,9 +81,15 @@ export function restoredWrites(backup: CatalogView, founding: Founding): readonl
   ];
 }
 
-function founders(seeds: readonly MemberInfo[], life: LogIndex): readonly MemberRecord[] {
+function founders(seeds: readonly MemberInfo[], membershipEpoch: LogIndex): readonly MemberRecord[] {
   const members = seeds.map(
-    (info): MemberRecord => ({ ...info, state: "member", away: false, life, collectionFence: staged(0) }),
+    (info): MemberRecord => ({
+      ...info,
+      state: "member",
+      away: false,
+      membershipEpoch,
+      collectionFence: writeSequence(0),
+    }),
   );
   invariant(
     new Set(members.map(({ id }) => id)).size === members.length,

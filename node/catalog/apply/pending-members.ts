@@ -60,6 +60,6 @@ export function pendingMembers(
     seen.add(id);
     decide(draft, { index, configuration, command });
   }
-  const known = new Set(from.members.map(({ life }) => life));
-  return readMembers(draft).filter(({ life }) => !known.has(life));
+  const known = new Set(from.members.map(({ membershipEpoch }) => membershipEpoch));
+  return readMembers(draft).filter(({ membershipEpoch }) => !known.has(membershipEpoch));
 }

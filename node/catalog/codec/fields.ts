@@ -10,7 +10,6 @@ import { isNativeAccelerationEnabled, Unpackr } from "msgpackr";
 import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import {
   type BlobId,
-  type BlobSequence,
   type ClientId,
   type ClusterId,
   type CommandId,
@@ -22,7 +21,8 @@ import {
   parseReplicaCount,
   type ReplicaCount,
   type Sha256,
-  staged,
+  type WriteSequence,
+  writeSequence,
 } from "../../base/ids.ts";
 import type { Address } from "../model/types.ts";
 import { FieldWriter, HexBytes } from "./field-writer.ts";
@@ -179,8 +179,8 @@ export function logIndexOf(value: unknown): LogIndex {
   return logIndex(integerOf(value));
 }
 
-export function stagedOf(value: unknown): BlobSequence {
-  return staged(integerOf(value));
+export function writeSequenceOf(value: unknown): WriteSequence {
+  return writeSequence(integerOf(value));
 }
 
 export function addressOf(host: unknown, port: unknown): Address {

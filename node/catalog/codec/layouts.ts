@@ -13,8 +13,8 @@ import {
   logIndexOf,
   nodeIdOf,
   optionalOf,
-  stagedOf,
   withFieldName,
+  writeSequenceOf,
 } from "./fields.ts";
 
 /** How one value is written and read. */
@@ -45,7 +45,7 @@ export const choice = <T extends string>(choices: readonly T[]): Field<T> => ({
 
 export const integer = verbatim(integerOf);
 export const bool = verbatim(booleanOf);
-export const staged = verbatim(stagedOf);
+export const writeSequence = verbatim(writeSequenceOf);
 export const node = verbatim(nodeIdOf);
 export const logIndex = verbatim(logIndexOf);
 export const distinctNodes = verbatim<readonly ReturnType<typeof nodeIdOf>[]>((value) =>

@@ -18,9 +18,9 @@ import {
   replicaCountOf,
   sha256Field,
   sha256Of,
-  stagedOf,
   textOf,
   uuidField,
+  writeSequenceOf,
 } from "../codec/fields.ts";
 import {
   bool,
@@ -36,9 +36,9 @@ import {
   readRow,
   repeated,
   rowOf,
-  staged,
   verbatim,
   writeRow,
+  writeSequence,
 } from "../codec/layouts.ts";
 import { type Definitions, fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { bucketChangeField, bucketSettingsField } from "../folders/folder.ts";
@@ -72,7 +72,7 @@ type CommandLayout<C> = {
 const text = (maxLength: number): Field<string> => verbatim((value) => textOf(value, maxLength));
 const replicaCount = verbatim(replicaCountOf);
 const at: Field<number> = { write: checkedAt, read: integer.read };
-const life = logIndex;
+const membershipEpoch = logIndex;
 const ranking = distinctNodes;
 const clientId: Field<ClientId> = { write: uuidField, read: idOf };
 const blobId: Field<BlobId> = { write: uuidField, read: idOf };
@@ -83,10 +83,14 @@ const contentType = optional(text(maxContentTypeLength));
 const name: Field<FileName> = { ...verbatim(fileNameOf), levelOf: levelOfName };
 /** Written by hand instead of with `rowOf`, whose property stores by name are slow. Each deposit has several copies. */
 const copy: Field<Copy> = {
-  write: (value) => [value.node, value.life, value.staged],
+  write: (value) => [value.node, value.membershipEpoch, value.writeSequence],
   read(value) {
     const fields = fieldsOf(value, 3);
-    return { node: node.read(fields[0]), life: life.read(fields[1]), staged: staged.read(fields[2]) };
+    return {
+      node: node.read(fields[0]),
+      membershipEpoch: membershipEpoch.read(fields[1]),
+      writeSequence: writeSequence.read(fields[2]),
+    };
   },
 };
 const copies: Field<readonly Copy[]> = {
@@ -111,14 +115,14 @@ const preconditions: Field<Preconditions> = {
 const reportTypes: readonly ReplicaReport["type"][] = ["made", "lost", "dropped"];
 const report: Field<ReplicaReport> = {
   write: (value) => {
-    const number = value.type === "made" ? value.staged : undefined;
+    const number = value.type === "made" ? value.writeSequence : undefined;
     return [reportTypes.indexOf(value.type), uuidField(value.blobId), number];
   },
   read: (value) => {
     const [tag, blob, number] = fieldsOf(value, 3);
     const type = choiceOf(tag, reportTypes);
     const common = { blobId: blobId.read(blob) };
-    if (type === "made") return { type, ...common, staged: stagedOf(number) };
+    if (type === "made") return { type, ...common, writeSequence: writeSequenceOf(number) };
     fieldsOf(number === null ? [] : [number], 0);
     return { type, ...common };
   },
@@ -210,7 +214,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       storesResponse: { number: 4, level: 1, ...flag },
       provenBy: { number: 5, ...provenByField },
       completes: { number: 6, level: 2, ...completed },
-      sparesFormer: { number: 7, level: 3, ...flag },
+      keepsNoncurrent: { number: 7, level: 3, ...flag },
       expiryAt: { number: 8, level: 4, ...at },
       isRevert: { number: 9, level: 4, ...flag },
       aclAsOf: { number: 10, level: 5, ...logIndex },
@@ -248,15 +252,15 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       blobId: { number: 5, level: 3, ...blobId },
       bypassesGovernance: { number: 6, level: 3, ...flag },
       allowsMissing: { number: 7, level: 3, ...flag },
-      sparesFormer: { number: 8, level: 3, ...flag },
+      keepsNoncurrent: { number: 8, level: 3, ...flag },
       expiryAt: { number: 9, level: 4, ...at },
       isRevert: { number: 10, level: 4, ...flag },
       isEviction: { number: 11, level: 4, ...flag },
       isExpiry: { number: 12, level: 5, ...flag },
     },
   },
-  "report-replicas": { level: 1, fields: { node, life, position: integer, reports: repeated(report) } },
-  "collection-fence": { level: 1, fields: { node, life, upTo: staged } },
+  "report-replicas": { level: 1, fields: { node, membershipEpoch, position: integer, reports: repeated(report) } },
+  "collection-fence": { level: 1, fields: { node, membershipEpoch, upTo: writeSequence } },
   "add-member": {
     level: 1,
     fields: { member: { write: memberInfoFields, read: memberInfoOf, levelOf: levelOfMember } },
@@ -268,10 +272,10 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
     extras: { ...operatorExtras, others: { number: 2, level: 5, ...distinctNodes } },
   },
   "reassign-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, ranking })) } },
-  "forget-replicas": { level: 1, fields: { node, life, blobIds: repeated(blobId) } },
-  "forget-member": { level: 1, fields: { node, life } },
-  "drain-member": { level: 1, fields: { node, life, cancel: bool }, extras: operatorExtras },
-  "note-away": { level: 1, fields: { node, life, away: bool } },
+  "forget-replicas": { level: 1, fields: { node, membershipEpoch, blobIds: repeated(blobId) } },
+  "forget-member": { level: 1, fields: { node, membershipEpoch } },
+  "drain-member": { level: 1, fields: { node, membershipEpoch, cancel: bool }, extras: operatorExtras },
+  "note-away": { level: 1, fields: { node, membershipEpoch, away: bool } },
   "move-replicas": { level: 1, fields: { files: repeated(rowOf({ ...blobOfFile, from: node, to: node })) } },
   "raise-level": { level: 1, fields: { level: integer } },
   "seal-secret": { level: 2, fields: { clientId, secretHash: sha256, sealedSecret } },
@@ -396,7 +400,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   "use-invitation": { level: 4, fields: { ...invitationUseFields, at } },
   "set-member": {
     level: 4,
-    fields: { node, life },
+    fields: { node, membershipEpoch },
     extras: {
       ...operatorExtras,
       role: { number: 2, level: 4, ...choice(["voter", "storage", "auto"]) },

@@ -5,13 +5,13 @@
 
 import type {
   BlobId,
-  BlobSequence,
   ClientId,
   CommandId,
   LogIndex,
   NodeId,
   ReplicaCount,
   Sha256,
+  WriteSequence,
 } from "../../base/ids.ts";
 import type { BucketChange, BucketSettings } from "../folders/folder.ts";
 import type { KeptPeriod } from "../folders/kept-periods.ts";
@@ -34,12 +34,12 @@ export interface Copy {
    * The node's membership epoch: the index of the log entry that added the node. The copy does not count if the node
    * has been removed and added again since.
    */
-  readonly life: LogIndex;
+  readonly membershipEpoch: LogIndex;
   /**
    * The copy's sequence number on the node. Despite the name, the copy is durable and is not in `blobs/stage/`. Garbage
    * collection compares this number with its fence (`storage/blobs/staging-sequence.ts`).
    */
-  readonly staged: BlobSequence;
+  readonly writeSequence: WriteSequence;
 }
 
 /** `If-Match` / `If-None-Match`, parsed: any existing file, or one whose tag is in the list. */
@@ -198,7 +198,7 @@ export type Command =
        */
       readonly completes?: CompletedUpload | undefined;
       /** Read as "preserves noncurrent versions": the deposit is refused if it needs an eviction to make space. */
-      readonly sparesFormer?: true | undefined;
+      readonly keepsNoncurrent?: true | undefined;
       /**
        * Set if the nodes' clocks disagree: the earlier time, used to evaluate locks and ages. `at` is then the later
        * time.
@@ -285,7 +285,7 @@ export type Command =
        */
       readonly allowsMissing?: true | undefined;
       /** Keeps the noncurrent `null` version. */
-      readonly sparesFormer?: true | undefined;
+      readonly keepsNoncurrent?: true | undefined;
       /** The removal is refused unless the file is kept as a noncurrent version. */
       readonly isRevert?: true | undefined;
       /** The cluster needs the space. The removal is refused unless the version is in the undo history. */
@@ -383,7 +383,7 @@ export type Command =
       /** A node's reports about its own replicas. Each report that does not fit the current rows is ignored. */
       readonly type: "report-replicas";
       readonly node: NodeId;
-      readonly life: LogIndex;
+      readonly membershipEpoch: LogIndex;
       /**
        * A sequence number that grows with every report of this incarnation, also across restarts. A report that is not
        * above the last accepted one is stale.
@@ -391,7 +391,12 @@ export type Command =
       readonly position: number;
       readonly reports: readonly ReplicaReport[];
     }
-  | { readonly type: "collection-fence"; readonly node: NodeId; readonly life: LogIndex; readonly upTo: BlobSequence }
+  | {
+      readonly type: "collection-fence";
+      readonly node: NodeId;
+      readonly membershipEpoch: LogIndex;
+      readonly upTo: WriteSequence;
+    }
   | { readonly type: "add-member"; readonly member: MemberInfo; readonly storesResponse?: true | undefined }
   | {
       readonly type: "remove-member";
@@ -406,7 +411,7 @@ export type Command =
       /** Starts or cancels a drain, which recreates the node's replicas on other nodes so that it can be removed. */
       readonly type: "drain-member";
       readonly node: NodeId;
-      readonly life: LogIndex;
+      readonly membershipEpoch: LogIndex;
       readonly cancel: boolean;
       readonly storesResponse?: true | undefined;
     }
@@ -414,11 +419,11 @@ export type Command =
       /** Changes a member's role, zone or machine. */
       readonly type: "set-member";
       readonly node: NodeId;
-      readonly life: LogIndex;
+      readonly membershipEpoch: LogIndex;
       readonly storesResponse?: true | undefined;
     } & MemberSettings)
   /** Records that the leader has received nothing from this node for a long time, or that the node is back. */
-  | { readonly type: "note-away"; readonly node: NodeId; readonly life: LogIndex; readonly away: boolean }
+  | { readonly type: "note-away"; readonly node: NodeId; readonly membershipEpoch: LogIndex; readonly away: boolean }
   /** Assigns additional holders to files, when a node must be replaced or there were too few nodes before. */
   | { readonly type: "reassign-replicas"; readonly files: readonly Reassignment[] }
   /** Raises default replica counts that were capped at the number of nodes. */
@@ -435,7 +440,7 @@ export type Command =
   | {
       readonly type: "forget-replicas";
       readonly node: NodeId;
-      readonly life: LogIndex;
+      readonly membershipEpoch: LogIndex;
       readonly blobIds: readonly BlobId[];
     }
   /** Raises the cluster to this level (`level.ts`). Ignored if the cluster has already reached it. */
@@ -444,7 +449,7 @@ export type Command =
    * Ends the membership of a leaving node. Proposed once the node has no replica rows left; leaving nodes never get new
    * ones.
    */
-  | { readonly type: "forget-member"; readonly node: NodeId; readonly life: LogIndex };
+  | { readonly type: "forget-member"; readonly node: NodeId; readonly membershipEpoch: LogIndex };
 
 /** A command that changes a single file. Only these commands may be part of a batch. */
 export type FileCommand = CommandOf<"deposit" | "edit" | "remove" | "restore" | "remove-entry">;
@@ -472,7 +477,7 @@ export interface ReplicaMove {
 }
 
 export type ReplicaReport =
-  | { readonly type: "made"; readonly blobId: BlobId; readonly staged: BlobSequence }
+  | { readonly type: "made"; readonly blobId: BlobId; readonly writeSequence: WriteSequence }
   | { readonly type: "lost"; readonly blobId: BlobId } // damaged or gone: the row changes from present to missing
   | { readonly type: "dropped"; readonly blobId: BlobId }; // the pending deletion is done: the row may be removed
 

@@ -6,7 +6,6 @@
 import type { ErrorCode } from "../../base/errors.ts";
 import type {
   BlobId,
-  BlobSequence,
   ClientId,
   ClusterId,
   CommandId,
@@ -16,6 +15,7 @@ import type {
   ReplicaCount,
   Sha256,
   Version,
+  WriteSequence,
 } from "../../base/ids.ts";
 import type { Configuration } from "../../raft/types.ts";
 import type { FileName } from "./names.ts";
@@ -84,7 +84,7 @@ export type Holder =
   | {
       readonly node: NodeId;
       readonly state: "present";
-      readonly staged: BlobSequence;
+      readonly writeSequence: WriteSequence;
       /** The replica is being moved to another node, and is dropped once enough others are present. */
       readonly yielding: boolean;
     }
@@ -135,11 +135,11 @@ export interface FileRecord {
    *
    * - `own`: it has its own id, which is its blob id.
    * - `null`: it is S3's `null` version, written while versioning was not enabled.
-   * - `over`: it was the `null` version, and was replaced or deleted while versioning was suspended.
+   * - `displaced`: it was the `null` version, and was replaced or deleted while versioning was suspended.
    *
-   * S3 lists neither `over` versions nor noncurrent versions that omit this field.
+   * S3 lists neither `displaced` versions nor noncurrent versions that omit this field.
    */
-  readonly s3Version?: "own" | "null" | "over" | undefined;
+  readonly s3Version?: "own" | "null" | "displaced" | undefined;
   /** Set only on a noncurrent version: how and when it stopped being current (`versions/history-entries.ts`). */
   readonly ended?: VersionEnd | undefined;
   /** The log entry that made the version noncurrent, from level 5 on. Kept periods depend on it. */
@@ -201,8 +201,10 @@ export type TaskRow = ReplicaInfo & TaskState;
 /** A replica in any state, read from the blob table or the task table. */
 export type Replica = TaskRow | (ReplicaInfo & { readonly state: "present" });
 
-/** `doomed`: the node must delete the replica (a pending deletion). `missing`: the node must create it. */
-export type TaskState = { readonly state: "doomed" } | { readonly state: "missing"; readonly lane: ReplicaLane };
+/** `pendingDeletion`: the node must delete the replica (a pending deletion). `missing`: the node must create it. */
+export type TaskState =
+  | { readonly state: "pendingDeletion" }
+  | { readonly state: "missing"; readonly lane: ReplicaLane };
 
 interface ReplicaInfo {
   readonly node: NodeId;
@@ -215,8 +217,8 @@ interface ReplicaInfo {
 /** The last accepted replica report of a node. */
 export interface LastReport {
   readonly node: NodeId;
-  /** The node's membership epoch when it sent the report; see `MemberRecord.life`. */
-  readonly life: LogIndex;
+  /** The node's membership epoch when it sent the report; see `MemberRecord.membershipEpoch`. */
+  readonly membershipEpoch: LogIndex;
   /** The report's sequence number. A report with a lower number is stale. */
   readonly position: number;
 }
@@ -269,9 +271,9 @@ export interface MemberRecord extends MemberInfo {
    * The membership epoch: the index of the log entry that added the node, or 1 for a founder. It tells memberships
    * apart, because a removed id may be added again.
    */
-  readonly life: LogIndex;
+  readonly membershipEpoch: LogIndex;
   /** Commands cannot refer to copies that this node staged at or before this sequence number. */
-  readonly collectionFence: BlobSequence;
+  readonly collectionFence: WriteSequence;
 }
 
 /** The cluster's members and level (`level.ts`). */
@@ -346,7 +348,7 @@ export interface NodeTotals {
   readonly present: number;
   readonly missing: number;
   /** The number of pending deletions. */
-  readonly doomed: number;
+  readonly pendingDeletion: number;
   /** The size of the present replicas. */
   readonly bytes: number;
   /** The size of the missing replicas. */
@@ -367,7 +369,7 @@ export interface ClientTotals {
 export interface CatalogTotals extends FileTotals {
   /** The share of the totals that is noncurrent versions; omitted if there are none. */
   readonly noncurrent?: NoncurrentTotals | undefined;
-  /** How many files have `cappedFrom`, indexed by their count less `remotePlaces`; omitted if there are none. */
+  /** How many files have `cappedFrom`, indexed by their count less a remote replica; omitted if there are none. */
   readonly capped?: readonly number[] | undefined;
   readonly nodes: ReadonlyMap<NodeId, NodeTotals>;
 }

@@ -87,7 +87,7 @@ export function memberInEpoch(
   node: NodeId,
   epoch: LogIndex,
 ): MemberRecord | undefined {
-  return members.find((member) => member.id === node && member.life === epoch);
+  return members.find((member) => member.id === node && member.membershipEpoch === epoch);
 }
 
 /** A node's role in the Raft configuration; `moving` while a joint configuration changes that role. */

@@ -8,9 +8,9 @@ export function nodeReplicaCount({ replicas, remote }: Pick<FileRecord, "replica
   return remote?.state === "present" ? replicas - 1 : replicas;
 }
 
-/** 1 if a remote holds one of the file's replicas or is about to, which allows a count above the number of nodes. */
-export function remotePlaces({ remote }: Pick<FileRecord, "remote">): 0 | 1 {
-  return remote === undefined || remote.state === "leaving" ? 0 : 1;
+/** Whether a remote holds one of the file's replicas or is about to, which allows a count above the number of nodes. */
+export function hasRemoteReplica({ remote }: Pick<FileRecord, "remote">): boolean {
+  return remote !== undefined && remote.state !== "leaving";
 }
 
 export function isDamagedOnRemote(remote: RemoteReplica): boolean {

@@ -12,7 +12,7 @@ import type { RemoteId } from "../model/remote-types.ts";
 import type { CatalogTotals, ClusterState, FileRecord, Holder, MemberRecord, Outcome } from "../model/types.ts";
 import { growHolders, trimHolders, withoutMoves } from "./holders.ts";
 import { storingMembers } from "./members.ts";
-import { nodeReplicaCount, remotePlaces } from "./remote-replica.ts";
+import { hasRemoteReplica, nodeReplicaCount } from "./remote-replica.ts";
 
 /**
  * The highest count that a client may request: one for each storing member, which excludes those that are draining or
@@ -68,7 +68,10 @@ export function dueReplicaCount(
 ): ReplicaCount {
   const { replicas, cappedFrom } = file;
   if (cappedFrom === undefined) return replicas;
-  return Math.max(replicas, Math.min(cappedFrom, maxDefaultCount(members) + remotePlaces(file))) as ReplicaCount;
+  return Math.max(
+    replicas,
+    Math.min(cappedFrom, maxDefaultCount(members) + Number(hasRemoteReplica(file))),
+  ) as ReplicaCount;
 }
 
 /** How many files have a `dueReplicaCount` above their stored count. */

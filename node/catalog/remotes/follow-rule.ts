@@ -14,7 +14,7 @@ import type { CatalogView, ClusterState, FileRecord, WallMs } from "../model/typ
 import { countSettled, growHolders, presentNodes, trimHolders, withoutMoves } from "../placement/holders.ts";
 import { placementMembers, storingMembers } from "../placement/members.ts";
 import { rankAdditional } from "../placement/rank-nodes.ts";
-import { isDamagedOnRemote, nodeReplicaCount, remotePlaces } from "../placement/remote-replica.ts";
+import { hasRemoteReplica, isDamagedOnRemote, nodeReplicaCount } from "../placement/remote-replica.ts";
 import { dueReplicaCount, maxDefaultCount } from "../placement/replica-count.ts";
 import { readMembers } from "../tables/read-rows.ts";
 import type { Rules } from "../tables/rules.ts";
@@ -92,7 +92,7 @@ function countWith(
   const due =
     losesPlace && replicas === maxDefaultCount(members) + 1
       ? ((replicas - 1) as ReplicaCount)
-      : remotePlaces({ remote }) === 0
+      : !hasRemoteReplica({ remote })
         ? replicas
         : dueReplicaCount({ replicas, cappedFrom, remote }, members);
   return wanted > due ? { replicas: due, cappedFrom: wanted } : { replicas: due };

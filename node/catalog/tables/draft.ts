@@ -222,7 +222,7 @@ export class Draft extends Overlay {
       const { node } = previous;
       if (kept.some((holder) => holder.node === node)) continue;
       // A missing replica is deleted too, because its node may be fetching the bytes right now.
-      const task: TaskRow = { ...blobRefOf(before), node, state: "doomed" };
+      const task: TaskRow = { ...blobRefOf(before), node, state: "pendingDeletion" };
       row ??= encodeTask(task); // the node is only in the key, so all tasks share the value
       this.#changeReplica(replicaOf(before, previous), task, row);
     }

@@ -46,7 +46,9 @@ export class FormatUpgrade {
 
   constructor(source: CatalogView) {
     this.#meta = readMeta(source);
-    const nodes = [...this.#meta.totals.nodes].filter(([, { missing, doomed }]) => missing + doomed > 0);
+    const nodes = [...this.#meta.totals.nodes].filter(
+      ([, { missing, pendingDeletion }]) => missing + pendingDeletion > 0,
+    );
     this.ranges = rangesWithTasksOf(nodes.map(([node]) => node));
   }
 
@@ -71,7 +73,7 @@ export class FormatUpgrade {
    */
   get metaRow(): Write {
     const { files, nodes } = this.#meta.totals;
-    const tasks = [...nodes.values()].reduce((sum, { missing, doomed }) => sum + missing + doomed, 0);
+    const tasks = [...nodes.values()].reduce((sum, { missing, pendingDeletion }) => sum + missing + pendingDeletion, 0);
     if (this.#files !== files || this.#tasks !== tasks)
       throw new DepositoError(
         "catalog-damaged",

@@ -15,9 +15,9 @@ import {
   idOf,
   logIndexOf,
   nodeIdOf,
-  stagedOf,
   textOf,
   uuidField,
+  writeSequenceOf,
 } from "../codec/fields.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import type { MemberInfo, MemberRecord, MemberRole, MemberState } from "../model/types.ts";
@@ -33,8 +33,8 @@ const extras = new OptionalFields<Pick<MemberInfo, "machine" | "isAutomatic" | "
 export function encodeMembers(members: readonly MemberRecord[]): Uint8Array {
   return encodeFields(
     members.map((member) => {
-      const { state, away, life, collectionFence } = member;
-      return [memberInfoFields(member), states.indexOf(state), away, life, collectionFence];
+      const { state, away, membershipEpoch, collectionFence } = member;
+      return [memberInfoFields(member), states.indexOf(state), away, membershipEpoch, collectionFence];
     }),
   );
 }
@@ -70,12 +70,12 @@ export function memberInfoOf(value: unknown): MemberInfo {
 }
 
 function memberOf(value: unknown): MemberRecord {
-  const [info, state, away, life, collectionFence] = fieldsOf(value, 5);
+  const [info, state, away, membershipEpoch, collectionFence] = fieldsOf(value, 5);
   return {
     ...memberInfoOf(info),
     state: choiceOf(state, states),
     away: booleanOf(away),
-    life: logIndexOf(life),
-    collectionFence: stagedOf(collectionFence),
+    membershipEpoch: logIndexOf(membershipEpoch),
+    collectionFence: writeSequenceOf(collectionFence),
   };
 }

@@ -102,14 +102,14 @@ const lane = verbatim((value) => {
 });
 const noncurrentTotalsField = rowOf<NoncurrentTotals>({ files: integer, bytes: integer });
 const cappedField = repeated(integer);
-const totals = { present: integer, missing: integer, doomed: integer, bytes: integer, missingBytes: integer };
+const totals = { present: integer, missing: integer, pendingDeletion: integer, bytes: integer, missingBytes: integer };
 const nodeTotalsField = rowOf<NodeTotals & { readonly node: NodeId }>({ node, ...totals });
 const nodesField: Field<ReadonlyMap<NodeId, NodeTotals>> = {
   // Sorted, so that the row does not depend on how the entries were split into batches.
   write: (nodes) =>
     [...nodes.keys()].sort().map((id) => {
-      const { present, missing, doomed, bytes, missingBytes } = nodes.get(id) as NodeTotals;
-      return nodeTotalsField.write({ node: id, present, missing, doomed, bytes, missingBytes });
+      const { present, missing, pendingDeletion, bytes, missingBytes } = nodes.get(id) as NodeTotals;
+      return nodeTotalsField.write({ node: id, present, missing, pendingDeletion, bytes, missingBytes });
     }),
   read: (value) =>
     new Map(

@@ -25,9 +25,9 @@ import {
   replicaCountOf,
   sha256Field,
   sha256Of,
-  stagedOf,
   textOf,
   uuidField,
+  writeSequenceOf,
 } from "../codec/fields.ts";
 import { choice, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
@@ -60,9 +60,9 @@ import { remoteReplicaField } from "../remotes/remote-codec.ts";
  * The stored codes of tasks. A missing replica is stored as its lane. Code 0 appears only in format 1, where present
  * replicas also had rows in this table.
  */
-const taskCodes: readonly ("present" | "doomed" | ReplicaLane)[] = [
+const taskCodes: readonly ("present" | "pendingDeletion" | ReplicaLane)[] = [
   "present",
-  "doomed",
+  "pendingDeletion",
   "repair",
   "change",
   "rebalance",
@@ -119,7 +119,7 @@ export const fileExtras = new OptionalFields<
     ...repeated(rowOf<CurrentPeriod>({ from: integer, to: integer, how: choice(endReasons) })),
   },
   ended: { number: 5, level: 3, ...rowOf<VersionEnd>({ how: choice(endReasons), at: integer }) },
-  s3Version: { number: 8, level: 3, ...choice(["own", "null", "over"]) },
+  s3Version: { number: 8, level: 3, ...choice(["own", "null", "displaced"]) },
   namedAt: { number: 9, level: 4, ...integer },
   aclEpoch: { number: 10, level: 4, ...integer },
   cappedFrom: { number: 11, level: 4, ...verbatim(replicaCountOf) },
@@ -169,7 +169,7 @@ export function decodeFile(clientId: ClientId, name: FileName, value: Uint8Array
 }
 
 /**
- * A file's fields without its owner and name. Holders are a flat list of triples: node, state code, and `staged` or
+ * A file's fields without its owner and name. Holders are a flat list of triples: node, state code, and `writeSequence` or
  * `damaged`.
  */
 export function fileFields(record: FileRecord): Fields {
@@ -238,15 +238,15 @@ export function decodeLevel(value: Uint8Array): number {
   return decodeFields(value, "catalog-damaged", "the level", (fields) => integerOf(fieldsOf(fields, 1)[0]));
 }
 
-export function encodeLastReport({ life, position }: LastReport): Uint8Array {
-  return encodeFields([life, position]);
+export function encodeLastReport({ membershipEpoch, position }: LastReport): Uint8Array {
+  return encodeFields([membershipEpoch, position]);
 }
 
 /** @throws {DepositoError} `catalog-damaged` */
 export function decodeLastReport(node: NodeId, value: Uint8Array): LastReport {
   return decodeFields(value, "catalog-damaged", `the last report of ${node}`, (fields) => {
-    const [life, position] = fieldsOf(fields, 2);
-    return { node, life: logIndexOf(life), position: integerOf(position) };
+    const [membershipEpoch, position] = fieldsOf(fields, 2);
+    return { node, membershipEpoch: logIndexOf(membershipEpoch), position: integerOf(position) };
   });
 }
 
@@ -309,9 +309,9 @@ export function isPresentReplicaRow(value: Uint8Array): boolean {
   return value.at(-1) === taskCodes.indexOf("present");
 }
 
-function taskStateOf(code: "present" | "doomed" | ReplicaLane): TaskState {
+function taskStateOf(code: "present" | "pendingDeletion" | ReplicaLane): TaskState {
   if (code === "present") throw malformed("a task", code);
-  return code === "doomed" ? { state: code } : { state: "missing", lane: code };
+  return code === "pendingDeletion" ? { state: code } : { state: "missing", lane: code };
 }
 
 /** Whether a holder's state code in a file row means that the replica is present. */
@@ -324,7 +324,7 @@ function holderFields(holders: readonly Holder[]): Fields {
   for (const holder of holders) {
     const { node } = holder;
     if (holder.state === "missing") fields.push(node, holderCodes.indexOf(holder.lane), holder.damaged);
-    else fields.push(node, holderCodes.indexOf(holder.yielding ? "yielding" : "present"), holder.staged);
+    else fields.push(node, holderCodes.indexOf(holder.yielding ? "yielding" : "present"), holder.writeSequence);
   }
   return fields;
 }
@@ -338,7 +338,7 @@ export function holdersOf(value: unknown): readonly Holder[] {
     const code = choiceOf(flat[index + 1], holderCodes);
     const detail = flat[index + 2];
     if (code === "present" || code === "yielding")
-      holders.push({ node, state: "present", staged: stagedOf(detail), yielding: code === "yielding" });
+      holders.push({ node, state: "present", writeSequence: writeSequenceOf(detail), yielding: code === "yielding" });
     else holders.push({ node, state: "missing", lane: code, damaged: booleanOf(detail) });
   }
   return holders;

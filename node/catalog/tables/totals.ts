@@ -14,7 +14,7 @@ import type {
   NoncurrentTotals,
   Replica,
 } from "../model/types.ts";
-import { hasReplica, isDamagedOnRemote, remotePlaces } from "../placement/remote-replica.ts";
+import { hasRemoteReplica, hasReplica, isDamagedOnRemote } from "../placement/remote-replica.ts";
 
 export const noFileTotals: FileTotals = {
   files: 0,
@@ -31,7 +31,7 @@ export const noFileTotals: FileTotals = {
 };
 export const noClientTotals: ClientTotals = { files: 0, bytes: 0, replicaBytes: 0 };
 const noNoncurrentTotals: NoncurrentTotals = { files: 0, bytes: 0 };
-export const noNodeTotals: NodeTotals = { present: 0, missing: 0, doomed: 0, bytes: 0, missingBytes: 0 };
+export const noNodeTotals: NodeTotals = { present: 0, missing: 0, pendingDeletion: 0, bytes: 0, missingBytes: 0 };
 export const noTotals: CatalogTotals = { ...noFileTotals, nodes: new Map() };
 
 /** Accumulates changes to the catalog's totals and the clients' counters. The changes may be negative. */
@@ -50,7 +50,7 @@ export class TotalsDelta {
     if (record.ended !== undefined)
       this.noncurrent = addNoncurrent(this.noncurrent, { files: 1, bytes: record.blob.sizeBytes }, sign);
     if (record.cappedFrom !== undefined) {
-      const nodes = record.replicas - remotePlaces(record);
+      const nodes = record.replicas - Number(hasRemoteReplica(record));
       this.capped[nodes] = (this.capped[nodes] ?? 0) + sign;
     }
     this.clients.set(clientId, addToClient(this.clients.get(clientId), clientTotalsOf(record), sign));
@@ -125,7 +125,7 @@ export function addNodeTotals(
   const sums = new Map(totals);
   for (const [node, change] of changes) {
     const sum = addToNode(sums.get(node), change, 1);
-    if (sum.present === 0 && sum.missing === 0 && sum.doomed === 0) sums.delete(node);
+    if (sum.present === 0 && sum.missing === 0 && sum.pendingDeletion === 0) sums.delete(node);
     else sums.set(node, sum);
   }
   return sums;
@@ -135,7 +135,7 @@ function addToNode(totals: NodeTotals = noNodeTotals, change: NodeTotals, sign: 
   return {
     present: totals.present + sign * change.present,
     missing: totals.missing + sign * change.missing,
-    doomed: totals.doomed + sign * change.doomed,
+    pendingDeletion: totals.pendingDeletion + sign * change.pendingDeletion,
     bytes: totals.bytes + sign * change.bytes,
     missingBytes: totals.missingBytes + sign * change.missingBytes,
   };

@@ -65,7 +65,7 @@ const common = {
   id: { write: uuidToBytes, read: idOf<BlobId> },
   at: integer,
   namedAt: optional(integer),
-  s3Version: optional(choice(["own", "null", "over"] as const)),
+  s3Version: optional(choice(["own", "null", "displaced"] as const)),
 };
 type Stored<Event> = Omit<Event, "type" | "clientId" | "name" | "position">;
 const markerRow = rowOf<Stored<DeleteMarker>>({ ...common, movedTo: optional(name) });

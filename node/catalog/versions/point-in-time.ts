@@ -42,5 +42,5 @@ export class PointInTimeFinder {
  * nothing newer, and it lists neither moves nor replaced `null` entries.
  */
 function mayHideUndeleted(entry: HistoryEntry): boolean {
-  return entry.type === "moved" || (entry.type === "version" ? entry.record : entry).s3Version === "over";
+  return entry.type === "moved" || (entry.type === "version" ? entry.record : entry).s3Version === "displaced";
 }

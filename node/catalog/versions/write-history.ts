@@ -123,8 +123,8 @@ export function s3VersionOnceNoncurrent(
 function s3VersionOfReplacedNull(
   { rules, time, mustKeep }: Omit<NameChange, "index">,
   file: FileRecord,
-): "own" | "over" {
-  return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "over";
+): "own" | "displaced" {
+  return (mustKeep && historyRetentionMs(rules, {}) === 0) || isLocked(file, expiryTime(time)) ? "own" : "displaced";
 }
 
 /** Replaces the current version with `noncurrent`, the result of `asNoncurrent`. */
@@ -162,7 +162,7 @@ export function asDisplaced(view: CatalogView, change: NameChange, file: FileRec
 
 /** The displaced entry as a part of the undo history; undefined if no period keeps it there. */
 function asUndoEntry<Entry extends FileRecord | HistoryEvent>(view: CatalogView, entry: Entry): Entry | undefined {
-  const displaced: Entry = { ...entry, s3Version: "over" };
+  const displaced: Entry = { ...entry, s3Version: "displaced" };
   return periodOf(view, displaced) > 0 ? displaced : undefined;
 }
 

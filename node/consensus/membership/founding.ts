@@ -257,7 +257,7 @@ function decideFoundOrJoin(roster: Roster, options: Omit<FoundingOptions, "seeds
   // catalog lists the node's first incarnation, so a node that was removed and added again must join instead. Otherwise
   // it would conclude that it has been removed.
   const founders = roster.members.filter(({ state }) => state !== "lost");
-  const isFounder = member.life === Math.min(...founders.map(({ life }) => life));
+  const isFounder = member.membershipEpoch === Math.min(...founders.map(({ membershipEpoch }) => membershipEpoch));
   const levels = Array.from({ length: currentLevel }, (_, below) => currentLevel - below);
   const founding = levels
     .map((level) => createFounding(clusterName, founders, restored, level))

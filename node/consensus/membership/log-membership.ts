@@ -64,7 +64,7 @@ export class LogMembership {
 
   /** The members in `roster`, updated with the incarnations that this log has added since. */
   overlay(roster: Pick<Roster, "applied" | "members">): Roster["members"] {
-    const added = this.#added.filter(({ life }) => life > roster.applied);
+    const added = this.#added.filter(({ membershipEpoch }) => membershipEpoch > roster.applied);
     if (added.length === 0) return roster.members;
     return [...roster.members.filter((member) => added.every(({ id }) => id !== member.id)), ...added];
   }

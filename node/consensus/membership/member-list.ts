@@ -23,7 +23,7 @@ export class MemberList {
     const localMember = members.find(({ id, incarnation }) => id === self.id && incarnation === self.incarnation);
     if (localMember === undefined) throw removedError(self.id, clusterName);
     this.#self = self.id;
-    this.epoch = localMember.life;
+    this.epoch = localMember.membershipEpoch;
     this.#members = members;
   }
 
@@ -34,7 +34,7 @@ export class MemberList {
   /** Replaces the list with a newer one. Returns false if this node is not in it. */
   update(members: readonly MemberRecord[]): boolean {
     this.#members = members;
-    return members.some(({ id, life: epoch }) => id === this.#self && epoch === this.epoch);
+    return members.some(({ id, membershipEpoch: epoch }) => id === this.#self && epoch === this.epoch);
   }
 }
 

@@ -40,8 +40,8 @@ export class StartCounter {
    * Whether the last report that the cluster accepted in this membership epoch came from a later start, or from a
    * different start with the same number.
    */
-  isOlderThan(last: AcceptedReport | undefined, life: LogIndex): boolean {
-    if (last?.life !== life) return false;
+  isOlderThan(last: AcceptedReport | undefined, membershipEpoch: LogIndex): boolean {
+    if (last?.life !== membershipEpoch) return false;
     const reportedStart = Math.floor(last.position / positionsPerStart);
     return reportedStart > this.#startNumber || (reportedStart === this.#startNumber && this.#reportCount === 0);
   }
@@ -70,8 +70,8 @@ export class LastReports {
     try {
       const { catalog, applied } = this.#replication;
       if (this.#cache.get(node)?.applied !== applied) {
-        const last = readLastReport(catalog, node);
-        this.#cache.set(node, { applied, report: last && { life: last.life, position: last.position, applied } });
+        const last = acceptedReportOf(catalog, node);
+        this.#cache.set(node, { applied, report: last && { ...last, applied } });
       }
     } catch (error) {
       // The catalog is damaged or already closed; use the cached report.
@@ -79,6 +79,12 @@ export class LastReports {
     }
     return this.#cache.get(node)?.report;
   }
+}
+
+/** The node's last report in the catalog, under the names that a status uses. */
+export function acceptedReportOf(catalog: CatalogReader, node: NodeId): AcceptedReport | undefined {
+  const last = readLastReport(catalog, node);
+  return last && { life: last.membershipEpoch, position: last.position };
 }
 
 /** Whether a peer lacks this node's last accepted report, although it has applied at least as much of the log. */

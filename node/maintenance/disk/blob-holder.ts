@@ -9,7 +9,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
-import type { BlobId, BlobSequence, NodeId } from "../../base/ids.ts";
+import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -40,7 +40,7 @@ export interface BlobHolderOptions {
   /**
    * This node's applied GC fence. No command can reference a blob staged at or below it, even if the blob is on disk.
    */
-  readonly collectionFence: () => BlobSequence;
+  readonly collectionFence: () => WriteSequence;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -59,7 +59,7 @@ export class BlobHolder implements LocalDisk {
   #waitingBytes = 0;
   readonly #pullBatcher: PullBatcher;
   readonly #uncommitted: UncommittedCopies;
-  readonly #pulls = new Map<BlobId, Promise<BlobSequence>>();
+  readonly #pulls = new Map<BlobId, Promise<WriteSequence>>();
   readonly #closing = new AbortController();
 
   constructor(options: BlobHolderOptions) {
@@ -149,7 +149,7 @@ export class BlobHolder implements LocalDisk {
     }
   }
 
-  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
+  pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence> {
     const inFlight = this.#pulls.get(info.blobId);
     if (inFlight !== undefined) return inFlight;
     const pull = this.#pull(from, info, onBytes).finally(() => this.#pulls.delete(info.blobId));
@@ -157,12 +157,12 @@ export class BlobHolder implements LocalDisk {
     return pull;
   }
 
-  async copy(source: BlobId, info: BlobInfo): Promise<BlobSequence> {
+  async copy(source: BlobId, info: BlobInfo): Promise<WriteSequence> {
     const read = () => this.read(source, { start: 0, end: info.sizeBytes });
     if (info.sizeBytes > maxBufferedBytes) return await this.#storeStream(info, read);
     const bytes = Buffer.concat(await Array.fromAsync(await read()));
     const [stored] = await this.storeSmall([{ info, bytes }]);
-    if (stored !== undefined && !("failed" in stored)) return stored.staged;
+    if (stored !== undefined && !("failed" in stored)) return stored.writeSequence;
     throw new DepositoError(
       "digest-mismatch",
       `cannot copy blob ${source} to ${info.blobId}: its content does not match the expected digest`,
@@ -177,15 +177,15 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.missingIds();
   }
 
-  get lastStaged(): BlobSequence {
-    return this.#options.blobs.lastStaged;
+  get lastWriteSequence(): WriteSequence {
+    return this.#options.blobs.lastWriteSequence;
   }
 
-  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): BlobSequence | undefined {
-    return this.#uncommitted.lowestStaged(isReferenced);
+  lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined {
+    return this.#uncommitted.lowestWriteSequence(isReferenced);
   }
 
-  collect(blobIds: readonly BlobId[], upTo: BlobSequence): Promise<CollectResult> {
+  collect(blobIds: readonly BlobId[], upTo: WriteSequence): Promise<CollectResult> {
     return this.#options.blobs.collect(blobIds, upTo);
   }
 
@@ -234,9 +234,9 @@ export class BlobHolder implements LocalDisk {
           () => `blob ${info.blobId} was committed to the sink of ${writer.blobId}`,
         );
         try {
-          const { staged } = await writer.commit(info, checksum);
-          this.#uncommitted.add(info.blobId, staged, clock.monotonicMs() - startedMs);
-          return staged;
+          const { writeSequence } = await writer.commit(info, checksum);
+          this.#uncommitted.add(info.blobId, writeSequence, clock.monotonicMs() - startedMs);
+          return writeSequence;
         } finally {
           reservation.release();
         }
@@ -248,7 +248,7 @@ export class BlobHolder implements LocalDisk {
     };
   }
 
-  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
+  async #pull(from: NodeId, info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence> {
     const isLocal = from === this.#options.self;
     if (info.sizeBytes <= maxBufferedBytes && !isLocal) return await this.#pullBatcher.pull(from, info);
     const existing = await this.#findIntactCopy(info);
@@ -268,7 +268,7 @@ export class BlobHolder implements LocalDisk {
    * Rewrites a local copy whose content is intact. The new copy gets a staged number above the GC fence, and a new
    * header and checksums in case only those were corrupt.
    */
-  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<BlobSequence> {
+  async #rewriteLocalCopy(info: BlobInfo, onBytes?: (bytes: number) => void): Promise<WriteSequence> {
     try {
       return await this.#storeStream(info, async () => this.#readUnverified(info), onBytes);
     } catch (error) {
@@ -286,7 +286,7 @@ export class BlobHolder implements LocalDisk {
     info: BlobInfo,
     read: () => Promise<AsyncIterable<Uint8Array>>,
     onBytes?: (bytes: number) => void,
-  ): Promise<BlobSequence> {
+  ): Promise<WriteSequence> {
     const sink = await this.openSink(info.blobId, info.sizeBytes);
     try {
       for await (const chunk of await read()) {
@@ -334,16 +334,16 @@ export class BlobHolder implements LocalDisk {
    * Returns the blob's staged number if an intact copy is on disk and above the GC fence. Verifies the whole content,
    * not just the header: a pull often follows the discovery of a damaged replica, which is still on disk.
    */
-  async #findIntactCopy(info: BlobInfo): Promise<BlobSequence | undefined> {
+  async #findIntactCopy(info: BlobInfo): Promise<WriteSequence | undefined> {
     let reader: BlobReader;
     try {
       reader = await this.#options.blobs.open(info.blobId);
     } catch (error) {
       return this.#handleUnreadable(info, error);
     }
-    const { sizeBytes, sha256, staged } = reader.blob;
+    const { sizeBytes, sha256, writeSequence } = reader.blob;
     // A copy at or below the fence may be deleted at any moment, so a new copy with a new number must replace it.
-    const isCollected = staged <= this.#options.collectionFence();
+    const isCollected = writeSequence <= this.#options.collectionFence();
     if (isCollected || sizeBytes !== info.sizeBytes || sha256 !== info.sha256) {
       await reader.close();
       return undefined;
@@ -357,7 +357,7 @@ export class BlobHolder implements LocalDisk {
       if (digest.digest("hex") !== sha256) return undefined;
       // A concurrent request may be storing the blob, which is readable before it is durable.
       await this.#options.blobs.ensureDurable(info.blobId);
-      return (await this.#isStillStored(info.blobId, staged)) ? staged : undefined;
+      return (await this.#isStillStored(info.blobId, writeSequence)) ? writeSequence : undefined;
     } catch (error) {
       return this.#handleUnreadable(info, error);
     }
@@ -367,10 +367,10 @@ export class BlobHolder implements LocalDisk {
    * An open reader survives the deletion or replacement of its blob, so this opens the blob again.
    * @throws as `BlobStore.open`
    */
-  async #isStillStored(blobId: BlobId, staged: BlobSequence): Promise<boolean> {
+  async #isStillStored(blobId: BlobId, writeSequence: WriteSequence): Promise<boolean> {
     const reader = await this.#options.blobs.open(blobId);
     await reader.close();
-    return reader.blob.staged === staged;
+    return reader.blob.writeSequence === writeSequence;
   }
 
   #requireOpen(): void {

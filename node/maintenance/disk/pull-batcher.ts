@@ -4,7 +4,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobSequence, NodeId } from "../../base/ids.ts";
+import type { NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { type BlobRead, maxBlobsPerRead } from "../../peers/types.ts";
@@ -13,14 +13,14 @@ import type { SmallBlob, StoreResult } from "../../storage/types.ts";
 
 export interface PullBatcherOptions {
   /** Returns the blob's staged number if an intact copy is already on this node. */
-  readonly findLocal: (info: BlobInfo) => Promise<BlobSequence | undefined>;
+  readonly findLocal: (info: BlobInfo) => Promise<WriteSequence | undefined>;
   readonly read: (from: NodeId, blobs: readonly BlobInfo[]) => AsyncIterable<BlobRead>;
   readonly store: (blobs: readonly SmallBlob[]) => Promise<readonly StoreResult[]>;
 }
 
 interface Waiter {
   readonly info: BlobInfo;
-  readonly resolve: (staged: BlobSequence) => void;
+  readonly resolve: (writeSequence: WriteSequence) => void;
   readonly reject: (error: unknown) => void;
 }
 interface SourceQueue {
@@ -52,7 +52,7 @@ export class PullBatcher {
    * Resolves once the blob is durable on this node.
    * @throws {DepositoError} `digest-mismatch`, or any read or write error
    */
-  pull(from: NodeId, info: BlobInfo): Promise<BlobSequence> {
+  pull(from: NodeId, info: BlobInfo): Promise<WriteSequence> {
     const source = this.#sourceFor(from);
     return new Promise((resolve, reject) => {
       source.waiting.push({ info, resolve, reject });
@@ -134,7 +134,7 @@ export class PullBatcher {
       const results = await this.#options.store(arrived);
       for (const [index, { info, resolve, reject }] of arrived.entries()) {
         const result = results[index];
-        if (result !== undefined && "staged" in result) resolve(result.staged);
+        if (result !== undefined && "writeSequence" in result) resolve(result.writeSequence);
         else reject(new DepositoError("digest-mismatch", `the pulled bytes do not match blob ${info.blobId}`));
       }
     } catch (error) {

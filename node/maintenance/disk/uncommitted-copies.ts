@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import type { BlobId, BlobSequence } from "../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../base/ids.ts";
 
 /** Faster writes need no tracking: the other nodes finish theirs before garbage collection considers the copy. */
 const minTrackedMs = 60_000;
@@ -14,16 +14,16 @@ const maxWaitMs = 24 * 3_600_000;
 
 export class UncommittedCopies {
   readonly #clock: Clock;
-  readonly #copies = new Map<BlobId, { readonly staged: BlobSequence; readonly untilMs: number }>();
+  readonly #copies = new Map<BlobId, { readonly writeSequence: WriteSequence; readonly untilMs: number }>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  add(blobId: BlobId, staged: BlobSequence, durationMs: number): void {
+  add(blobId: BlobId, writeSequence: WriteSequence, durationMs: number): void {
     if (durationMs < minTrackedMs) return;
     const untilMs = this.#clock.monotonicMs() + Math.min(waitFactor * durationMs, maxWaitMs);
-    this.#copies.set(blobId, { staged, untilMs });
+    this.#copies.set(blobId, { writeSequence, untilMs });
   }
 
   discard(blobIds: readonly BlobId[]): void {
@@ -33,11 +33,11 @@ export class UncommittedCopies {
   /**
    * The lowest staged number of the tracked copies. Stops tracking copies that have timed out or are referenced by now.
    */
-  lowestStaged(isReferenced: (blobId: BlobId) => boolean): BlobSequence | undefined {
-    let lowest: BlobSequence | undefined;
-    for (const [blobId, { staged, untilMs }] of this.#copies) {
+  lowestWriteSequence(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined {
+    let lowest: WriteSequence | undefined;
+    for (const [blobId, { writeSequence, untilMs }] of this.#copies) {
       if (untilMs <= this.#clock.monotonicMs() || isReferenced(blobId)) this.#copies.delete(blobId);
-      else if (lowest === undefined || staged < lowest) lowest = staged;
+      else if (lowest === undefined || writeSequence < lowest) lowest = writeSequence;
     }
     return lowest;
   }

@@ -20,7 +20,7 @@ import type { NodeId } from "../../base/ids.ts";
 import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, Holder, MemberRecord } from "../../catalog/model/types.ts";
 import { placementMembers } from "../../catalog/placement/members.ts";
-import { intactLocation, nodeReplicaCount, remotePlaces } from "../../catalog/placement/remote-replica.ts";
+import { hasRemoteReplica, intactLocation, nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import type { Gossip } from "../../consensus/types.ts";
 import { countMachines, machineLayoutOf } from "./machine-layout.ts";
@@ -145,7 +145,7 @@ export function remedyOf(file: FileReplicas, condition: FileCondition, nodes: Cl
 
 /** Whether the file's remote keeps or can take its replica: now (`here`), after it returns (`away`), or not (`gone`). */
 function remotePlace({ remote }: FileReplicas, nodes: ClusterView): Reachability {
-  if (remote === undefined || remotePlaces({ remote }) === 0) return "gone";
+  if (remote === undefined || !hasRemoteReplica({ remote })) return "gone";
   const view = nodes.remoteOf(remote.id);
   return remote.state === "missing" && isReadOnly(view?.condition) ? "gone" : reachabilityOfRemote(view);
 }

@@ -16,10 +16,10 @@
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import { PeriodicTask } from "../../base/flow/periodic-task.ts";
-import { type BlobId, type BlobSequence, newBlobId, staged } from "../../base/ids.ts";
+import { type BlobId, newBlobId, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
-import { minStaged } from "../../storage/blobs/segments/segment-store.ts";
+import { minWriteSequence } from "../../storage/blobs/segments/segment-store.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { compareDisk } from "./disk-comparison.ts";
 import { createGcMetrics } from "./metrics.ts";
@@ -64,7 +64,7 @@ export class GarbageCollector {
   readonly #metrics: ReturnType<typeof createGcMetrics>;
   readonly #loop: PeriodicTask;
   /** Blobs staged up to this number have been on disk for at least one full pause. */
-  #agedUpTo = staged(0);
+  #agedUpTo = writeSequence(0);
   #dueMs = Number.NEGATIVE_INFINITY;
   #hasCompared: boolean;
   /** The last blob id compared. The next pass starts after it and wraps around to it. */
@@ -105,15 +105,15 @@ export class GarbageCollector {
     const isFinishingRemoval = this.#isFinishingRemoval();
     if (!isFinishingRemoval && startedMs < this.#dueMs) return pollMs;
     this.#dueMs = startedMs + collectEveryMs;
-    const { lastStaged } = holder;
-    if (isFinishingRemoval) this.#agedUpTo = lastStaged;
+    const { lastWriteSequence } = holder;
+    if (isFinishingRemoval) this.#agedUpTo = lastWriteSequence;
     const lowestLeft = await this.#collectOrphans(signal);
     const upTo = isFinishingRemoval ? this.#agedUpTo : this.#safeFence();
     if (lowestLeft !== undefined && lowestLeft <= upTo) {
       await this.#advanceFence(upTo);
       await this.#collectOrphans(signal);
     }
-    this.#agedUpTo = lastStaged;
+    this.#agedUpTo = lastWriteSequence;
     const nowMs = clock.monotonicMs();
     const pauseMs = pauseFactor * (nowMs - startedMs);
     this.#dueMs = nowMs + Math.min(Math.max(pauseMs, collectEveryMs), maxPauseIntervals * collectEveryMs);
@@ -140,23 +140,23 @@ export class GarbageCollector {
   }
 
   /** The highest staged number that can be fenced without failing a deposit that is still in flight. */
-  #safeFence(): BlobSequence {
+  #safeFence(): WriteSequence {
     const { self, replication, holder } = this.#options;
     const uncommitted = holder.lowestUncommitted(
       (blobId) => readReplica(replication.catalog, self, blobId) !== undefined,
     );
-    return uncommitted === undefined ? this.#agedUpTo : staged(Math.min(this.#agedUpTo, uncommitted - 1));
+    return uncommitted === undefined ? this.#agedUpTo : writeSequence(Math.min(this.#agedUpTo, uncommitted - 1));
   }
 
   /**
    * Makes one pass over the disk. Returns the lowest staged number of the unreferenced blobs above the fence, if any.
    */
-  async #collectOrphans(signal: AbortSignal): Promise<BlobSequence | undefined> {
+  async #collectOrphans(signal: AbortSignal): Promise<WriteSequence | undefined> {
     const { self, replication, holder, reportGone, urgentThrottle, scanProgress } = this.#options;
     const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
-    let lowestLeft: BlobSequence | undefined;
-    const noteRemaining = (remaining: BlobSequence | undefined) => {
-      lowestLeft = minStaged(lowestLeft, remaining);
+    let lowestLeft: WriteSequence | undefined;
+    const noteRemaining = (remaining: WriteSequence | undefined) => {
+      lowestLeft = minWriteSequence(lowestLeft, remaining);
     };
     const startCursor = this.#cursor;
     const onPassed = (last: BlobId) => {
@@ -182,26 +182,26 @@ export class GarbageCollector {
     return lowestLeft;
   }
 
-  async #collect(blobIds: readonly BlobId[]): Promise<BlobSequence | undefined> {
+  async #collect(blobIds: readonly BlobId[]): Promise<WriteSequence | undefined> {
     const { self, replication, holder, logger, proofs } = this.#options;
-    let lowestLeft: BlobSequence | undefined;
+    let lowestLeft: WriteSequence | undefined;
     await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
       const { catalog, epoch } = replication;
       // Read the fence before the rows: once a fence is applied, no new row can reference a copy at or below it.
-      const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? staged(0);
+      const fence = memberInEpoch(readMembers(catalog), self, epoch)?.collectionFence ?? writeSequence(0);
       const unreferenced = deletable.filter((blobId) => readReplica(catalog, self, blobId) === undefined);
       const collected = await holder.collect(unreferenced, fence);
       this.#metrics.collected(collected);
       if (collected.files > 0)
         logger.info({ files: collected.files, bytes: collected.bytes }, "deleted orphaned blobs");
-      lowestLeft = minStaged(lowestLeft, collected.lowestRemaining);
+      lowestLeft = minWriteSequence(lowestLeft, collected.lowestRemaining);
     });
     return lowestLeft;
   }
 
-  async #advanceFence(upTo: BlobSequence): Promise<void> {
+  async #advanceFence(upTo: WriteSequence): Promise<void> {
     const { self, replication, logger } = this.#options;
-    await replication.propose({ type: "collection-fence", node: self, life: replication.epoch, upTo });
+    await replication.propose({ type: "collection-fence", node: self, membershipEpoch: replication.epoch, upTo });
     logger.info({ upTo }, "advanced the garbage collection fence");
   }
 }

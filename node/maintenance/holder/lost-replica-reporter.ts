@@ -4,7 +4,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, BlobSequence } from "../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
@@ -66,7 +66,7 @@ export class LostReplicaReporter {
 
   /** Immediately reports those blobs that the catalog lists as present here but the disk lacks. */
   async addGone(blobIds: readonly BlobId[]): Promise<void> {
-    const copies = blobIds.map((blobId) => this.#localCopyOf(blobId)?.staged);
+    const copies = blobIds.map((blobId) => this.#localCopyOf(blobId)?.writeSequence);
     const exist = await inParallel(blobIds, checkConcurrency, (blobId) => existsOnDisk(this.#options.holder, blobId));
     const gone = blobIds.filter((blobId, index) => exist[index] === false && this.#isSameCopy(blobId, copies[index]));
     if (gone.length === 0) return;
@@ -85,7 +85,7 @@ export class LostReplicaReporter {
     try {
       const copy = this.#localCopyOf(blobId);
       const how = copy && (await checkReplica(holder, copy.blob, async () => true));
-      if ((how !== "damaged" && how !== "gone") || !this.#isSameCopy(blobId, copy?.staged)) return undefined;
+      if ((how !== "damaged" && how !== "gone") || !this.#isSameCopy(blobId, copy?.writeSequence)) return undefined;
       // Report even the last replica. If it stayed present, a new deposit of the same bytes would return "unchanged".
       await this.#reports.add({ type: "lost", blobId });
       this.#metrics.lost(how);
@@ -99,15 +99,17 @@ export class LostReplicaReporter {
   }
 
   /** The replica may have been replaced during the check. The staged number tells the copies apart. */
-  #isSameCopy(blobId: BlobId, staged: BlobSequence | undefined): boolean {
-    return staged !== undefined && this.#localCopyOf(blobId)?.staged === staged;
+  #isSameCopy(blobId: BlobId, writeSequence: WriteSequence | undefined): boolean {
+    return writeSequence !== undefined && this.#localCopyOf(blobId)?.writeSequence === writeSequence;
   }
 
   /** This node's replica, if the catalog lists it as present. */
-  #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly staged: BlobSequence } | undefined {
+  #localCopyOf(blobId: BlobId): { readonly blob: BlobInfo; readonly writeSequence: WriteSequence } | undefined {
     const { replication, self } = this.#options;
     const { blob, holders = [] } = readFileByBlob(replication.catalog, blobId) ?? {};
     const localHolder = holders.find(({ node }) => node === self);
-    return blob !== undefined && localHolder?.state === "present" ? { blob, staged: localHolder.staged } : undefined;
+    return blob !== undefined && localHolder?.state === "present"
+      ? { blob, writeSequence: localHolder.writeSequence }
+      : undefined;
   }
 }

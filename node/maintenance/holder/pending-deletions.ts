@@ -183,7 +183,7 @@ export class PendingDeletions {
 
   #isPending(blobId: BlobId): boolean {
     const { replication, self } = this.#options;
-    return readTask(replication.catalog, self, blobId)?.state === "doomed";
+    return readTask(replication.catalog, self, blobId)?.state === "pendingDeletion";
   }
 }
 

@@ -15,7 +15,7 @@
  * the row again just before acting, and never pulls and deletes the same blob concurrently.
  */
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobId, BlobSequence, NodeId } from "../../base/ids.ts";
+import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import type { FileRecord, TaskRow } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
@@ -97,7 +97,7 @@ export class Reconciler {
     this.#remotePulls = new RemotePulls(options, {
       rates: this.#rates,
       wanted: (blobId) => this.#wantedFromRemote(blobId),
-      reportMade: (blobId, staged) => this.#reportPulledFromRemote(blobId, staged),
+      reportMade: (blobId, writeSequence) => this.#reportPulledFromRemote(blobId, writeSequence),
       recheck: (blobId) => this.#recheck(blobId),
     });
     this.#metrics = createPullMetrics(metrics, (lane) => this.#pulls.waitingIn(lane));
@@ -155,7 +155,7 @@ export class Reconciler {
     switch (row.state) {
       case "missing":
         return this.#pulls.add(row.blob.blobId, this.#priorityOf(row));
-      case "doomed":
+      case "pendingDeletion":
         this.#failures.delete(row.blob.blobId);
         return this.#deletions.add(row);
     }
@@ -213,7 +213,7 @@ export class Reconciler {
     try {
       if (this.#readTask(blobId)?.state === "missing") await this.#pullReplica(blobId, priority, onTransferred);
       this.#failures.delete(blobId);
-      if (this.#readTask(blobId)?.state === "doomed") this.#recheck(blobId);
+      if (this.#readTask(blobId)?.state === "pendingDeletion") this.#recheck(blobId);
       return undefined;
     } catch (error) {
       if (!(error instanceof DepositoError) && !isAbort(error)) throw error;
@@ -245,16 +245,16 @@ export class Reconciler {
       const pullFrom = (source: NodeId) => holder.pull(source, record.blob, onBytes);
       const hasLiveSource = this.#search.hasLiveSource(record);
       if (!hasLiveSource) this.#search.noteReachableNodes();
-      const staged = hasLiveSource
+      const writeSequence = hasLiveSource
         ? await this.#sources.pull(record, failures, pullFrom)
         : await this.#sources.search(record, pullFrom);
       onTransferred();
-      if (staged === undefined) {
+      if (writeSequence === undefined) {
         this.#rates.charge(priority.lane, receivedBytes - priority.bytes);
         if (intactLocation(record) === undefined) this.#search.noteNotFound();
         return this.#remotePulls.add(record, priority.lane);
       }
-      await this.#reportMade(record, priority, staged);
+      await this.#reportMade(record, priority, writeSequence);
     } catch (error) {
       // Refund the bytes that never arrived, so that they do not delay other pulls.
       this.#rates.charge(priority.lane, receivedBytes - priority.bytes);
@@ -267,10 +267,14 @@ export class Reconciler {
     }
   }
 
-  async #reportMade({ blob, holders }: FileRecord, priority: PullPriority, staged: BlobSequence): Promise<void> {
+  async #reportMade(
+    { blob, holders }: FileRecord,
+    priority: PullPriority,
+    writeSequence: WriteSequence,
+  ): Promise<void> {
     const { self } = this.#options;
     const wasLost = holders.some((entry) => entry.node === self && entry.state === "missing" && entry.damaged);
-    await this.#reports.add({ type: "made", blobId: blob.blobId, staged });
+    await this.#reports.add({ type: "made", blobId: blob.blobId, writeSequence });
     this.#metrics.made(priority);
     if (wasLost) this.#losses.replaced();
   }
@@ -283,9 +287,9 @@ export class Reconciler {
   }
 
   /** A copy that is not needed any more is left to its pending deletion or to garbage collection. */
-  async #reportPulledFromRemote(blobId: BlobId, staged: BlobSequence): Promise<void> {
+  async #reportPulledFromRemote(blobId: BlobId, writeSequence: WriteSequence): Promise<void> {
     const [row, record] = [this.#readTask(blobId), this.#recordOf(blobId)];
-    if (row !== undefined && record !== undefined) await this.#reportMade(record, this.#priorityOf(row), staged);
+    if (row !== undefined && record !== undefined) await this.#reportMade(record, this.#priorityOf(row), writeSequence);
   }
 
   /**

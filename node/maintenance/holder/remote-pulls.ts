@@ -5,7 +5,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { BlobId, BlobSequence } from "../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, ReplicaLane } from "../../catalog/model/types.ts";
 import { entryOfRow } from "../../catalog/remotes/read-remotes.ts";
@@ -47,7 +47,7 @@ export interface RemotePullDependencies {
   /** The blob's file, if this node needs the replica from the remote and is neither pulling nor deleting it. */
   wanted(blobId: BlobId): FileRecord | undefined;
   /** Resolves once the report of a stored replica is applied. */
-  reportMade(blobId: BlobId, staged: BlobSequence): Promise<void>;
+  reportMade(blobId: BlobId, writeSequence: WriteSequence): Promise<void>;
   recheck(blobId: BlobId): void;
 }
 
@@ -196,8 +196,8 @@ export class RemotePulls {
     }
     if (batch.length > 0) await this.#store(batch);
     for (const replica of replicas.filter((each) => !isPacked(each))) {
-      const staged = await pullFromRemote(this.#options, replica, signal, (bytes) => rates.charge(lane, bytes));
-      await this.#dependencies.reportMade(replica.blobId, staged);
+      const writeSequence = await pullFromRemote(this.#options, replica, signal, (bytes) => rates.charge(lane, bytes));
+      await this.#dependencies.reportMade(replica.blobId, writeSequence);
     }
     if (lostCount > 0) throw new DepositoError("remote-damaged", `${lostCount} replicas are damaged or gone`);
   }
@@ -206,7 +206,8 @@ export class RemotePulls {
     const results = await this.#options.holder.storeSmall(blobs);
     const reports = blobs.map(async ({ info: { blobId } }, at) => {
       const result = results[at];
-      if (result !== undefined && "staged" in result) return await this.#dependencies.reportMade(blobId, result.staged);
+      if (result !== undefined && "writeSequence" in result)
+        return await this.#dependencies.reportMade(blobId, result.writeSequence);
       throw new DepositoError("digest-mismatch", `the pulled bytes do not match blob ${blobId}`);
     });
     // A blob stays claimed until its report has ended, also if another one fails.
@@ -224,7 +225,7 @@ export async function pullFromRemote(
   replica: RemoteBlob,
   signal: AbortSignal,
   onBytes?: (bytes: number) => void,
-): Promise<BlobSequence> {
+): Promise<WriteSequence> {
   const { blobId, sizeBytes, sha256 } = replica;
   const sink = await options.holder.openSink(blobId, sizeBytes);
   try {

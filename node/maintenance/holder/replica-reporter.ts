@@ -12,8 +12,9 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import type { ReplicaReport } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
-import { readLastReport, readMembers } from "../../catalog/tables/read-rows.ts";
+import { readMembers } from "../../catalog/tables/read-rows.ts";
 import { OutdatedDirectoryError } from "../../consensus/membership/outdated-directory.ts";
+import { acceptedReportOf } from "../../consensus/membership/start-counter.ts";
 import type { Replication } from "../../consensus/types.ts";
 import type { LocalDisk } from "../local-disk.ts";
 
@@ -44,7 +45,7 @@ interface Waiter {
 export class ReplicaReporter {
   readonly #self: NodeId;
   readonly #replication: Replication;
-  readonly #holder: Pick<LocalDisk, "lastStaged">;
+  readonly #holder: Pick<LocalDisk, "lastWriteSequence">;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #onFatal: (error: unknown) => void;
@@ -59,7 +60,7 @@ export class ReplicaReporter {
   constructor(options: {
     readonly self: NodeId;
     readonly replication: Replication;
-    readonly holder: Pick<LocalDisk, "lastStaged">;
+    readonly holder: Pick<LocalDisk, "lastWriteSequence">;
     readonly clock: Clock;
     readonly logger: Logger;
     /** Called with `data-directory-foreign` if the data directory is a stale copy, or with `storage-failed`. */
@@ -149,7 +150,7 @@ export class ReplicaReporter {
     const outcome = await this.#replication.propose({
       type: "report-replicas",
       node: this.#self,
-      life: epoch,
+      membershipEpoch: epoch,
       position,
       reports,
     });
@@ -165,7 +166,10 @@ export class ReplicaReporter {
   #rejectStaleDirectory(): void {
     const { catalog, epoch, startCounter } = this.#replication;
     const fence = memberInEpoch(readMembers(catalog), this.#self, epoch)?.collectionFence ?? 0;
-    if (startCounter.isOlderThan(readLastReport(catalog, this.#self), epoch) || fence > this.#holder.lastStaged)
+    if (
+      startCounter.isOlderThan(acceptedReportOf(catalog, this.#self), epoch) ||
+      fence > this.#holder.lastWriteSequence
+    )
       throw new OutdatedDirectoryError(this.#self, "older");
   }
 

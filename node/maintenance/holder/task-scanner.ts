@@ -59,7 +59,11 @@ export class TaskScanner {
     this.#options = options;
     this.#enqueue = enqueue;
     this.#search = search;
-    this.#schedules = (["missing", "doomed"] as const).map((state) => ({ state, dueMs: 0, isRequested: true }));
+    this.#schedules = (["missing", "pendingDeletion"] as const).map((state) => ({
+      state,
+      dueMs: 0,
+      isRequested: true,
+    }));
     const onFailure = (error: DepositoError) => {
       logger.info({ err: error }, "could not finish scanning this node's tasks; retrying later");
       return retryMs;

@@ -51,21 +51,21 @@ function isBlockingRemoval(
 ): boolean {
   const isAlive = id === self || gossip.of(id)?.alive === true;
   if (replication.raft().role !== "leader" || state !== "leaving" || isAlive) return false;
-  return (replication.totals().nodes.get(id)?.doomed ?? 0) > 0;
+  return (replication.totals().nodes.get(id)?.pendingDeletion ?? 0) > 0;
 }
 
 async function forgetDeletions(
   { replication, throttle, proofs }: UnreachableNodeRemovalOptions,
-  { id: node, life }: MemberRecord,
+  { id: node, membershipEpoch }: MemberRecord,
   signal: AbortSignal,
 ): Promise<void> {
   const range = taskRange(node, undefined);
   for await (const tasks of throttledScan({ replication, throttle }, { signal, range, read: taskOfRow })) {
-    const pending = tasks.filter(({ state }) => state === "doomed").map(({ blob }) => blob.blobId);
+    const pending = tasks.filter(({ state }) => state === "pendingDeletion").map(({ blob }) => blob.blobId);
     // Handle the whole page at once, since each proof request and each command costs round trips.
     await proofs.deleteWhenProven(node, pending, async (blobIds) => {
       signal.throwIfAborted();
-      await replication.propose({ type: "forget-replicas", node, life, blobIds });
+      await replication.propose({ type: "forget-replicas", node, membershipEpoch, blobIds });
     });
   }
 }

@@ -7,7 +7,7 @@ import type { NodeId } from "../../base/ids.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 
 /** A node to mark as away or as back. */
-export type AwayChange = Pick<MemberRecord, "id" | "life" | "away">;
+export type AwayChange = Pick<MemberRecord, "id" | "membershipEpoch" | "away">;
 
 /** At most this much silence counts between two checks: a leader that was itself paused could not hear any node. */
 const maxElapsedPerCheckMs = 1000;
@@ -41,14 +41,14 @@ export class AwayDetector {
     this.#term = at.term;
     const elapsedMs = Math.min(at.nowMs - (this.#lastCheckMs ?? at.nowMs), maxElapsedPerCheckMs);
     this.#lastCheckMs = at.nowMs;
-    return members.flatMap(({ id, life, away: wasAway, isStarting }) => {
+    return members.flatMap(({ id, membershipEpoch, away: wasAway, isStarting }) => {
       const isUp = id === this.#self || isAlive(id);
       const silentMs = isUp ? 0 : (this.#silentMs.get(id) ?? 0) + elapsedMs;
       this.#silentMs.set(id, silentMs);
       // A node that a previous leader marked away stays away until it responds.
       const away = !isUp && (wasAway || silentMs >= this.#graceMs);
       // The first note that a node is up ends its start.
-      return away === wasAway && !(isStarting && isUp) ? [] : { id, life, away };
+      return away === wasAway && !(isStarting && isUp) ? [] : { id, membershipEpoch, away };
     });
   }
 }

@@ -67,8 +67,8 @@ export async function* markCappedCounts(
 ): AsyncGenerator<void, void> {
   const { cluster, clock } = options;
   const assumedDefault = parseReplicaCount(options.defaultReplicas);
-  const epochs = storingMembers(cluster.members()).map(({ life }) => life);
-  const founders = epochs.filter((life) => life === Math.min(...epochs)).length;
+  const epochs = storingMembers(cluster.members()).map(({ membershipEpoch }) => membershipEpoch);
+  const founders = epochs.filter((membershipEpoch) => membershipEpoch === Math.min(...epochs)).length;
   if (options.defaultReplicas <= founders) return;
   const isUnmarked = (file: FileRecord) =>
     file.cappedFrom === undefined &&

@@ -115,7 +115,7 @@ function deficitByNode({
   const bytes = new Map<NodeId, number>();
   for (const { id } of cluster.members()) {
     const status = gossipOf(id)?.status;
-    if (status === undefined || (nodes.get(id)?.doomed ?? 0) > 0) continue;
+    if (status === undefined || (nodes.get(id)?.pendingDeletion ?? 0) > 0) continue;
     const deficitBytes = spaceDeficit({ freeBytes: status.freeBytes, usedBytes: status.bytes }, limits);
     if (deficitBytes > 0) bytes.set(id, deficitBytes);
   }

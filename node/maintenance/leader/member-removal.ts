@@ -39,24 +39,24 @@ export class MemberRemoval {
   /** A leaving node never gains rows, so once the totals show none, none can appear. */
   async #advance(member: MemberRecord): Promise<void> {
     const { cluster } = this.#options;
-    const { id: node, life, state } = member;
+    const { id: node, membershipEpoch, state } = member;
     const rows = cluster.totals().nodes.get(node);
     if (rows !== undefined) {
-      if (state === "lost" && rows.doomed > 0) await this.#forgetDeletions(member);
+      if (state === "lost" && rows.pendingDeletion > 0) await this.#forgetDeletions(member);
       this.#logThrottled(
-        { leaving: node, replicas: rows.present + rows.missing + rows.doomed },
+        { leaving: node, replicas: rows.present + rows.missing + rows.pendingDeletion },
         "a leaving node stays until other nodes have its replicas",
       );
     } else if (this.#isEmpty(member) && !isVoter(cluster.configuration(), node))
-      await cluster.propose({ type: "forget-member", node, life });
+      await cluster.propose({ type: "forget-member", node, membershipEpoch });
   }
 
-  async #forgetDeletions({ id: node, life }: MemberRecord): Promise<void> {
+  async #forgetDeletions({ id: node, membershipEpoch }: MemberRecord): Promise<void> {
     const { cluster } = this.#options;
     const rows = await cluster.catalog.range({ ...taskRange(node, undefined), limit: pageRows });
-    const pending = rows.map(taskOfRow).filter(({ state }) => state === "doomed");
+    const pending = rows.map(taskOfRow).filter(({ state }) => state === "pendingDeletion");
     const blobIds = pending.map(({ blob }) => blob.blobId);
-    if (blobIds.length > 0) await cluster.propose({ type: "forget-replicas", node, life, blobIds });
+    if (blobIds.length > 0) await cluster.propose({ type: "forget-replicas", node, membershipEpoch, blobIds });
   }
 
   /**
@@ -94,6 +94,6 @@ export class MemberRemoval {
 }
 
 /** Whether the member founded the cluster from a backup. Such founders share one epoch: the backup's last log index. */
-function isRestoredFounder({ id, life }: MemberRecord, members: readonly MemberRecord[]): boolean {
-  return life > 1 && members.some((other) => other.id !== id && other.life === life);
+function isRestoredFounder({ id, membershipEpoch }: MemberRecord, members: readonly MemberRecord[]): boolean {
+  return membershipEpoch > 1 && members.some((other) => other.id !== id && other.membershipEpoch === membershipEpoch);
 }

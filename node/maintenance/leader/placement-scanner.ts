@@ -357,9 +357,9 @@ function nextPass({ members, misplaced, changed, workMs }: Pass, nowMs: number, 
 }
 
 function memberFingerprint(member: MemberRecord): string {
-  const { id, life, state, away } = member;
+  const { id, membershipEpoch, state, away } = member;
   const { zone, machine } = domainsOf(member);
-  return `${id} ${life} ${state} ${away} ${zone} ${machine}`;
+  return `${id} ${membershipEpoch} ${state} ${away} ${zone} ${machine}`;
 }
 
 /** Whether some machine has several disks, and another machine accepts replicas. */

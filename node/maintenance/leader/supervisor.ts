@@ -206,14 +206,14 @@ export class Supervisor {
     }
     const at = { nowMs: clock.monotonicMs(), term: cluster.raft().term };
     const changes = this.#awayDetector.check(at, cluster.members(), (node) => gossipOf(node)?.alive === true);
-    for (const { id: node, life, away } of changes) {
+    for (const { id: node, membershipEpoch, away } of changes) {
       if (away)
         logger.warn(
           { silent: node, graceMs },
           "a node has been unreachable for too long: rebuilding its replicas on other nodes",
         );
       else logger.info({ returned: node }, "a node is back: its replicas count again");
-      await cluster.propose({ type: "note-away", node, life, away });
+      await cluster.propose({ type: "note-away", node, membershipEpoch, away });
     }
   }
 

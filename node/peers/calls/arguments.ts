@@ -1,7 +1,14 @@
 /** Encodes and validates the values that several peer calls share, such as blob ids and `BlobInfo`. */
 
 import { DepositoError } from "../../base/errors.ts";
-import { type BlobId, type BlobSequence, type NodeId, parseBlobId, parseSha256, staged } from "../../base/ids.ts";
+import {
+  type BlobId,
+  type NodeId,
+  parseBlobId,
+  parseSha256,
+  type WriteSequence,
+  writeSequence,
+} from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { malformedCall } from "../rpc/serve-calls.ts";
 
@@ -40,8 +47,8 @@ export function malformedResponse(peer: NodeId, what: string): DepositoError {
   return new DepositoError("peer-refused", `node ${peer} sent a malformed ${what}`);
 }
 
-/** Parses the `staged` sequence number that a peer returns for a stored blob. @throws {DepositoError} `peer-refused` */
-export function decodeStaged(peer: NodeId, args: unknown): BlobSequence {
+/** Parses the `writeSequence` sequence number that a peer returns for a stored blob. @throws {DepositoError} `peer-refused` */
+export function decodeWriteSequence(peer: NodeId, args: unknown): WriteSequence {
   if (!isNonNegativeInteger(args)) throw malformedResponse(peer, "sequence number for a stored blob");
-  return staged(args);
+  return writeSequence(args);
 }

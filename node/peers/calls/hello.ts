@@ -5,7 +5,14 @@
 
 import { z } from "zod";
 import { idSchema } from "../../base/id-schema.ts";
-import { logIndex, parseBackupId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
+import {
+  type LogIndex,
+  logIndex,
+  parseBackupId,
+  parseClusterId,
+  parseIncarnation,
+  parseNodeId,
+} from "../../base/ids.ts";
 import { firstLevel } from "../../catalog/model/level.ts";
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.number().int().min(0).max(65_535) });
@@ -39,33 +46,35 @@ const roster = z.object({
 });
 
 /** A node's self-description. The receiver need not be a member of the same cluster. */
-const hello = z
-  .object({
-    /** The sender, according to its own configuration and data directory. */
-    self: lenientMemberInfo,
-    /** The cluster as the sender knows it; undefined until the sender belongs to a cluster. */
-    roster: roster.optional(),
-    /** For a node without a cluster: the backup from which its catalog was restored. */
-    restored: idSchema(parseBackupId).optional(),
-    /**
-     * For a node without a cluster: the highest level (`catalog/model/level.ts`) it supports. The first release omits
-     * it.
-     */
-    level: z.number().int().min(firstLevel).optional(),
-    /** For a node without a cluster: the cluster name in its configuration. */
-    clusterName: z.string().max(255).optional(),
-  })
-  .transform((fields) => ({ ...fields, roster: fields.roster }));
+const hello = z.object({
+  /** The sender, according to its own configuration and data directory. */
+  self: lenientMemberInfo,
+  /** The cluster as the sender knows it; undefined until the sender belongs to a cluster. */
+  roster: roster.optional(),
+  /** For a node without a cluster: the backup from which its catalog was restored. */
+  restored: idSchema(parseBackupId).optional(),
+  /**
+   * For a node without a cluster: the highest level (`catalog/model/level.ts`) it supports. The first release omits
+   * it.
+   */
+  level: z.number().int().min(firstLevel).optional(),
+  /** For a node without a cluster: the cluster name in its configuration. */
+  clusterName: z.string().max(255).optional(),
+});
 
 /** A node without a cluster must have a known role: both sides must agree on it before they found or join a cluster. */
 const newNodeHello = z.object({ self: memberInfo });
 
-export type Roster = Readonly<z.output<typeof roster>>;
-export type Hello = Readonly<z.output<typeof hello>>;
+type WireHello = Readonly<z.output<typeof hello>>;
+type WireRoster = z.output<typeof roster>;
+type Member = Omit<WireRoster["members"][number], "life"> & { readonly membershipEpoch: LogIndex };
+export type Roster = Readonly<Omit<WireRoster, "members"> & { members: readonly Member[] }>;
+export type Hello = Omit<WireHello, "roster"> & { readonly roster: Roster | undefined };
 
 /** Encodes a `Hello` as JSON, dropping fields that are not in the schema. */
-export function encodeHello(introduction: Hello): string {
-  return JSON.stringify(hello.parse(introduction));
+export function encodeHello({ roster: given, ...introduction }: Hello): string {
+  const members = given?.members.map((each) => ({ ...each, life: each.membershipEpoch }));
+  return JSON.stringify(hello.parse({ ...introduction, roster: given && { ...given, members } }));
 }
 
 /** Parses a `Hello`; returns undefined if the text is invalid. Fields added by newer releases are ignored. */
@@ -73,7 +82,10 @@ export function parseHello(text: string): Hello | undefined {
   try {
     const json: unknown = JSON.parse(text);
     const decoded = hello.safeParse(json).data;
-    return decoded?.roster !== undefined || newNodeHello.safeParse(json).success ? decoded : undefined;
+    if (decoded?.roster === undefined)
+      return decoded && newNodeHello.safeParse(json).success ? { ...decoded, roster: undefined } : undefined;
+    const members = decoded.roster.members.map(({ life, ...each }) => ({ ...each, membershipEpoch: life }));
+    return { ...decoded, roster: { ...decoded.roster, members } };
   } catch {
     return undefined; // not JSON
   }

@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { type BlobSequence, parseSha256 } from "../../base/ids.ts";
+import { parseSha256, type WriteSequence } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
 import type { ConnectionPool } from "../rpc/connection-pool.ts";
@@ -14,7 +14,7 @@ import {
   decodeBlobId,
   decodeBlobInfo,
   decodeList,
-  decodeStaged,
+  decodeWriteSequence,
   encodeBlobInfo,
   isNonNegativeInteger,
   malformedResponse,
@@ -44,12 +44,12 @@ export async function linkParts(
     exchange.abandon(unreachableError(`node ${peer}`, reason));
   };
   const abort = () => abandon("the blob write was aborted");
-  const commit = async (info: BlobInfo, checksum?: number): Promise<BlobSequence> => {
+  const commit = async (info: BlobInfo, checksum?: number): Promise<WriteSequence> => {
     stopKeepAlive();
     exchange.end([encodeBlobInfo(info), checksum]);
     const cancel = clock.after(deadlines.commitMs, () => abandon("timed out syncing the blob"));
     try {
-      return decodeStaged(
+      return decodeWriteSequence(
         peer,
         (await exchange.withTimeout(deadlines.progressMs, "stopped responding", exchange.finalMessage, true)).args,
       );

@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import type { BlobId, BlobSequence, NodeId } from "../../base/ids.ts";
+import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -17,7 +17,7 @@ import { unreachableError } from "../transport/handshake.ts";
 import {
   decodeBlobId,
   decodeBlobInfo,
-  decodeStaged,
+  decodeWriteSequence,
   encodeBlobInfo,
   isNonNegativeInteger,
   malformedResponse,
@@ -68,7 +68,7 @@ export class RemoteSink implements BlobSink {
     await this.#exchange.withTimeout(progressMs, "stopped accepting bytes", this.#exchange.send(...chunks));
   }
 
-  async commit(info: BlobInfo, checksum?: number): Promise<BlobSequence> {
+  async commit(info: BlobInfo, checksum?: number): Promise<WriteSequence> {
     invariant(!this.#commitStarted, () => `second commit of a blob on ${this.node}`);
     this.#commitStarted = true;
     this.#stopKeepAlive();
@@ -82,7 +82,7 @@ export class RemoteSink implements BlobSink {
         this.#exchange.finalMessage,
         true,
       );
-      return decodeStaged(this.node, args);
+      return decodeWriteSequence(this.node, args);
     } finally {
       cancel();
     }

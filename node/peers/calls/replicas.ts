@@ -4,7 +4,7 @@
  * and `copy` (copy locally).
  */
 
-import { type BlobId, type BlobSequence, type NodeId, parseNodeId, staged } from "../../base/ids.ts";
+import { type BlobId, type NodeId, parseNodeId, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { SmallBlob } from "../../storage/types.ts";
@@ -15,7 +15,7 @@ import {
   decodeBlobId,
   decodeBlobInfo,
   decodeList,
-  decodeStaged,
+  decodeWriteSequence,
   encodeBlobInfo,
   isNonNegativeInteger,
   malformedResponse,
@@ -29,12 +29,12 @@ import {
 export async function store(
   pool: ConnectionPool,
   blobs: readonly SmallBlob[],
-): Promise<readonly (BlobSequence | undefined)[]> {
+): Promise<readonly (WriteSequence | undefined)[]> {
   const rows = blobs.map(({ info }) => encodeBlobInfo(info));
   const extra = blobs.map(({ checksum }) => checksum ?? null);
   const { args } = await pool.call("shared", "store", rows, { extra, bytes: blobs.map(({ bytes }) => bytes) });
   if (!Array.isArray(args) || args.length !== blobs.length) throw malformedResponse(pool.peer, "response to a batch");
-  return args.map((number: unknown) => (isNonNegativeInteger(number) ? staged(number) : undefined));
+  return args.map((number: unknown) => (isNonNegativeInteger(number) ? writeSequence(number) : undefined));
 }
 
 export const serveStore: CallHandler = async ({ args, extra, bytes, services }) => {
@@ -49,7 +49,7 @@ export const serveStore: CallHandler = async ({ args, extra, bytes, services }) 
   if (offset !== bytes.length) throw malformedCall("as many bytes as its blob sizes add up to");
   const results = await services.holder.storeSmall(blobs);
   invariant(results.length === blobs.length, () => `${results.length} results of ${blobs.length} blobs`);
-  return { args: results.map((result) => ("staged" in result ? result.staged : null)) };
+  return { args: results.map((result) => ("writeSequence" in result ? result.writeSequence : null)) };
 };
 
 /** Deletes blobs on the peer that no command can refer to any more. */
@@ -88,8 +88,11 @@ export const serveVerify: CallHandler = async ({ args, exchange, services }) => 
 };
 
 /** Asks the peer to copy the blob from the node `from`. Resolves once the copy is durable. */
-export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<BlobSequence> {
-  return decodeStaged(pool.peer, (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args);
+export async function requestPull(pool: ConnectionPool, from: NodeId, info: BlobInfo): Promise<WriteSequence> {
+  return decodeWriteSequence(
+    pool.peer,
+    (await pool.call("own", "pull", [from, encodeBlobInfo(info)], { isLong: true })).args,
+  );
 }
 
 export const servePull: CallHandler = async ({ args, services }) => {
@@ -100,9 +103,9 @@ export const servePull: CallHandler = async ({ args, services }) => {
 };
 
 /** Asks the peer to create a blob from its own replica of `source`. Resolves once the new blob is durable. */
-export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<BlobSequence> {
+export async function requestCopy(pool: ConnectionPool, source: BlobId, info: BlobInfo): Promise<WriteSequence> {
   const kind = info.sizeBytes <= maxSharedCopyBytes ? "shared" : "own";
-  return decodeStaged(
+  return decodeWriteSequence(
     pool.peer,
     (await pool.call(kind, "copy", [source, encodeBlobInfo(info)], { isLong: true })).args,
   );

@@ -4,11 +4,11 @@
  */
 
 import type { DepositoError } from "../../base/errors.ts";
-import type { BlobSequence } from "../../base/ids.ts";
+import type { WriteSequence } from "../../base/ids.ts";
 import type { SmallBlob } from "../../storage/types.ts";
 
 /** One result per blob, in order: the sequence number of its durable copy, or undefined if it arrived damaged. */
-export type StagedBlobs = readonly (BlobSequence | undefined)[];
+export type StagedBlobs = readonly (WriteSequence | undefined)[];
 
 export interface BatcherOptions {
   /** The maximum blob bytes per request. A batch that exceeds it is sent alone. */

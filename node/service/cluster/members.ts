@@ -176,7 +176,7 @@ export function drainMember(
   { cancel, ...context }: MembershipContext & { readonly cancel: boolean },
 ): Promise<NodeMembership> {
   return changeMembership(options, id, { ...context, fingerprint: ["drain", cancel] }, async () => {
-    return { type: "drain-member", node: id, life: requireMember(options, id).life, cancel };
+    return { type: "drain-member", node: id, membershipEpoch: requireMember(options, id).membershipEpoch, cancel };
   });
 }
 
@@ -195,7 +195,14 @@ export function setMember(
     const { replication } = options;
     await replication.barrier();
     const member = requireMember(options, id);
-    const command = { type: "set-member", node: id, life: member.life, role, zone, machine } as const;
+    const command = {
+      type: "set-member",
+      node: id,
+      membershipEpoch: member.membershipEpoch,
+      role,
+      zone,
+      machine,
+    } as const;
     if (levelOfCommand(command) > readLevel(replication.catalog))
       throw new DepositoError(
         "node-mismatch",

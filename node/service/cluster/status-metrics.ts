@@ -37,9 +37,9 @@ export function registerStatusMetrics(metrics: Metrics | undefined, readStatus: 
     "Replicas on each node: present, missing, or pending deletion",
     ["node", "state"],
     () =>
-      nodes().flatMap(({ member, replicas }) =>
-        (["present", "missing", "doomed"] as const).map(
-          (state) => [{ node: member.id, state }, replicas[state]] as const,
+      nodes().flatMap(({ member, replicas: { present, missing, pendingDeletion: doomed } }) =>
+        Object.entries({ present, missing, doomed }).map(
+          ([state, count]) => [{ node: member.id, state }, count] as const,
         ),
       ),
   );

@@ -211,7 +211,7 @@ function withJoinedNodes({ replication }: ServiceOptions, plan: CopyPlan): CopyP
     ...plan,
     candidates: [...plan.candidates, ...nodes],
     ranking: [...new Set([...plan.ranking, ...nodes])],
-    epochs: new Map([...plan.epochs, ...joined.map(({ id, life }) => [id, life] as const)]),
+    epochs: new Map([...plan.epochs, ...joined.map(({ id, membershipEpoch }) => [id, membershipEpoch] as const)]),
   };
 }
 

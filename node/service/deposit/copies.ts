@@ -5,7 +5,7 @@
  */
 
 import { DepositoError } from "../../base/errors.ts";
-import type { BlobId, BlobSequence, ClientId, LogIndex, NodeId } from "../../base/ids.ts";
+import type { BlobId, ClientId, LogIndex, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Copy } from "../../catalog/commands/command-types.ts";
 import type { BlobInfo, FileRecord } from "../../catalog/model/types.ts";
@@ -24,7 +24,7 @@ export interface CopyPlan extends Pick<RequestContext, "onAbort" | "hasUnreadByt
   readonly candidates: readonly NodeId[];
   /** All storing nodes, best first. The log assigns the replicas that are still missing in this order. */
   readonly ranking: readonly NodeId[];
-  /** Each node's membership epoch: the log index that added it. Commands call this number `life`. */
+  /** Each node's membership epoch: the log index that added it. Commands call this number `membershipEpoch`. */
   readonly epochs: ReadonlyMap<NodeId, LogIndex>;
   /** How many copies are wanted. */
   readonly count: number;
@@ -69,8 +69,8 @@ export async function storeSmallCopies(
     const copies: Copy[] = [];
     const failed: FailedCopy[] = [];
     for (const node of plan.candidates.slice(0, plan.count)) {
-      const staged = results.get(node)?.next().value;
-      if (staged !== undefined) copies.push(copyOf(plan, { node, staged }));
+      const writeSequence = results.get(node)?.next().value;
+      if (writeSequence !== undefined) copies.push(copyOf(plan, { node, writeSequence }));
       else failed.push({ node, error: errors.get(node) ?? arrivedDamaged(options, node, blob) });
     }
     return { blob: blob.info, copies, failed };
@@ -87,9 +87,9 @@ export function storeOnSpares(
   durable: DurableCopies,
 ): Promise<DurableCopies> {
   return topUpCopies(options, plan, durable, async (node) => {
-    const [staged] = await storeOn(options, node, [blob]);
-    if (staged === undefined) throw arrivedDamaged(options, node, blob);
-    return staged;
+    const [writeSequence] = await storeOn(options, node, [blob]);
+    if (writeSequence === undefined) throw arrivedDamaged(options, node, blob);
+    return writeSequence;
   });
 }
 
@@ -124,7 +124,9 @@ export async function copyReplicas(
   for (const { target, error } of localCopies.failed)
     logger.debug({ holder: target, blob: source.blob.blobId, err: error }, "a holder failed to copy its own replica");
   if (localCopies.succeeded.length === 0) return undefined;
-  const copies = localCopies.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result }));
+  const copies = localCopies.succeeded.map(({ target, result }) =>
+    copyOf(plan, { node: target, writeSequence: result }),
+  );
   const copiedNodes = copies.map(({ node }) => node);
   const others = plan.candidates.filter((node) => !copiedNodes.includes(node));
   const next = rankAdditional(replication.members(), others, copiedNodes).slice(
@@ -134,7 +136,7 @@ export async function copyReplicas(
   const pulled = await tryEach(next, (node) => pullTo(options, node, copies, blob));
   const failed = pulled.failed.map(({ target, error }) => ({ node: target, error }));
   logFailures(options, failed);
-  copies.push(...pulled.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result })));
+  copies.push(...pulled.succeeded.map(({ target, result }) => copyOf(plan, { node: target, writeSequence: result })));
   return await topUpCopies(options, plan, { blob, copies, failed }, (node, present) =>
     pullTo(options, node, present, blob),
   );
@@ -186,7 +188,7 @@ export async function topUpCopies(
   options: ServiceOptions,
   plan: CopyPlan,
   durable: DurableCopies,
-  make: (node: NodeId, copies: readonly Copy[]) => Promise<BlobSequence>,
+  make: (node: NodeId, copies: readonly Copy[]) => Promise<WriteSequence>,
 ): Promise<DurableCopies> {
   if (hasEnoughCopies(options, plan, durable)) return durable;
   const copies = [...durable.copies];
@@ -200,7 +202,9 @@ export async function topUpCopies(
     if (spares.length === 0) break;
     for (const node of spares) tried.add(node);
     const attempts = await tryEach(spares, (node) => make(node, copies));
-    copies.push(...attempts.succeeded.map(({ target, result }) => copyOf(plan, { node: target, staged: result })));
+    copies.push(
+      ...attempts.succeeded.map(({ target, result }) => copyOf(plan, { node: target, writeSequence: result })),
+    );
     const more = attempts.failed.map(({ target, error }) => ({ node: target, error }));
     logFailures(options, more);
     failed.push(...more);
@@ -217,22 +221,23 @@ export function hasEnoughCopies(options: ServiceOptions, plan: CopyPlan, durable
 
 function countUsable({ replication }: ServiceOptions, copies: readonly Copy[]): number {
   const members = replication.members();
-  return copies.filter(({ node, life }) => memberInEpoch(members, node, life)?.state === "member").length;
+  return copies.filter(({ node, membershipEpoch }) => memberInEpoch(members, node, membershipEpoch)?.state === "member")
+    .length;
 }
 
-export function copyOf(plan: CopyPlan, { node, staged }: SyncedCopy): Copy {
-  const life = plan.epochs.get(node); // `life` is the command's name for the membership epoch
-  invariant(life !== undefined, () => `node ${node} made a copy, but was not chosen`);
-  return { node, life, staged };
+export function copyOf(plan: CopyPlan, { node, writeSequence }: SyncedCopy): Copy {
+  const membershipEpoch = plan.epochs.get(node);
+  invariant(membershipEpoch !== undefined, () => `node ${node} made a copy, but was not chosen`);
+  return { node, membershipEpoch, writeSequence };
 }
 
 async function storeOn(
   { self, holder, peers }: ServiceOptions,
   node: NodeId,
   blobs: readonly SmallBlob[],
-): Promise<readonly (BlobSequence | undefined)[]> {
+): Promise<readonly (WriteSequence | undefined)[]> {
   if (node !== self) return await peers.storeSmall(node, blobs);
-  return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.staged));
+  return (await holder.storeSmall(blobs)).map((result) => ("failed" in result ? undefined : result.writeSequence));
 }
 
 function arrivedDamaged({ logger }: ServiceOptions, node: NodeId, { info }: SmallBlob): DepositoError {
@@ -245,7 +250,7 @@ export async function pullTo(
   node: NodeId,
   copies: readonly Copy[],
   blob: BlobInfo,
-): Promise<BlobSequence> {
+): Promise<WriteSequence> {
   const [source] = copies;
   invariant(source !== undefined, () => `blob ${blob.blobId} has no copy to pull from`);
   return node === options.self
@@ -270,7 +275,7 @@ export function tooFewCopies(plan: CopyPlan, copyCount: number, failed: readonly
 }
 
 /** A node that has made its copy durable, and the sequence number that it gave the copy. */
-export type SyncedCopy = Pick<Copy, "node" | "staged">;
+export type SyncedCopy = Pick<Copy, "node" | "writeSequence">;
 
 /** A node that could not make its copy, and why. */
 export interface FailedCopy {

@@ -63,7 +63,9 @@ export async function linkReplicas(
   const sizeBytes = partInfos.reduce((sum, part) => sum + part.sizeBytes, 0);
   const blob: BlobInfo = { blobId: plan.blobId, sizeBytes, sha256 };
   const committed = await tryEach(linked, (each) => each.commit(blob, checksum));
-  const copies = committed.succeeded.map(({ target, result }) => copyOf(plan, { node: target.node, staged: result }));
+  const copies = committed.succeeded.map(({ target, result }) =>
+    copyOf(plan, { node: target.node, writeSequence: result }),
+  );
   const failed = committed.failed.map(({ target, error }) => ({ node: target.node, error }));
   logFailures(options, failed);
   if (copies.length === 0) throw tooFewCopies(plan, 0, failed);

@@ -148,7 +148,8 @@ export class PendingDeposit {
 
   /** Builds the `deposit` command. `catalog/commands/command-types.ts` explains each field. */
   command(bytes: BytesFields): CommandOf<"deposit"> {
-    const { grant, name, metadata, computedAttributes, isNewVersion, completes, sparesFormer, isRevert } = this.request;
+    const { grant, name, metadata, computedAttributes, isNewVersion, completes, keepsNoncurrent, isRevert } =
+      this.request;
     const { aclAsOf, aclOf } = this.request;
     const defaultReplicas = parseReplicaCount(this.#options.defaultReplicas);
     invariant(defaultReplicas !== undefined, () => `default replica count ${this.#options.defaultReplicas}`);
@@ -169,7 +170,7 @@ export class PendingDeposit {
       at: this.#options.clock.wallMs(),
       isNewVersion,
       completes,
-      sparesFormer,
+      keepsNoncurrent,
       isRevert,
       ...(aclAsOf !== undefined && this.#hasFeature("datedAcls") && { aclAsOf, aclOf }),
       ...bytes,

@@ -164,7 +164,7 @@ export class CopyFanOut {
   async commit(...args: Parameters<BlobSink["commit"]>): Promise<readonly SyncedCopy[]> {
     const committed = await this.#onEach((sink) => sink.commit(...args));
     this.#sinks = [];
-    return committed.map(({ target, result }) => ({ node: target.node, staged: result }));
+    return committed.map(({ target, result }) => ({ node: target.node, writeSequence: result }));
   }
 
   /** Discards every copy that has not been made durable by `commit`. */

@@ -65,7 +65,7 @@ export function chooseNodes(
   const taken = members.filter((member) => isHolding(member) && !member.away).map(domainsOf);
   const ranked = rankNodes({ key: blobId, candidates: nonHolders, taken });
   const eligible = new Set(scored.filter(isCandidate).map(({ node }) => node));
-  const epochs = new Map(members.map(({ id, life }) => [id, life]));
+  const epochs = new Map(members.map(({ id, membershipEpoch }) => [id, membershipEpoch]));
   const liveCount = scored.filter(({ tier }) => tier < tiers.silent).length;
   const last = holding.filter((node) => node === self || gossip.of(node)?.alive === true);
   return { candidates: ranked.filter((node) => eligible.has(node)), ranking: [...ranked, ...last], epochs, liveCount };

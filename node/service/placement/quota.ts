@@ -31,7 +31,7 @@ export function precheckQuota(
   if (!hasFolderAndVersionRows(readLevel(catalog)))
     return refuseOverLegacyQuota(
       client,
-      { sizeBytes, completes, sparesFormer: actor.mayOnlyAdd || undefined },
+      { sizeBytes, completes, keepsNoncurrent: actor.mayOnlyAdd || undefined },
       current,
     );
   // With the same size, the bytes may be identical to the current file's, and would then use no extra space.

@@ -59,7 +59,7 @@ export interface DepositRequest extends RequestContext {
    * Read as "preserves noncurrent versions": the deposit may not evict or replace any. It has nothing to do with spare
    * nodes. Set for an add-only key, for example.
    */
-  readonly sparesFormer?: true | undefined;
+  readonly keepsNoncurrent?: true | undefined;
   /** The deposit copies an old version back. It always creates a new version and destroys none. */
   readonly isRevert?: true | undefined;
   /** The log entry as of which a public ACL in `metadata` holds. `deposit` sets it when the request arrives. */

@@ -13,7 +13,7 @@ import type { Grant } from "./grant.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
 
-type Deposit = Pick<DepositRequest, "grant" | "name" | "preconditions" | "restoresLostBytes" | "sparesFormer">;
+type Deposit = Pick<DepositRequest, "grant" | "name" | "preconditions" | "restoresLostBytes" | "keepsNoncurrent">;
 
 export const addOnlyMessage = "a file with this name exists, and this key only adds new files";
 
@@ -32,7 +32,7 @@ function restrictDeposit<Request extends Deposit>(request: Request): Request {
   const { grant, name, preconditions, restoresLostBytes = false } = request;
   requireDeposit(grant, name);
   if (grant.may("write")) return request;
-  const restricted = { ...request, sparesFormer: true } as const;
+  const restricted = { ...request, keepsNoncurrent: true } as const;
   if (isHidden(name) || restoresLostBytes) return restricted;
   return { ...restricted, preconditions: { ...preconditions, ifNoneMatch: { type: "any" } } };
 }
@@ -90,13 +90,13 @@ export async function removalLimits(
   grant: Grant,
   name: FileName,
   consistency: ReadConsistency,
-): Promise<Pick<Extract<Command, { type: "remove" }>, "blobId" | "sparesFormer">> {
+): Promise<Pick<Extract<Command, { type: "remove" }>, "blobId" | "keepsNoncurrent">> {
   if (grant.may("write") || isHidden(name)) return {};
   await consistency.confirm();
   const file = readFile(catalog, grant.clientId, name);
   if (file === undefined) throw fileNotFound();
   if (file.blob.sha256 !== resticLock.exec(name)?.[1]) throw forbidden("only add new files");
-  return { blobId: file.blob.blobId, sparesFormer: true };
+  return { blobId: file.blob.blobId, keepsNoncurrent: true };
 }
 
 /** A key may not move a file into or out of its folders. An empty edit counts as a read. @throws as `requireWrite` */

@@ -26,7 +26,7 @@ export interface UploadRouterOptions extends Pick<ServiceOptions, "self" | "repl
   readonly precheck: (grant: Grant, info: UploadInfo & AddOnlyLimit) => readonly NodeId[];
 }
 
-type AddOnlyLimit = Pick<DepositRequest, "sparesFormer">;
+type AddOnlyLimit = Pick<DepositRequest, "keepsNoncurrent">;
 type AllowedUpload = Omit<UploadInfo, "clientId"> & AddOnlyLimit & { readonly grant: Grant };
 
 export class UploadRouter implements ClientUploads {
@@ -40,12 +40,12 @@ export class UploadRouter implements ClientUploads {
     return withDepositPermissions({ ...fields, grant }, (allowed) => this.#create(allowed, signal));
   }
 
-  async #create({ grant, sparesFormer, ...fields }: AllowedUpload, signal?: AbortSignal): Promise<UploadState> {
+  async #create({ grant, keepsNoncurrent, ...fields }: AllowedUpload, signal?: AbortSignal): Promise<UploadState> {
     const { self, precheck, replication } = this.#options;
     const { clientId, keyId, provenBy } = grant;
     // The upload is stored under the key's id, so the client's other keys cannot see it.
     const info = { ...fields, clientId: keyId, owner: keyId === clientId ? undefined : clientId };
-    const candidates = precheck(grant, { ...info, sparesFormer });
+    const candidates = precheck(grant, { ...info, keepsNoncurrent });
     const hasQuota = readClient(replication.catalog, clientId)?.quotaBytes !== undefined;
     const first = hasQuota ? quotaNodeFor(clientId, candidates) : self;
     let failure: DepositoError | undefined;

@@ -118,7 +118,7 @@ function planStep(
   if (source === undefined) {
     const keeps = hasFolderAndVersionRows(readLevel(catalog))
       ? ({ isRevert: true } as const)
-      : ({ sparesFormer: true } as const);
+      : ({ keepsNoncurrent: true } as const);
     return {
       type: "command",
       result: "removed",

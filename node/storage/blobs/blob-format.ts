@@ -5,7 +5,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { crc32 } from "../../base/hash/crc32.ts";
-import { type BlobId, type BlobSequence, type Sha256, staged } from "../../base/ids.ts";
+import { type BlobId, type Sha256, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { uuidSizeBytes, uuidText, writeUuid } from "../../catalog/codec/uuid-bytes.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
@@ -117,7 +117,7 @@ export function writeHeader(into: Buffer, { blob, tableCrc }: BlobHeader, { salt
   writeId(into, blob.blobId, 16);
   into.write(blob.sha256, 32, "hex");
   writeUInt64(into, blob.sizeBytes, 64);
-  writeUInt64(into, blob.staged, 72);
+  writeUInt64(into, blob.writeSequence, 72);
   into.writeUInt32BE(tableCrc, 80);
   into.set(salt, 84);
   writeUInt64(into, offset, 92);
@@ -171,7 +171,7 @@ function matchesLocation(header: Buffer, { salt, offset }: RecordLocation): bool
 
 function parseHeader(header: Buffer): BlobHeader {
   const sha256 = header.toString("hex", 32, 64) as Sha256; // 32 bytes are always 64 hexadecimal digits
-  const numbers = { sizeBytes: readUInt64(header, 64), staged: staged(readUInt64(header, 72)) };
+  const numbers = { sizeBytes: readUInt64(header, 64), writeSequence: writeSequence(readUInt64(header, 72)) };
   return { blob: { blobId: readId(header, 16), sha256, ...numbers }, tableCrc: header.readUInt32BE(80) };
 }
 
@@ -355,7 +355,7 @@ export function readUInt64(from: Buffer, at: number): number {
 
 /** A blob on this node's disk. */
 export interface StoredBlob extends BlobInfo {
-  readonly staged: BlobSequence;
+  readonly writeSequence: WriteSequence;
 }
 
 /** The unverified source that a `VerifyingReader` reads from: an open file, or a record in memory. */

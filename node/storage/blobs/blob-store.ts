@@ -10,7 +10,7 @@ import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
-import type { BlobId, BlobSequence } from "../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
 import { defaultMinFreeBytes } from "../../base/settings.ts";
@@ -38,7 +38,7 @@ import { readUnverifiedExtents } from "./linked-reader.ts";
 import { mergeSortedIds } from "./merge-sorted-ids.ts";
 import { missingFolderError, requireBlobFolders, rethrowNotFound, writeMountMarkers } from "./mount-checks.ts";
 import { ReadBufferPool } from "./read-buffer-pool.ts";
-import { minStaged, SegmentStore } from "./segments/segment-store.ts";
+import { minWriteSequence, SegmentStore } from "./segments/segment-store.ts";
 import { type SegmentTuning, segmentTuningFor } from "./segments/segment-tuning.ts";
 import { FileBlobWriter } from "./shards/file-blob-writer.ts";
 import { LinkedBlobWriter } from "./shards/linked-writer.ts";
@@ -112,7 +112,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     tuning,
     coalescer: clock && new Coalescer(clock),
     newSalt: () => random.secret(saltBytes),
-    nextStaged: () => sequence.next(),
+    nextWriteSequence: () => sequence.next(),
     throttle,
   });
   const maxSegmentBlobBytes = tuning.limitBytes;
@@ -266,21 +266,21 @@ export class BlobStoreOnDisk implements BlobStore {
     return this.#parts.segments.missingIds();
   }
 
-  get lastStaged(): BlobSequence {
+  get lastWriteSequence(): WriteSequence {
     return this.#parts.sequence.last;
   }
 
-  collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<CollectResult> {
+  collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<CollectResult> {
     return this.#track(async () => {
       const { segments, shards } = this.#parts;
-      const small = await segments.collect(blobIds, maxStaged);
+      const small = await segments.collect(blobIds, maxWriteSequence);
       const notInSegments = new Set(small.notInSegments);
       const rest = blobIds.filter((blobId) => notInSegments.has(blobId) || shards.shardFor(blobId).mayHoldSmall);
-      const large = await shards.collect(rest, maxStaged, () => this.lastStaged);
+      const large = await shards.collect(rest, maxWriteSequence, () => this.lastWriteSequence);
       return {
         files: small.files + large.files,
         bytes: small.bytes + large.bytes,
-        lowestRemaining: minStaged(small.lowestRemaining, large.lowestRemaining),
+        lowestRemaining: minWriteSequence(small.lowestRemaining, large.lowestRemaining),
       };
     });
   }
@@ -336,7 +336,7 @@ export class BlobStoreOnDisk implements BlobStore {
       blobId,
       stagePath: join(stage, `${blobId}.${this.#stageSequence++}`),
       shard: shards.shardFor(blobId),
-      nextStaged: () => sequence.next(),
+      nextWriteSequence: () => sequence.next(),
       onPublished: (published: BlobId) => this.#removeFromSegments(published),
     };
   }

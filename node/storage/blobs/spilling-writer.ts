@@ -35,7 +35,7 @@ const initialBufferBytes = 4096;
  *       ├──commit()──► committed
  *       └──cancel(), or a failure──► removed
  *
- * In the state `staged`, the bytes are not durable yet. The state is unrelated to `Copy.staged`, a sequence number.
+ * In the state `writeSequence`, the bytes are not durable yet. The state is unrelated to `Copy.writeSequence`, a sequence number.
  */
 export class SpillingWriter implements BlobWriter {
   readonly blobId: BlobId;

@@ -1,5 +1,5 @@
 /**
- * A persistent counter that numbers the blobs which this node stores (`BlobSequence`, also called the staging number).
+ * A persistent counter that numbers the blobs which this node stores (`WriteSequence`, also called the staging number).
  * Each number is higher than the one before, also across restarts.
  *
  * Garbage collection uses the numbers to tell old blobs from new ones. It first writes a number, the *fence*, to the
@@ -8,7 +8,7 @@
  */
 
 import { crc32 } from "node:zlib";
-import { type BlobSequence, staged } from "../../base/ids.ts";
+import { type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncDirectory } from "../disk/directories.ts";
 import { unreadableAtStartMessage } from "../disk/disk-errors.ts";
@@ -28,7 +28,7 @@ export interface StagingSequenceOptions {
 
 /** The count of numbers reserved at a time. After a crash, the unused ones are skipped. */
 const reservationSize = 2 ** 18;
-/** The distance between the first numbers of two boots if there is no `staged` file, as in releases that had none. */
+/** The distance between the first numbers of two boots if there is no `writeSequence` file, as in releases that had none. */
 const numbersPerBoot = 2 ** 35;
 const maxBoots = 2 ** 18 - 1;
 const fileBytes = 12;
@@ -49,15 +49,15 @@ export class StagingSequence {
     this.#reserved = last;
   }
 
-  /** @throws {DepositoError} `storage-failed` if the `staged` file cannot be read */
+  /** @throws {DepositoError} `storage-failed` if the `writeSequence` file cannot be read */
   static async open(options: StagingSequenceOptions): Promise<StagingSequence> {
     const { disk, layout, failStop, boots } = options;
     const found = await failStop.guard(unreadableAtStartMessage(layout.staged), () => read(disk, layout.staged));
     return new StagingSequence(options, found ?? firstNumberForBoot(boots));
   }
 
-  get last(): BlobSequence {
-    return staged(this.#last);
+  get last(): WriteSequence {
+    return writeSequence(this.#last);
   }
 
   /**
@@ -72,10 +72,10 @@ export class StagingSequence {
     await this.#reserving;
   }
 
-  next(): BlobSequence {
+  next(): WriteSequence {
     this.#last += 1;
-    invariant(this.#last <= this.#reserved, () => `staged number ${this.#last} was not reserved`);
-    return staged(this.#last);
+    invariant(this.#last <= this.#reserved, () => `write sequence number ${this.#last} was not reserved`);
+    return writeSequence(this.#last);
   }
 
   /** Saves the last issued number, so that the next start continues right after it. Do not call `next` afterwards. */

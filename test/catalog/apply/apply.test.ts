@@ -50,7 +50,7 @@ test("Founding: every seed node writes the same catalog, regardless of the order
 test("Founding: a new catalog returns its meta row and members, and has a correct digest", () => {
   const catalog = new TestCatalog(founding([n1, n2, n3]), []);
   assert.deepEqual(readMeta(catalog), catalog.meta);
-  const initialState = { state: "member", away: false, life: 1, collectionFence: 0 };
+  const initialState = { state: "member", away: false, membershipEpoch: 1, collectionFence: 0 };
   assert.deepEqual(
     readMembers(catalog),
     founding([n1, n2, n3]).members.map((info) => ({ ...info, ...initialState })),
@@ -150,8 +150,8 @@ test("Tasks: missing replicas and pending deletions are reported in their state 
   assert.deepEqual(
     byNode.map(({ node, blob, state }) => [node, blob.blobId, state]),
     [
-      [n1, id(1), "doomed"],
-      [n2, id(1), "doomed"],
+      [n1, id(1), "pendingDeletion"],
+      [n2, id(1), "pendingDeletion"],
     ],
   );
 });
@@ -258,7 +258,7 @@ test("Apply: a change of quota, rule, secret or node between two deposits of one
     { type: "edit-client", clientId: ann, quotaBytes: 2 },
     { type: "set-rules", clientId: ann, folder: "new/", replicas: count(1) },
     { type: "rotate-secret", clientId: ann, secretHash: sha("another"), at: 5 },
-    { type: "drain-member", node: n2, life: founderEpoch, cancel: false },
+    { type: "drain-member", node: n2, membershipEpoch: founderEpoch, cancel: false },
     fence(n1, 3000),
   ];
   const summaryOf = (outcome: Outcome) => (outcome.type === "deposited" ? holdersText(outcome.record) : outcome.type);

@@ -18,7 +18,7 @@ test("Change count: what a client has changed counts, but no refusal and nothing
   assert.equal(added({ type: "batch", commands: [put("a", 1), put("b", 2)] }), 2);
   assert.equal(added(remove({ name: "a" })), 1);
   assert.equal(added(remove({ name: "missing" })), 0);
-  assert.equal(added({ type: "note-away", node: n1, life: logIndex(1), away: true }), 0);
+  assert.equal(added({ type: "note-away", node: n1, membershipEpoch: logIndex(1), away: true }), 0);
   assert.ok(readMembers(catalog)[0]?.away);
 });
 

@@ -68,7 +68,7 @@ test("Deposit: copies beyond the replica count are scheduled for deletion", () =
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1, n2, n3], { replicas: count(2) }));
   assert.equal(holdersText(record), "n1 n2");
-  assert.equal(catalog.holder(n3, 1), "doomed");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion");
 });
 
 test("Deposit: different bytes replace the file, keep omitted metadata, and schedule the old replicas for deletion", () => {
@@ -82,7 +82,7 @@ test("Deposit: different bytes replace the file, keep omitted metadata, and sche
   );
   assert.ok(record.version > created.record.version && record.updatedAt > created.record.updatedAt);
   for (const node of [n1, n2, n3])
-    assert.deepEqual([catalog.holder(node, 1), catalog.holder(node, 2)], ["doomed", "present"]);
+    assert.deepEqual([catalog.holder(node, 1), catalog.holder(node, 2)], ["pendingDeletion", "present"]);
 });
 
 test("Deposit: identical bytes and replica count leave the file unchanged, and the fresh copies are kept", () => {
@@ -92,7 +92,7 @@ test("Deposit: identical bytes and replica count leave the file unchanged, and t
   assert.equal(again.how, "unchanged");
   assert.equal(again.record.version, record.version);
   assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n3, 2)], ["present", "present"]);
-  assert.deepEqual([catalog.holder(n1, 1), catalog.holder(n2, 1)], ["doomed", "doomed"]);
+  assert.deepEqual([catalog.holder(n1, 1), catalog.holder(n2, 1)], ["pendingDeletion", "pendingDeletion"]);
 });
 
 test("Deposit: identical bytes with a different replica count change the count and store nothing", () => {
@@ -129,7 +129,7 @@ test("Deposit: if every replica is lost, identical bytes are requested and repla
   const { how, record } = catalog.deposited(deposit("x", 2, [n1]));
   assert.equal(how, "replaced");
   assert.equal(holdersText(record), "n1");
-  assert.equal(catalog.holder(n1, 1), "doomed");
+  assert.equal(catalog.holder(n1, 1), "pendingDeletion");
 });
 
 test("Deposit: identical bytes that renew the existing blob replace it and change nothing else", () => {
@@ -140,7 +140,7 @@ test("Deposit: identical bytes that renew the existing blob replace it and chang
   assert.equal(again.record.version, before.version);
   assert.equal(again.record.blob.blobId, id(2));
   assert.equal(holdersText(catalog.file()), "n2");
-  assert.equal(catalog.holder(n1, 1), "doomed");
+  assert.equal(catalog.holder(n1, 1), "pendingDeletion");
   const { how, record } = catalog.deposited(deposit("x", 3, [n1, n2], { replicas: count(2), renews: id(2) }));
   assert.equal(how, "replicas-changed");
   assert.ok(record.version > before.version);
@@ -152,7 +152,7 @@ test("Deposit: a renewal of a blob that was concurrently renewed replaces the ne
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(1) }));
   catalog.deposited(deposit("x", 2, [n2], { renews: id(1) }));
   assert.equal(catalog.deposited(deposit("x", 3, [n3], { renews: id(1) })).record.blob.blobId, id(3));
-  assert.equal(catalog.holder(n2, 2), "doomed");
+  assert.equal(catalog.holder(n2, 2), "pendingDeletion");
 });
 
 test("Deposit: copies on non-members are ignored, and a deposit without a usable copy is refused", () => {
@@ -181,7 +181,7 @@ test("Deposit: identical bytes succeed regardless of the fence, because their ne
 
 test("Deposit: a copy on a node that started draining during the upload is kept until it is replaced", () => {
   const catalog = new TestCatalog(founding(nodes(4)));
-  catalog.apply({ type: "drain-member", node: n2, life: founderEpoch, cancel: false });
+  catalog.apply({ type: "drain-member", node: n2, membershipEpoch: founderEpoch, cancel: false });
   const { record } = catalog.deposited(deposit("x", 1, [n2, n1], { replicas: count(2), ranking: [n3] }));
   assert.equal(holdersText(record), "n1 n2 n3?");
   catalog.apply(reportMade(n3, 1, 9));

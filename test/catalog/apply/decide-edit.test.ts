@@ -127,10 +127,10 @@ test("Edit: a lowered replica count drops the missing replicas first, then the l
   catalog.apply(reportMade(n3, 1, 9));
   catalog.apply(edit({ replicas: count(2) }));
   assert.equal(holdersText(catalog.file()), "n2 n3");
-  assert.equal(catalog.holder(n1, 1), "doomed", "its node may be fetching right now");
+  assert.equal(catalog.holder(n1, 1), "pendingDeletion", "its node may be fetching right now");
   catalog.apply(edit({ replicas: count(1) }));
   assert.equal(holdersText(catalog.file()), "n2");
-  assert.equal(catalog.holder(n3, 1), "doomed");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion");
 });
 
 test("Edit: a lowered replica count keeps a missing replica that is still needed", () => {
@@ -155,7 +155,7 @@ test("Remove: the record is deleted, all replicas are scheduled for deletion, an
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   assert.deepEqual(catalog.apply(remove()), { type: "done" });
   assert.equal(catalog.file(), undefined);
-  assert.deepEqual([catalog.holder(n1, 1), catalog.holder(n2, 1)], ["doomed", "doomed"]);
+  assert.deepEqual([catalog.holder(n1, 1), catalog.holder(n2, 1)], ["pendingDeletion", "pendingDeletion"]);
   assert.equal(refusal(catalog.apply(remove())), "file-not-found");
 });
 

@@ -40,7 +40,11 @@ const add = (node: NodeId, changes: Partial<MemberInfo> = {}): Command => ({
   type: "add-member",
   member: memberInfo(node, changes),
 });
-const forget = (node: NodeId, epoch = founderEpoch): Command => ({ type: "forget-member", node, life: epoch });
+const forget = (node: NodeId, epoch = founderEpoch): Command => ({
+  type: "forget-member",
+  node,
+  membershipEpoch: epoch,
+});
 
 /** Brings the Raft configuration in line with the members. Leaving voters become learners. */
 function syncConfiguration(catalog: TestCatalog): void {
@@ -65,7 +69,7 @@ test("Members: an added node's membership epoch is the index of the entry that a
   const catalog = new TestCatalog(founding([n1, n3]));
   const index = catalog.next;
   catalog.apply(add(n2));
-  const expected = { ...memberInfo(n2), state: "member", away: false, life: index, collectionFence: 0 };
+  const expected = { ...memberInfo(n2), state: "member", away: false, membershipEpoch: index, collectionFence: 0 };
   assert.deepEqual(readMember(catalog, n2), expected);
   assert.deepEqual(
     readMembers(catalog).map((member) => member.id),
@@ -219,7 +223,7 @@ test("Leaving: a replica is dropped only after another node has made its replace
   assert.equal(holdersText(catalog.file()), "n1 n3 n4?", "the node that is already assigned keeps the task");
   catalog.apply(reportMade(n4, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n4");
-  assert.equal(catalog.holder(n3, 1), "doomed");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion");
   assert.equal(catalog.file()?.version, version);
   checkCatalog(catalog);
 });
@@ -232,7 +236,7 @@ test("Leaving: an assigned replica that is not made yet is reassigned to a highe
   catalog.apply(reassign(1, [n2, n4]));
   assert.equal(holdersText(catalog.file()), "n1 n3 n2?");
   catalog.apply(reportMade(n4, 1, 7));
-  assert.equal(catalog.holder(n4, 1), "doomed", "its copy came too late");
+  assert.equal(catalog.holder(n4, 1), "pendingDeletion", "its copy came too late");
   catalog.apply(reportMade(n2, 1, 8));
   assert.equal(holdersText(catalog.file()), "n1 n2");
   checkCatalog(catalog);
@@ -292,16 +296,21 @@ test("Leaving: a stale reassignment does not affect a file that has been replace
 test("Leaving: the pending deletions of a leaving node can be forgotten, while those of other nodes remain", () => {
   const catalog = new TestCatalog();
   catalog.deposited(deposit("x", 1, [n1, n3]));
-  const forgetRows: Command = { type: "forget-replicas", node: n3, life: founderEpoch, blobIds: [id(1), id(2)] };
+  const forgetRows: Command = {
+    type: "forget-replicas",
+    node: n3,
+    membershipEpoch: founderEpoch,
+    blobIds: [id(1), id(2)],
+  };
   catalog.apply(remove());
   catalog.apply(forgetRows);
-  assert.equal(catalog.holder(n3, 1), "doomed", "the node is not leaving, so it will delete the replica");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion", "the node is not leaving, so it will delete the replica");
   catalog.apply(removeMember(n3));
-  catalog.apply({ ...forgetRows, life: catalog.next } as Command);
-  assert.equal(catalog.holder(n3, 1), "doomed", "the command is for another membership epoch");
+  catalog.apply({ ...forgetRows, membershipEpoch: catalog.next } as Command);
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion", "the command is for another membership epoch");
   catalog.apply(forgetRows);
   assert.equal(catalog.holder(n3, 1), undefined);
-  assert.equal(catalog.holder(n1, 1), "doomed");
+  assert.equal(catalog.holder(n1, 1), "pendingDeletion");
 });
 
 test("Lost: the replicas of a lost node are reassigned immediately, even a file's only replica", () => {
@@ -333,7 +342,7 @@ test("Regrowth: unplaced replicas are assigned to a newly added node", () => {
   catalog.apply(removeMember(n3));
   catalog.apply(reassign(1));
   syncConfiguration(catalog);
-  catalog.apply({ type: "forget-replicas", node: n3, life: founderEpoch, blobIds: [id(1)] });
+  catalog.apply({ type: "forget-replicas", node: n3, membershipEpoch: founderEpoch, blobIds: [id(1)] });
   catalog.apply(forget(n3));
   syncConfiguration(catalog);
   assert.equal(catalog.meta.totals.unplaced, 1);
@@ -371,11 +380,11 @@ test("New epoch: copies, reports, fences and removals from a node's previous mem
 
 test("New epoch: reports and copies from a node's current membership are accepted", () => {
   const catalog = withRejoinedNode();
-  const epoch = readMember(catalog, n3)?.life;
+  const epoch = readMember(catalog, n3)?.membershipEpoch;
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n3] }));
   catalog.apply(reportMade(n3, 1, 1, epoch));
   assert.equal(holdersText(catalog.file()), "n1 n3");
-  const copies = [{ node: n3, life: epoch ?? founderEpoch, staged: 2 as never }];
+  const copies = [{ node: n3, membershipEpoch: epoch ?? founderEpoch, writeSequence: 2 as never }];
   assert.equal(catalog.deposited(deposit("y", 2, [n3], { replicas: count(1), copies })).how, "replaced");
 });
 
@@ -402,7 +411,7 @@ test("Members: from level 5 on, a dead node's removal does not wait for another 
     const catalog = new TestCatalog({ ...founding([n1, n2, n3, n4], [n3, n4]), level });
     catalog.deposited(deposit("shared", 1, [n1, n2, n3], { replicas: count(3), name: "shared" }));
     catalog.deposited(deposit("last", 2, [n3, n4], { replicas: count(2), name: "last" }));
-    for (const node of [n3, n4]) catalog.apply({ type: "note-away", node, life: founderEpoch, away: true });
+    for (const node of [n3, n4]) catalog.apply({ type: "note-away", node, membershipEpoch: founderEpoch, away: true });
     catalog.apply(removeMember(n3));
     catalog.apply(reassign(1, [n1, n2], "shared"));
     catalog.apply(reassign(2, [n1, n2], "last"));

@@ -59,7 +59,7 @@ test("Objects: nodes keep all replicas until the object was read back, and the f
   assert.deepEqual(places(), ["2: 1 far", "1: 0 far"]);
   const { version, updatedAt } = versionOf(catalog, 1);
   assert.deepEqual([version, updatedAt], [before.version, before.updatedAt]);
-  assert.equal(catalog.holder(n1, 2), "doomed");
+  assert.equal(catalog.holder(n1, 2), "pendingDeletion");
   const { present, wanted, short, none, surplus } = catalog.meta.totals;
   assert.deepEqual({ present, wanted, short, none, surplus }, { present: 3, wanted: 3, short: 0, none: 0, surplus: 0 });
   checkCatalog(catalog);
@@ -155,7 +155,7 @@ test("Objects: a node's copy that awaits deletion counts again if the remote has
   const { catalog, remoteId } = start();
   upload(catalog, remoteId, 1, 2);
   applyAll(catalog, reportMade(n1, 2, 50));
-  assert.equal(catalog.holder(n1, 2), "doomed");
+  assert.equal(catalog.holder(n1, 2), "pendingDeletion");
   applyAll(catalog, reportRemote(remoteId, "lost", 1, 2), reportMade(n1, 2, 51));
   assert.equal(holdersText(catalog.file("b")), "n1");
   checkCatalog(catalog);
@@ -171,7 +171,7 @@ test("Objects: a leaving replica is released only when nodes that stay have the 
   assert.deepEqual(places(), ["2: 1+1? far-", "1: 0+1? far-"]);
   assert.equal(catalog.meta.totals.none, 0);
   refill(catalog, 2);
-  const drain = { type: "drain-member", node: holdersText(catalog.file("b")), life: founderEpoch };
+  const drain = { type: "drain-member", node: holdersText(catalog.file("b")), membershipEpoch: founderEpoch };
   applyAll(catalog, { ...drain, cancel: false } as Command, release(remoteId, 2));
   assert.equal(placeOf(catalog, 2), "1: 1 far-");
   applyAll(catalog, { ...drain, cancel: true } as Command, release(remoteId, 2));

@@ -36,7 +36,11 @@ class Growing extends TestCatalog {
     const members = readMembers(this);
     const blob = ++this.#blobs;
     const command = deposit(`bytes ${blob}`, blob, [], { name, defaultReplicas: count(3), ...fields });
-    const copies = members.map(({ id: node, life }) => ({ node, life, staged: blob as never }));
+    const copies = members.map(({ id: node, membershipEpoch }) => ({
+      node,
+      membershipEpoch,
+      writeSequence: blob as never,
+    }));
     return this.deposited({ ...command, copies } as typeof command).record;
   }
 
@@ -174,7 +178,11 @@ describe("raise-counts", () => {
   test("a rule's count that was capped while a node was draining is reached afterwards", () => {
     const catalog = new Growing({ founders: 2 });
     catalog.rule("", { replicas: count(2) });
-    const drain = { type: "drain-member", node: n2, life: readMembers(catalog)[1]?.life as never } as const;
+    const drain = {
+      type: "drain-member",
+      node: n2,
+      membershipEpoch: readMembers(catalog)[1]?.membershipEpoch as never,
+    } as const;
     catalog.apply({ ...drain, cancel: false });
     catalog.deposited(deposit("x", 1, [n1]));
     assert.equal(catalog.countOf("a"), "1 of 2");

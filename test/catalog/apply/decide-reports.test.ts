@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { logIndex, type NodeId, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { FileName } from "../../../node/catalog/model/names.ts";
 import { Draft } from "../../../node/catalog/tables/draft.ts";
 import { keyText, lastReportKey } from "../../../node/catalog/tables/keys.ts";
@@ -37,7 +37,7 @@ test("Reports: `made` marks a missing replica present, `lost` marks it missing, 
   const catalog = new TestCatalog();
   const { record } = catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(reportMade(n2, 1, 9));
-  assert.deepEqual(catalog.file()?.holders[1], { node: n2, state: "present", staged: 9, yielding: false });
+  assert.deepEqual(catalog.file()?.holders[1], { node: n2, state: "present", writeSequence: 9, yielding: false });
   assert.equal(catalog.holder(n2, 1), "present");
   catalog.apply(report(n1, 1, "lost"));
   assert.equal(holdersText(catalog.file()), "n1? n2");
@@ -56,7 +56,7 @@ test("Reports: a surplus replica is dropped by the same decision that marks its 
   catalog.write(writes);
   assert.equal(outcome.type, "done");
   assert.equal(holdersText(catalog.file()), "n3 n1");
-  assert.equal(catalog.holder(n2, 1), "doomed");
+  assert.equal(catalog.holder(n2, 1), "pendingDeletion");
 });
 
 test("Reports: a replica made behind the fence stays missing, and its node gets the task again", () => {
@@ -76,10 +76,10 @@ test("Reports: `made` does not cancel a pending deletion, and the node gets the 
   catalog.deposited(deposit("x", 1, [n1], { replicas: count(2), ranking: [n2] }));
   catalog.apply(remove());
   const { tasks } = catalog.applyEntries([catalog.entry(reportMade(n2, 1, 9))]);
-  assert.equal(catalog.holder(n2, 1), "doomed");
+  assert.equal(catalog.holder(n2, 1), "pendingDeletion");
   assert.deepEqual(
     tasks.map(({ node, state }) => [node, state]),
-    [[n2, "doomed"]],
+    [[n2, "pendingDeletion"]],
   );
 });
 
@@ -88,9 +88,9 @@ test("Reports: `made` revives a replica pending deletion if the file has no othe
   catalog.deposited(deposit("x", 1, [n1, n2]));
   catalog.apply(edit({ replicas: count(1) }));
   catalog.apply(report(n1, 1, "lost"));
-  assert.deepEqual([holdersText(catalog.file()), catalog.holder(n2, 1)], ["n1?", "doomed"]);
+  assert.deepEqual([holdersText(catalog.file()), catalog.holder(n2, 1)], ["n1?", "pendingDeletion"]);
   catalog.apply(reportMade(n2, 1, 5));
-  assert.deepEqual([holdersText(catalog.file()), catalog.holder(n1, 1)], ["n2", "doomed"]);
+  assert.deepEqual([holdersText(catalog.file()), catalog.holder(n1, 1)], ["n2", "pendingDeletion"]);
 });
 
 test("Reports: `made` revives a replica pending deletion even if the file has been renamed since", () => {
@@ -100,7 +100,7 @@ test("Reports: `made` revives a replica pending deletion even if the file has be
   catalog.apply(edit({ newName: "other" as FileName }));
   catalog.apply(report(n1, 1, "lost"));
   catalog.apply(reportMade(n2, 1, 5));
-  assert.deepEqual([holdersText(catalog.file("other")), catalog.holder(n1, 1)], ["n2", "doomed"]);
+  assert.deepEqual([holdersText(catalog.file("other")), catalog.holder(n1, 1)], ["n2", "pendingDeletion"]);
 });
 
 test("Reports: `dropped` removes only a row that is pending deletion", () => {
@@ -132,14 +132,14 @@ test("Reports: the reports of one command are applied in order", () => {
   catalog.apply({
     type: "report-replicas",
     node: n1,
-    life: founderEpoch,
+    membershipEpoch: founderEpoch,
     position: nextPosition(),
     reports: [
       { type: "lost", blobId: record.blob.blobId },
-      { type: "made", blobId: record.blob.blobId, staged: staged(9) },
+      { type: "made", blobId: record.blob.blobId, writeSequence: writeSequence(9) },
     ],
   });
-  assert.deepEqual(catalog.file()?.holders[0], { node: n1, state: "present", staged: 9, yielding: false });
+  assert.deepEqual(catalog.file()?.holders[0], { node: n1, state: "present", writeSequence: 9, yielding: false });
 });
 
 test("Reports: a report that arrives after a newer one is stale and ignored, because its copy may be gone", () => {
@@ -159,7 +159,7 @@ test("Reports: report positions restart with each membership epoch", () => {
   const first = reportMade(n2, 1, 9);
   catalog.apply(report(n2, 7, "dropped"));
   const draft = new Draft(catalog);
-  draft.putLastReport(n2, { node: n2, life: logIndex(founderEpoch + 1), position: 1_000_000 });
+  draft.putLastReport(n2, { node: n2, membershipEpoch: logIndex(founderEpoch + 1), position: 1_000_000 });
   catalog.write(draft.changes());
   catalog.apply(first);
   assert.equal(catalog.holder(n2, 1), "present");

@@ -21,7 +21,7 @@ import {
 import { checkCatalog } from "../support/invariant-checker.ts";
 
 function set(node: NodeId, settings: MemberSettings): Command {
-  return { type: "set-member", node, life: founderEpoch, ...settings };
+  return { type: "set-member", node, membershipEpoch: founderEpoch, ...settings };
 }
 
 function add(node: NodeId, role: RoleSetting): Command {

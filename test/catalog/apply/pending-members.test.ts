@@ -41,13 +41,15 @@ test("Pending members: from any position in the log, the members that the remain
         states.push(catalog.clusterState());
       }
       const epochsOf = (members: ReturnType<typeof readMembers>) =>
-        members.map(({ id, incarnation, life }) => [id, incarnation, life]);
+        members.map(({ id, incarnation, membershipEpoch }) => [id, incarnation, membershipEpoch]);
       for (const from of states) {
         const rest = catalog.log.filter(
           ({ index, kind, data }) =>
             index > from.applied && (kind === "configuration" || (kind === "command" && mayChangeMembers(data))),
         );
-        const added = readMembers(catalog).filter(({ life }) => from.members.every((member) => member.life !== life));
+        const added = readMembers(catalog).filter(({ membershipEpoch }) =>
+          from.members.every((member) => member.membershipEpoch !== membershipEpoch),
+        );
         assert.deepEqual(epochsOf(pendingMembers(from, rest, () => false)), epochsOf(added));
         predicted += added.length;
       }
@@ -62,9 +64,10 @@ test("Pending members: a removal that is refused because all other nodes are dra
   const before = catalog.clusterState();
   const [last, ...others] = before.members;
   assert.ok(last);
-  for (const { id: node, life } of others) catalog.apply({ type: "drain-member", node, life, cancel: false });
+  for (const { id: node, membershipEpoch } of others)
+    catalog.apply({ type: "drain-member", node, membershipEpoch, cancel: false });
   assert.equal(catalog.apply({ type: "remove-member", node: last.id, acceptLoss: false }).type, "refused");
-  const { id: _, life: __, state: ___, away: ____, collectionFence: _____, ...info } = last;
+  const { id: _, membershipEpoch: __, state: ___, away: ____, collectionFence: _____, ...info } = last;
   const member = { ...info, id: "n9" as NodeId };
   assert.equal(catalog.apply({ type: "add-member", member }).type, "done");
   const deciding = catalog.log.filter(({ data }) => mayChangeMembers(data));

@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
-import { type ClientId, type CommandId, logIndex, type Sha256, staged } from "../../../node/base/ids.ts";
+import { type ClientId, type CommandId, logIndex, type Sha256, writeSequence } from "../../../node/base/ids.ts";
 import { encodeFields } from "../../../node/catalog/codec/fields.ts";
 import { uuidToBytes } from "../../../node/catalog/codec/uuid-bytes.ts";
 import { commandTypes } from "../../../node/catalog/commands/command-layouts.ts";
@@ -280,7 +280,7 @@ test("Codec: a fence command encodes to less than 32 bytes", () => {
   const fence: Proposal = {
     id: id as CommandId,
     basis: logIndex(100),
-    command: { type: "collection-fence", node: "n1" as never, life: logIndex(1), upTo: staged(5) },
+    command: { type: "collection-fence", node: "n1" as never, membershipEpoch: logIndex(1), upTo: writeSequence(5) },
   };
   assert.ok(encodeProposal(fence).length < 32);
 });

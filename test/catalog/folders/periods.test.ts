@@ -126,7 +126,7 @@ test("Periods: a noncurrent `null` version that is displaced keeps the period of
   put(setRules(catalog, "b/", { s3Versions: "enabled" }), "b/a", "own", ++blobs);
   setRules(setRules(catalog, "b/", { s3Versions: "suspended" }), "b/", { keepFormerMs: null });
   put(catalog, "b/a", "another null", ++blobs);
-  const displaced = versionsOf(catalog, "b/a").filter(({ s3Version }) => s3Version === "over");
+  const displaced = versionsOf(catalog, "b/a").filter(({ s3Version }) => s3Version === "displaced");
   assert.deepEqual(
     displaced.map((record) => periodOf(catalog, record)),
     [90],

@@ -47,7 +47,7 @@ test("Level: an entry is decided by the level in force at its position in the lo
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n1, n2, n3], { replicas: count(3), name }));
-  catalog.apply({ type: "note-away", node: n1, life: founderEpoch, away: true });
+  catalog.apply({ type: "note-away", node: n1, membershipEpoch: founderEpoch, away: true });
   catalog.apply(removeMember(n3));
   catalog.apply(reassign("before".length, [], "before"));
   catalog.apply(raise(currentLevel));
@@ -60,14 +60,14 @@ test("Level: from level 2 on, a file keeps its last holder while no other node c
   const catalog = released();
   for (const name of ["before", "after"])
     catalog.deposited(deposit(name, name.length, [n3], { replicas: count(1), name }));
-  for (const node of [n1, n2]) catalog.apply({ type: "note-away", node, life: founderEpoch, away: true });
+  for (const node of [n1, n2]) catalog.apply({ type: "note-away", node, membershipEpoch: founderEpoch, away: true });
   catalog.apply(removeMember(n3, true));
   catalog.apply(reassign("before".length, [n1], "before"));
   catalog.apply(raise(currentLevel));
   catalog.apply(reassign("after".length, [n1], "after"));
   assert.equal(holdersText(catalog.file("before")), "");
   assert.equal(holdersText(catalog.file("after")), "n3");
-  catalog.apply({ type: "note-away", node: n1, life: founderEpoch, away: false });
+  catalog.apply({ type: "note-away", node: n1, membershipEpoch: founderEpoch, away: false });
   catalog.apply(reassign("after".length, [n1], "after"));
   assert.equal(holdersText(catalog.file("after")), "n1?");
   checkCatalog(catalog);

@@ -26,11 +26,16 @@ import { checkCatalog } from "../support/invariant-checker.ts";
 
 const [n1, n2, n3, n4] = nodes(4) as [NodeId, NodeId, NodeId, NodeId];
 
-const noteAway = (node: NodeId, away = true, life = founderEpoch): Command => ({ type: "note-away", node, life, away });
-const drain = (node: NodeId, cancel = false, life = founderEpoch): Command => ({
+const noteAway = (node: NodeId, away = true, membershipEpoch = founderEpoch): Command => ({
+  type: "note-away",
+  node,
+  membershipEpoch,
+  away,
+});
+const drain = (node: NodeId, cancel = false, membershipEpoch = founderEpoch): Command => ({
   type: "drain-member",
   node,
-  life,
+  membershipEpoch,
   cancel,
 });
 const move = (blob: number, from: NodeId, to: NodeId): Command => {
@@ -54,7 +59,7 @@ test("Away: a replica on a silent node is recreated elsewhere, and dropped once 
   assert.equal(lanesText(catalog.file()), "n3 repair");
   catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
-  assert.equal(catalog.holder(n2, 1), "doomed");
+  assert.equal(catalog.holder(n2, 1), "pendingDeletion");
   assert.equal(catalog.file()?.version, version, "clients see no change of the file");
   checkCatalog(catalog);
 });
@@ -66,7 +71,7 @@ test("Away: a node that returns before its replica is recreated keeps it, and th
   catalog.apply(noteAway(n2, false));
   catalog.apply(reassign(1));
   assert.equal(holdersText(catalog.file()), "n1 n2");
-  assert.equal(catalog.holder(n3, 1), "doomed");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion");
   checkCatalog(catalog);
 });
 
@@ -121,7 +126,7 @@ test("Draining: a replica is recreated elsewhere, in the change lane, before it 
   assert.equal(lanesText(catalog.file()), "n3 change");
   catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
-  assert.equal(catalog.holder(n2, 1), "doomed");
+  assert.equal(catalog.holder(n2, 1), "pendingDeletion");
   checkCatalog(catalog);
 });
 
@@ -184,7 +189,7 @@ test("Moves: the source replica is dropped once the target has made its own", ()
   assert.equal(lanesText(catalog.file()), "n3 rebalance");
   catalog.apply(reportMade(n3, 1, 7));
   assert.equal(holdersText(catalog.file()), "n1 n3");
-  assert.equal(catalog.holder(n2, 1), "doomed");
+  assert.equal(catalog.holder(n2, 1), "pendingDeletion");
   checkCatalog(catalog);
 });
 
@@ -218,7 +223,7 @@ test("Moves: a source replica that is found damaged is repaired like any other",
   catalog.apply(report(n2, 1, "lost"));
   assert.equal(holdersText(catalog.file()), "n1 n2?");
   assert.equal(lanesText(catalog.file()), "n2 repair!");
-  assert.equal(catalog.holder(n3, 1), "doomed");
+  assert.equal(catalog.holder(n3, 1), "pendingDeletion");
 });
 
 test("Totals: the counts of under-replicated, single-replica and lost files and of each node's rows follow every change", () => {

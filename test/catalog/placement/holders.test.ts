@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type NodeId, staged } from "../../../node/base/ids.ts";
+import { type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { FileRecord, Holder } from "../../../node/catalog/model/types.ts";
 import {
   countPresent,
@@ -21,7 +21,7 @@ function holders(...texts: string[]): Holder[] {
   return texts.map((text) => {
     const node = text.replace("?", "") as NodeId;
     if (text.endsWith("?")) return { node, state: "missing", lane: "repair", damaged: false };
-    return { node, state: "present", staged: staged(1), yielding: false };
+    return { node, state: "present", writeSequence: writeSequence(1), yielding: false };
   });
 }
 

@@ -104,12 +104,14 @@ test("Members: present replicas never fall below the smaller of the old and new 
 function converge(catalog: TestCatalog): void {
   for (let pass = 0; pass < 4; pass++) {
     reassignAll(catalog, []);
-    for (const { id: node, life, away, state } of readMembers(catalog)) {
+    for (const { id: node, membershipEpoch, away, state } of readMembers(catalog)) {
       if (away || state === "lost") continue;
       const missing = rowsOf(catalog, node).filter((row) => row.state === "missing");
       const made = missing.filter(({ clientId, name }) => hasSource(catalog, readFile(catalog, clientId, name)));
-      const reports = made.map(({ blob }) => ({ type: "made", blobId: blob.blobId, staged: 1e6 as never }) as const);
-      catalog.apply({ type: "report-replicas", node, life, position: nextPosition(), reports });
+      const reports = made.map(
+        ({ blob }) => ({ type: "made", blobId: blob.blobId, writeSequence: 1e6 as never }) as const,
+      );
+      catalog.apply({ type: "report-replicas", node, membershipEpoch, position: nextPosition(), reports });
     }
   }
 }

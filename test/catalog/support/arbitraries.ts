@@ -3,7 +3,6 @@
 import fc from "fast-check";
 import {
   type BlobId,
-  type BlobSequence,
   type ClientId,
   type CommandId,
   type Incarnation,
@@ -13,8 +12,9 @@ import {
   parseReplicaCount,
   type ReplicaCount,
   type Sha256,
-  staged,
   version,
+  type WriteSequence,
+  writeSequence,
 } from "../../../node/base/ids.ts";
 import { fileCommandTypes, namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
 import type {
@@ -78,7 +78,7 @@ export const anyNode: fc.Arbitrary<NodeId> = fc.stringMatching(/^[a-z0-9][a-z0-9
 
 const anyInteger = fc.maxSafeNat();
 const anyEpoch = anyInteger.map(logIndex);
-const anyStaged: fc.Arbitrary<BlobSequence> = anyInteger.map(staged);
+const anyWriteSequence: fc.Arbitrary<WriteSequence> = anyInteger.map(writeSequence);
 const anyCount: fc.Arbitrary<ReplicaCount> = fc.integer({ min: 1, max: 2 ** 40 }).map((value) => {
   const count = parseReplicaCount(value);
   if (count === undefined) throw new Error(`invalid replica count: ${value}`);
@@ -165,7 +165,12 @@ export const anyAttributes: fc.Arbitrary<FileAttributes> = withOptional<object, 
 
 const anyLane = fc.constantFrom<ReplicaLane>("repair", "change", "rebalance");
 const anyHolder: fc.Arbitrary<Holder> = fc.oneof(
-  record({ node: anyNode, state: fc.constant("present" as const), staged: anyStaged, yielding: fc.boolean() }),
+  record({
+    node: anyNode,
+    state: fc.constant("present" as const),
+    writeSequence: anyWriteSequence,
+    yielding: fc.boolean(),
+  }),
   record({ node: anyNode, state: fc.constant("missing" as const), lane: anyLane, damaged: fc.boolean() }),
 );
 
@@ -208,7 +213,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
     renewedAt: anyInteger,
     earlier: fc.array(record({ from: anyInteger, to: anyInteger, how: anyEndReason }), { maxLength: 3 }),
     ended: record({ how: anyEndReason, at: anyInteger }),
-    s3Version: fc.constantFrom("own", "null", "over"),
+    s3Version: fc.constantFrom("own", "null", "displaced"),
     namedAt: anyInteger,
     aclEpoch: anyInteger,
     endedBy: anyInteger.map(logIndex),
@@ -219,7 +224,7 @@ export const anyFile: fc.Arbitrary<FileRecord> = withOptional<Omit<FileRecord, k
 
 const taskFields = { node: anyNode, blob: anyBlobInfo, clientId: anyClientId, name: anyName };
 export const anyTask: fc.Arbitrary<TaskRow> = fc.oneof(
-  record({ ...taskFields, state: fc.constant("doomed" as const) }),
+  record({ ...taskFields, state: fc.constant("pendingDeletion" as const) }),
   record({ ...taskFields, state: fc.constant("missing" as const), lane: anyLane }),
 );
 
@@ -237,8 +242,8 @@ export const anyMembers: fc.Arbitrary<readonly MemberRecord[]> = fc.uniqueArray(
     ...memberFields,
     state: fc.constantFrom<MemberState>("member", "draining", "leaving", "lost"),
     away: fc.boolean(),
-    life: anyEpoch,
-    collectionFence: anyStaged,
+    membershipEpoch: anyEpoch,
+    collectionFence: anyWriteSequence,
   }),
   { selector: ({ id }) => id, maxLength: 5 },
 );
@@ -266,7 +271,7 @@ const anyMove: fc.Arbitrary<ReplicaMove> = record({
   to: anyNode,
 });
 const anyReport: fc.Arbitrary<ReplicaReport> = fc.oneof(
-  record({ type: fc.constant("made" as const), blobId: anyBlobId, staged: anyStaged }),
+  record({ type: fc.constant("made" as const), blobId: anyBlobId, writeSequence: anyWriteSequence }),
   record({ type: fc.constant("lost" as const), blobId: anyBlobId }),
   record({ type: fc.constant("dropped" as const), blobId: anyBlobId }),
 );
@@ -517,7 +522,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       contentType: optional(anyText),
       replicas: optional(anyCount),
       defaultReplicas: anyCount,
-      copies: fc.uniqueArray(record({ node: anyNode, life: anyEpoch, staged: anyStaged }), {
+      copies: fc.uniqueArray(record({ node: anyNode, membershipEpoch: anyEpoch, writeSequence: anyWriteSequence }), {
         selector: ({ node }) => node,
         maxLength: 4,
       }),
@@ -534,7 +539,7 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       aclOf: anyBlobId,
       completes: record({ name: anyName, partsBytes: anyInteger }),
       expiryAt: anyInteger,
-      sparesFormer: fc.constant(true as const),
+      keepsNoncurrent: fc.constant(true as const),
       ...requestFields,
     },
   ),
@@ -563,7 +568,9 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
         blobId: anyBlobId,
         sizeBytes: anyInteger,
         sha256: anySha256,
-        copies: fc.array(record({ node: anyNode, life: anyEpoch, staged: anyStaged }), { maxLength: 1 }),
+        copies: fc.array(record({ node: anyNode, membershipEpoch: anyEpoch, writeSequence: anyWriteSequence }), {
+          maxLength: 1,
+        }),
       }),
       expiryAt: anyInteger,
       bypassesGovernance: fc.constant(true as const),
@@ -588,18 +595,23 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       blobId: anyBlobId,
       bypassesGovernance: fc.constant(true as const),
       allowsMissing: fc.constant(true as const),
-      sparesFormer: fc.constant(true as const),
+      keepsNoncurrent: fc.constant(true as const),
       ...requestFields,
     },
   ),
   record({
     type: fc.constant("report-replicas" as const),
     node: anyNode,
-    life: anyEpoch,
+    membershipEpoch: anyEpoch,
     position: anyInteger,
     reports: fc.array(anyReport, { maxLength: 4 }),
   }),
-  record({ type: fc.constant("collection-fence" as const), node: anyNode, life: anyEpoch, upTo: anyStaged }),
+  record({
+    type: fc.constant("collection-fence" as const),
+    node: anyNode,
+    membershipEpoch: anyEpoch,
+    upTo: anyWriteSequence,
+  }),
   withOptional({ type: fc.constant("add-member" as const), member: record(memberFields) }, operatorFields),
   withOptional(
     { type: fc.constant("remove-member" as const), node: anyNode, acceptLoss: fc.boolean() },
@@ -609,19 +621,19 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   record({
     type: fc.constant("forget-replicas" as const),
     node: anyNode,
-    life: anyEpoch,
+    membershipEpoch: anyEpoch,
     blobIds: fc.array(anyBlobId, { maxLength: 4 }),
   }),
-  record({ type: fc.constant("forget-member" as const), node: anyNode, life: anyEpoch }),
+  record({ type: fc.constant("forget-member" as const), node: anyNode, membershipEpoch: anyEpoch }),
   withOptional(
-    { type: fc.constant("drain-member" as const), node: anyNode, life: anyEpoch, cancel: fc.boolean() },
+    { type: fc.constant("drain-member" as const), node: anyNode, membershipEpoch: anyEpoch, cancel: fc.boolean() },
     operatorFields,
   ),
   withOptional(
-    { type: fc.constant("set-member" as const), node: anyNode, life: anyEpoch },
+    { type: fc.constant("set-member" as const), node: anyNode, membershipEpoch: anyEpoch },
     { ...operatorFields, role: fc.constantFrom("voter", "storage", "auto"), zone: fc.string(), machine: fc.string() },
   ),
-  record({ type: fc.constant("note-away" as const), node: anyNode, life: anyEpoch, away: fc.boolean() }),
+  record({ type: fc.constant("note-away" as const), node: anyNode, membershipEpoch: anyEpoch, away: fc.boolean() }),
   record({ type: fc.constant("raise-level" as const), level: fc.constantFrom(1, 2) }),
   record({ type: fc.constant("move-replicas" as const), files: fc.array(anyMove, { maxLength: 4 }) }),
 );

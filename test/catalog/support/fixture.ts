@@ -12,8 +12,8 @@ import {
   type NodeId,
   type ReplicaCount,
   type Sha256,
-  staged,
   term,
+  writeSequence,
 } from "../../../node/base/ids.ts";
 import {
   type AppliedEntries,
@@ -108,7 +108,7 @@ export function deposit(
     contentType: undefined,
     replicas: undefined,
     defaultReplicas: count(Math.max(1, holders.length)),
-    copies: holders.map((node) => ({ node, life: founderEpoch, staged: staged(blob ?? 1) })),
+    copies: holders.map((node) => ({ node, membershipEpoch: founderEpoch, writeSequence: writeSequence(blob ?? 1) })),
     ranking: [],
     preconditions: noPreconditions,
     at: 1000 + (blob ?? 0),
@@ -142,27 +142,27 @@ export function remove(fields: Fields<"remove"> = {}): Command {
 export function register(clientId: ClientId): Command {
   return { type: "register-client", clientId, secretHash: sha(`secret of ${clientId}`), label: undefined, at: 1 };
 }
-export function reportMade(node: NodeId, blob: number, stagedNumber: number, epoch = founderEpoch): Command {
+export function reportMade(node: NodeId, blob: number, writeSequenceNumber: number, epoch = founderEpoch): Command {
   return {
     type: "report-replicas",
     node,
-    life: epoch,
+    membershipEpoch: epoch,
     position: nextPosition(),
-    reports: [{ type: "made", blobId: id<BlobId>(blob), staged: staged(stagedNumber) }],
+    reports: [{ type: "made", blobId: id<BlobId>(blob), writeSequence: writeSequence(writeSequenceNumber) }],
   };
 }
 export function report(node: NodeId, blob: number, type: "lost" | "dropped", epoch = founderEpoch): Command {
   return {
     type: "report-replicas",
     node,
-    life: epoch,
+    membershipEpoch: epoch,
     position: nextPosition(),
     reports: [{ type, blobId: id<BlobId>(blob) }],
   };
 }
 
 export function fence(node: NodeId, upTo: number, epoch = founderEpoch): Command {
-  return { type: "collection-fence", node, life: epoch, upTo: staged(upTo) };
+  return { type: "collection-fence", node, membershipEpoch: epoch, upTo: writeSequence(upTo) };
 }
 
 export function removeMember(node: NodeId, acceptLoss = false): Command {

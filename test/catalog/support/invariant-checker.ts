@@ -9,7 +9,7 @@ import { readPrefixes } from "../../../node/catalog/folders/read-folders.ts";
 import { noncurrentName, originalName, type PublicName } from "../../../node/catalog/model/names.ts";
 import type { ClientRecord, FileRecord, Holder, NodeTotals, Replica } from "../../../node/catalog/model/types.ts";
 import { placementMembers } from "../../../node/catalog/placement/members.ts";
-import { nodeReplicaCount, remotePlaces } from "../../../node/catalog/placement/remote-replica.ts";
+import { hasRemoteReplica, nodeReplicaCount } from "../../../node/catalog/placement/remote-replica.ts";
 import { DigestAccumulator, digestHex } from "../../../node/catalog/tables/digest.ts";
 import {
   allFilesRange,
@@ -96,7 +96,7 @@ function checkCounters(catalog: TestCatalog, files: readonly FileRecord[]): void
   assert.ok(marked.every(({ cappedFrom = 0, replicas, hasDefaultCount }) => hasDefaultCount && cappedFrom > replicas));
   assert.deepEqual(
     capped.flatMap((count, replicas) => Array.from({ length: count }, () => replicas)),
-    marked.map((file) => file.replicas - remotePlaces(file)).toSorted((one, other) => one - other),
+    marked.map((file) => file.replicas - Number(hasRemoteReplica(file))).toSorted((one, other) => one - other),
   );
   assert.deepEqual(nodes, perNode, "the rows of each node are counted");
   for (const client of allClients(catalog)) {
@@ -204,7 +204,7 @@ function checkHolders(catalog: TestCatalog, files: readonly FileRecord[], isUnse
     files.map(({ blob }) => blob).toSorted((one, other) => (one.blobId < other.blobId ? -1 : 1)),
     "blob rows and files correspond one to one",
   );
-  const alive = allReplicas(catalog).filter(({ state }) => state !== "doomed");
+  const alive = allReplicas(catalog).filter(({ state }) => state !== "pendingDeletion");
   assert.deepEqual(
     alive.toSorted(byRow),
     expected.toSorted(byRow),
@@ -257,7 +257,7 @@ function nodeTotalsOf({ state, blob }: Replica): NodeTotals {
   return {
     present: state === "present" ? 1 : 0,
     missing: state === "missing" ? 1 : 0,
-    doomed: state === "doomed" ? 1 : 0,
+    pendingDeletion: state === "pendingDeletion" ? 1 : 0,
     bytes: state === "present" ? blob.sizeBytes : 0,
     missingBytes: state === "missing" ? blob.sizeBytes : 0,
   };

@@ -1,6 +1,6 @@
 /** Generates random walks of a catalog: deposits, edits, removals, reports and fences that mostly fit its state. */
 import fc from "fast-check";
-import { type LogIndex, type NodeId, staged } from "../../../node/base/ids.ts";
+import { type LogIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import { namesChangedBy } from "../../../node/catalog/commands/command-layouts.ts";
 import type {
   Command,
@@ -164,14 +164,22 @@ export function commandOf(catalog: TestCatalog, step: Step, serial: number): Com
       const rows = allReplicas(catalog);
       const row = rows[step.pick % Math.max(1, rows.length)];
       if (row === undefined)
-        return { type: "report-replicas", node: "n1" as NodeId, life: founderEpoch, position: 0, reports: [] };
+        return {
+          type: "report-replicas",
+          node: "n1" as NodeId,
+          membershipEpoch: founderEpoch,
+          position: 0,
+          reports: [],
+        };
       const { blobId } = row.blob;
       const reported: ReplicaReport =
-        step.kind === "made" ? { type: "made", blobId, staged: staged(serial) } : { type: step.kind, blobId };
+        step.kind === "made"
+          ? { type: "made", blobId, writeSequence: writeSequence(serial) }
+          : { type: step.kind, blobId };
       return {
         type: "report-replicas",
         node: row.node,
-        life: epochOf(catalog, row.node),
+        membershipEpoch: epochOf(catalog, row.node),
         position: nextPosition(),
         reports: [reported],
       };
@@ -182,12 +190,12 @@ export function commandOf(catalog: TestCatalog, step: Step, serial: number): Com
 /** Sets the current membership epochs in a deposit's copies, as a coordinator would. */
 function withCurrentEpochs(catalog: TestCatalog, command: Command): Command {
   if (command.type !== "deposit") return command;
-  const copies = command.copies.map((copy) => ({ ...copy, life: epochOf(catalog, copy.node) }));
+  const copies = command.copies.map((copy) => ({ ...copy, membershipEpoch: epochOf(catalog, copy.node) }));
   return { ...command, copies };
 }
 
 function epochOf(catalog: TestCatalog, node: NodeId): LogIndex {
-  return readMember(catalog, node)?.life ?? founderEpoch;
+  return readMember(catalog, node)?.membershipEpoch ?? founderEpoch;
 }
 
 export const walkMembers = members;

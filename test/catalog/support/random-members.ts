@@ -45,7 +45,7 @@ const allNodes = [...walkMembers, "n6", "n7"] as NodeId[];
 
 export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, serial: number): string | undefined {
   const members = readMembers(catalog);
-  const { id: node, life: epoch } = members[pick % members.length] as MemberRecord;
+  const { id: node, membershipEpoch: epoch } = members[pick % members.length] as MemberRecord;
   const leaving = members.find(({ state }) => state === "leaving" || state === "lost");
   switch (type) {
     case "add": {
@@ -70,14 +70,14 @@ export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, 
       return undefined;
     case "forget": {
       if (leaving === undefined || rowsOf(catalog, leaving.id).length > 0) return undefined;
-      return catalog.apply({ type: "forget-member", node: leaving.id, life: leaving.life }).type;
+      return catalog.apply({ type: "forget-member", node: leaving.id, membershipEpoch: leaving.membershipEpoch }).type;
     }
     case "away":
     case "back":
-      return catalog.apply({ type: "note-away", node, life: epoch, away: type === "away" }).type;
+      return catalog.apply({ type: "note-away", node, membershipEpoch: epoch, away: type === "away" }).type;
     case "drain":
     case "cancel":
-      return catalog.apply({ type: "drain-member", node, life: epoch, cancel: type === "cancel" }).type;
+      return catalog.apply({ type: "drain-member", node, membershipEpoch: epoch, cancel: type === "cancel" }).type;
     case "move":
       return move(catalog, pick);
   }
@@ -87,9 +87,9 @@ export function changeMembers(catalog: TestCatalog, { type, pick }: MemberStep, 
 export function reassignAll(catalog: TestCatalog, ranking: readonly NodeId[]): void {
   const files = allFiles(catalog).map(({ clientId, name, blob }) => ({ clientId, name, blobId: blob.blobId, ranking }));
   catalog.apply({ type: "reassign-replicas", files });
-  for (const { id: node, life: epoch } of readMembers(catalog)) {
+  for (const { id: node, membershipEpoch: epoch } of readMembers(catalog)) {
     const blobIds = rowsOf(catalog, node).map(({ blob }): BlobId => blob.blobId);
-    catalog.apply({ type: "forget-replicas", node, life: epoch, blobIds });
+    catalog.apply({ type: "forget-replicas", node, membershipEpoch: epoch, blobIds });
   }
 }
 

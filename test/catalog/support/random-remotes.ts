@@ -1,6 +1,6 @@
 /** Generates random walks that mix the commands about remotes, some of them stale, with those about files and nodes. */
 import fc from "fast-check";
-import { staged } from "../../../node/base/ids.ts";
+import { writeSequence } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { originalName } from "../../../node/catalog/model/names.ts";
 import type { ObjectId, RemoteId } from "../../../node/catalog/model/remote-types.ts";
@@ -146,10 +146,12 @@ function leaderCommands(catalog: TestCatalog, { action, choose, remoteId, serial
     case "found":
       return [{ type: "report-remote", remoteId, lost: [], found: checked, verified: [known], at: 300 }];
     case "refill":
-      return readMembers(catalog).map(({ id: node, life }) => {
+      return readMembers(catalog).map(({ id: node, membershipEpoch }) => {
         const tasks = rowsOf(catalog, node).filter(({ state }) => state === "missing");
-        const reports = tasks.map(({ blob }) => ({ type: "made", blobId: blob.blobId, staged: staged(1e6) }) as const);
-        return { type: "report-replicas", node, life, position: nextPosition(), reports };
+        const reports = tasks.map(
+          ({ blob }) => ({ type: "made", blobId: blob.blobId, writeSequence: writeSequence(1e6) }) as const,
+        );
+        return { type: "report-replicas", node, membershipEpoch, position: nextPosition(), reports };
       });
     case "release":
       return [{ type: "release-remote", remoteId, blobIds, at: 9000 }];

@@ -35,11 +35,14 @@ function member(id: string, port: number): MemberInfo {
 /** The roster that a member reports for a cluster of `members`. */
 function rosterOf(
   founding: Founding,
-  members: readonly (MemberInfo & { readonly state?: MemberState; readonly life?: LogIndex })[] = founding.members,
+  members: readonly (MemberInfo & {
+    readonly state?: MemberState;
+    readonly membershipEpoch?: LogIndex;
+  })[] = founding.members,
   applied = 1,
 ): Roster {
   const { clusterId, clusterName } = founding;
-  const records = members.map((each) => ({ state: "member" as const, life: logIndex(1), ...each }));
+  const records = members.map((each) => ({ state: "member" as const, membershipEpoch: logIndex(1), ...each }));
   return { clusterId, clusterName, applied: logIndex(applied), members: records };
 }
 
@@ -150,10 +153,10 @@ describe("founding from a backup", () => {
 
   test("a seed that starts after a membership change joins the cluster, which has all later changes", async () => {
     const founding = createFounding("test", [n1, n2, n3], backup);
-    const n4 = { ...member("n4", 4), life: logIndex(900) };
+    const n4 = { ...member("n4", 4), membershipEpoch: logIndex(900) };
     for (const members of [
       [n1, n2, n3, n4],
-      [n1, n2, { ...n3, life: logIndex(900) }],
+      [n1, n2, { ...n3, membershipEpoch: logIndex(900) }],
     ]) {
       const seeds = new Seeds();
       const roster = rosterOf(founding, members, 901);
@@ -169,7 +172,7 @@ describe("founding from a backup", () => {
     const decision = seeds.start(n3, [n1, n2, n3], backup);
     await seeds.rounds(2);
     assert.ok(seeds.logged.every((text) => text.startsWith("not in the cluster yet: add this node")));
-    const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(7) }], 7);
+    const roster = rosterOf(founding, [n1, n2, { ...n3, membershipEpoch: logIndex(7) }], 7);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await decision, { type: "join", roster });
   });
@@ -249,7 +252,7 @@ describe("founding", () => {
   test("a seed that never started, was removed and was added again joins, because its membership epoch has changed", async () => {
     const seeds = new Seeds();
     const founding = createFounding("test", [n1, n2, n3]);
-    const roster = rosterOf(founding, [n1, n2, { ...n3, life: logIndex(40) }], 700);
+    const roster = rosterOf(founding, [n1, n2, { ...n3, membershipEpoch: logIndex(40) }], 700);
     seeds.hellos.set(1, { self: n1, roster });
     assert.deepEqual(await seeds.start(n3), { type: "join", roster });
     assert.deepEqual(await seeds.found(n2), founding, "an original member still founds");

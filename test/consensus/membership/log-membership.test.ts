@@ -31,7 +31,7 @@ const removal: readonly Entry[] = [
   commandEntry(2, { type: "remove-member", node: n3, acceptLoss: false }),
   configured(3, [n1, n2]),
   commandEntry(4),
-  commandEntry(5, { type: "forget-member", node: n3, life: logIndex(1) }),
+  commandEntry(5, { type: "forget-member", node: n3, membershipEpoch: logIndex(1) }),
   commandEntry(6),
 ];
 const readdition: readonly Entry[] = [commandEntry(7, add(readded)), configured(8, [n1, n2, n3])];
@@ -76,7 +76,13 @@ describe("log membership", () => {
       configuration: { ...configuration, voters: [n1, n2] },
     });
     assert.equal(incarnationOfN3(roster), "reborn");
-    const now = { ...readded, state: "member", away: false, life: logIndex(7), collectionFence: 0 as never } as const;
+    const now = {
+      ...readded,
+      state: "member",
+      away: false,
+      membershipEpoch: logIndex(7),
+      collectionFence: 0 as never,
+    } as const;
     roster.applied({ applied: logIndex(8), members: [...members.slice(0, 2), now], configuration });
     assert.equal(roster.overlay(founded), members);
   });

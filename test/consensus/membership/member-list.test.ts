@@ -23,7 +23,9 @@ describe("member list", () => {
   });
 
   test("a node that is missing from the list, or listed with another epoch, was removed", () => {
-    const readded = members.map((member) => (member.id === n2.id ? { ...member, life: 9 as never } : member));
+    const readded = members.map((member) =>
+      member.id === n2.id ? { ...member, membershipEpoch: 9 as never } : member,
+    );
     assert.equal(new MemberList(n2, cluster).update(members.slice(0, 1)), false);
     assert.equal(new MemberList(n2, cluster).update(readded), false);
   });

@@ -3,7 +3,7 @@ import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
-import { type ClientId, type Incarnation, type NodeId, staged } from "../../../node/base/ids.ts";
+import { type ClientId, type Incarnation, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import type { Outcome } from "../../../node/catalog/model/types.ts";
 import { seatOf } from "../../../node/catalog/placement/members.ts";
 import { readClient, readReplica } from "../../../node/catalog/tables/read-rows.ts";
@@ -164,16 +164,16 @@ describe("membership: nodes are removed", () => {
     const missing = files.record("f").holders.find(({ state }) => state === "missing");
     const newHolder = alive.find(({ id }) => id === missing?.node);
     assert.ok(newHolder, "the replica is assigned to a live node");
-    const report = { type: "made", blobId, staged: staged(99) } as const;
+    const report = { type: "made", blobId, writeSequence: writeSequence(99) } as const;
     const { epoch } = newHolder.replicated;
     await newHolder.replicated.propose({
       type: "report-replicas",
       node: newHolder.id,
-      life: epoch,
+      membershipEpoch: epoch,
       position: nextPosition(),
       reports: [report],
     });
-    await files.forgetDoomed(group, dead.id);
+    await files.forgetPendingDeletions(group, dead.id);
     await forgotten(group, leader, dead.id);
     assert.equal(files.holders("f"), [leader.id, newHolder.id].sort().join(" "));
   });
@@ -215,10 +215,16 @@ describe("membership: nodes are removed", () => {
       "the old replica stays until the new one exists",
     );
     const { id, replicated } = group.node(newHolder() as NodeId);
-    const [blobId, life] = [files.record("f").blob.blobId, replicated.epoch];
-    const report = { type: "made", blobId, staged: staged(99) } as const;
-    await replicated.propose({ type: "report-replicas", node: id, life, position: nextPosition(), reports: [report] });
-    await files.forgetDoomed(group, leaving.id);
+    const [blobId, membershipEpoch] = [files.record("f").blob.blobId, replicated.epoch];
+    const report = { type: "made", blobId, writeSequence: writeSequence(99) } as const;
+    await replicated.propose({
+      type: "report-replicas",
+      node: id,
+      membershipEpoch,
+      position: nextPosition(),
+      reports: [report],
+    });
+    await files.forgetPendingDeletions(group, leaving.id);
     await forgotten(group, leader, leaving.id);
     assert.equal(files.holders("f"), id);
   });
@@ -246,7 +252,7 @@ describe("membership: nodes are removed", () => {
     await files.deposit("f", [n1, n2, n3], 3);
     const leaving = group.nodes.find(({ id }) => id !== leader.id) as RunningNode;
     await leave(leader, leaving.id);
-    await files.forgetDoomed(group, leaving.id);
+    await files.forgetPendingDeletions(group, leaving.id);
     await forgotten(group, leader, leaving.id);
     assert.equal(leader.replicated.totals().unplaced, 1);
     await group.addNode(leader, "n4");
@@ -263,7 +269,7 @@ describe("membership: a node id is reused", () => {
     const previousIncarnation = group.node(id).directory.identity?.incarnation;
     await leave(leader, id);
     assert.equal(
-      refusal(await leader.replicated.propose({ type: "forget-member", node: id, life: 9 as never })),
+      refusal(await leader.replicated.propose({ type: "forget-member", node: id, membershipEpoch: 9 as never })),
       "done",
     );
     await forgotten(group, leader, id);

@@ -15,7 +15,7 @@ const { clusterId, clusterName } = createFounding("test", [n1, n2, n3]);
 const address = (port: number): Address => ({ host: "h", port });
 
 function roster(applied: number, members: readonly MemberInfo[]): Roster {
-  const records = members.map((info) => ({ ...info, state: "member" as const, life: logIndex(1) }));
+  const records = members.map((info) => ({ ...info, state: "member" as const, membershipEpoch: logIndex(1) }));
   return { clusterId, clusterName, applied: logIndex(applied), members: records };
 }
 

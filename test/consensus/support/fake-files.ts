@@ -9,7 +9,7 @@ import {
   newClientId,
   type ReplicaCount,
   type Sha256,
-  staged,
+  writeSequence,
 } from "../../../node/base/ids.ts";
 import type { Copy } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -39,7 +39,7 @@ async function register(node: CatalogNode): Promise<ClientId> {
 export class FakeFiles {
   readonly #coordinator: CatalogNode;
   readonly #clientId: ClientId;
-  #staged = 0;
+  #writeSequence = 0;
 
   private constructor(coordinator: CatalogNode, clientId: ClientId) {
     this.#coordinator = coordinator;
@@ -58,11 +58,11 @@ export class FakeFiles {
     sizeBytes = 1,
   ): Promise<BlobId> {
     const blobId = newBlobId();
-    const epochs = new Map(this.#coordinator.replicated.members().map(({ id, life: epoch }) => [id, epoch]));
+    const epochs = new Map(this.#coordinator.replicated.members().map(({ id, membershipEpoch: epoch }) => [id, epoch]));
     const copies = holders.map((node): Copy => {
       const epoch = epochs.get(node);
       assert.ok(epoch, `${node} is not a member`);
-      return { node, life: epoch, staged: staged(++this.#staged) };
+      return { node, membershipEpoch: epoch, writeSequence: writeSequence(++this.#writeSequence) };
     });
     const outcome = await this.#coordinator.replicated.propose({
       type: "deposit",
@@ -99,17 +99,17 @@ export class FakeFiles {
    * Waits until `node` has only pending deletions, then forgets them. At the end of a real removal the service does
    * this, since it can verify replicas.
    */
-  async forgetDoomed(group: Pick<ReplicationGroup, "until">, node: NodeId): Promise<void> {
+  async forgetPendingDeletions(group: Pick<ReplicationGroup, "until">, node: NodeId): Promise<void> {
     const { replicated } = this.#coordinator;
     await group.until(`${node} has only pending deletions`, () => {
       const rows = replicated.totals().nodes.get(node);
-      return rows !== undefined && rows.doomed > 0 && rows.present + rows.missing === 0;
+      return rows !== undefined && rows.pendingDeletion > 0 && rows.present + rows.missing === 0;
     });
-    const epoch = replicated.members().find(({ id }) => id === node)?.life;
+    const epoch = replicated.members().find(({ id }) => id === node)?.membershipEpoch;
     assert.ok(epoch, `${node} is not a member`);
     const rows = await replicated.catalog.range({ ...taskRange(node, undefined), limit: 10_000 });
     const blobIds = rows.map((row) => taskOfRow(row).blob.blobId);
-    await replicated.propose({ type: "forget-replicas", node, life: epoch, blobIds });
+    await replicated.propose({ type: "forget-replicas", node, membershipEpoch: epoch, blobIds });
   }
 
   /** Makes `node` report every replica that is assigned to it as created. */
@@ -117,11 +117,15 @@ export class FakeFiles {
     const { replicated } = node;
     const reportMade = (row: TaskRow) => {
       if (row.state !== "missing") return;
-      const report = { type: "made", blobId: row.blob.blobId, staged: staged(++this.#staged) } as const;
+      const report = {
+        type: "made",
+        blobId: row.blob.blobId,
+        writeSequence: writeSequence(++this.#writeSequence),
+      } as const;
       const made = replicated.propose({
         type: "report-replicas",
         node: node.id,
-        life: replicated.epoch,
+        membershipEpoch: replicated.epoch,
         position: nextPosition(),
         reports: [report],
       });

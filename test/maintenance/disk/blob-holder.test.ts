@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { after, before, beforeEach, describe, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { sleep } from "../../../node/base/flow/abort.ts";
-import { type NodeId, newBlobId, type Sha256, staged } from "../../../node/base/ids.ts";
+import { type NodeId, newBlobId, type Sha256, writeSequence } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { BlobHolder, type BlobHolderOptions } from "../../../node/maintenance/disk/blob-holder.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
@@ -52,7 +52,7 @@ function holder(options: Partial<BlobHolderOptions> = {}): BlobHolder {
     peers: noPeers,
     freeBytes: () => 1000 * MiB,
     minFreeBytes: 100 * MiB,
-    collectionFence: () => staged(0),
+    collectionFence: () => writeSequence(0),
     clock: new ManualClock(),
     logger: silentLogger,
     ...options,
@@ -82,9 +82,9 @@ beforeEach(() => {
 describe("Local holder: sinks", () => {
   test("committing a sink returns the staged number of the stored blob", async () => {
     const blob = blobOf(200_000);
-    const staged = await deposit(holder(), blob);
+    const writeSequence = await deposit(holder(), blob);
     const [listed] = (await harness.store.list(undefined, 1000)).filter(({ blobId }) => blobId === blob.info.blobId);
-    assert.equal(listed?.staged, staged);
+    assert.equal(listed?.writeSequence, writeSequence);
   });
 
   test("a commit with a wrong digest, or an abort at any time, stores nothing", async () => {
@@ -220,11 +220,11 @@ describe("Local holder: pulling", () => {
     );
     const target = holder({ peers });
     const intact = blobOf(500);
-    const [staged, damaged] = [await deposit(target, intact), await deposit(target, blobs[2] as TestBlob)];
+    const [writeSequence, damaged] = [await deposit(target, intact), await deposit(target, blobs[2] as TestBlob)];
     await harness.damage((blobs[2] as TestBlob).info.blobId, "bytes");
     const all = await Promise.all([...blobs, intact].map(({ info }) => target.pull(peer, info)));
     assert.deepEqual(requested, [5]);
-    assert.equal(all[5], staged);
+    assert.equal(all[5], writeSequence);
     assert.ok((all[2] ?? 0) > damaged);
     for (const { info, bytes } of blobs) assert.ok((await readBack(harness.store, info.blobId)).equals(bytes));
   });
@@ -232,19 +232,19 @@ describe("Local holder: pulling", () => {
   test("a blob that is already stored is not copied again", async () => {
     const blob = blobOf(largeBytes);
     const { requested, target } = serving(blob);
-    const staged = await deposit(target, blob);
-    assert.equal(await target.pull(peer, blob.info), staged);
+    const writeSequence = await deposit(target, blob);
+    assert.equal(await target.pull(peer, blob.info), writeSequence);
     assert.deepEqual(requested, []);
   });
 
   test("a stored blob behind the collection fence is copied again under a higher staged number", async () => {
     const blob = blobOf(largeBytes);
-    const staged = await deposit(holder(), blob);
+    const writeSequence = await deposit(holder(), blob);
     const peers = peersThatServe(async () => chunksOf(blob.bytes));
-    const fenced = holder({ peers, collectionFence: () => staged });
+    const fenced = holder({ peers, collectionFence: () => writeSequence });
     const restaged = await fenced.pull(peer, blob.info);
-    assert.ok(restaged > staged);
-    assert.equal((await fenced.collect([blob.info.blobId], staged)).files, 0);
+    assert.ok(restaged > writeSequence);
+    assert.equal((await fenced.collect([blob.info.blobId], writeSequence)).files, 0);
     assert.equal(await fenced.pull(peer, blob.info), restaged);
   });
 
@@ -421,8 +421,8 @@ function storeWith(calls: Partial<BlobStore>): BlobStore {
     list: (after, limit) => store.list(after, limit),
     blobIds: (after) => store.blobIds(after),
     missingIds: () => store.missingIds(),
-    get lastStaged() {
-      return store.lastStaged;
+    get lastWriteSequence() {
+      return store.lastWriteSequence;
     },
     collect: (blobIds, upTo) => store.collect(blobIds, upTo),
     reclaimSpace: (freeBytes) => store.reclaimSpace(freeBytes),

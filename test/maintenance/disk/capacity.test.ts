@@ -20,7 +20,15 @@ import { nodeStatus } from "../../support/node-status.ts";
 
 const [n1, n2] = ["n1", "n2"] as NodeId[] as [NodeId, NodeId];
 const limits = { minFreeBytes: 1000 };
-const member = { id: n2, life: logIndex(1), zone: "a", machine: "m", role: "voter", state: "member", away: false };
+const member = {
+  id: n2,
+  membershipEpoch: logIndex(1),
+  zone: "a",
+  machine: "m",
+  role: "voter",
+  state: "member",
+  away: false,
+};
 const members = [member] as unknown as readonly MemberRecord[];
 
 interface Case {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type BlobId, type BlobSequence, type NodeId, staged } from "../../../node/base/ids.ts";
+import { type BlobId, type NodeId, type WriteSequence, writeSequence } from "../../../node/base/ids.ts";
 import { PullBatcher, type PullBatcherOptions } from "../../../node/maintenance/disk/pull-batcher.ts";
 import type { BlobRead } from "../../../node/peers/types.ts";
 import { blobOf, rejectsWith, type TestBlob } from "../../storage/blobs/builders.ts";
@@ -24,7 +24,7 @@ function pullsOf(blobs: readonly TestBlob[], changes: Partial<PullBatcherOptions
     },
     store: async (batch) => {
       stored.push(batch.length);
-      return batch.map(({ info }, at) => ({ ...info, staged: staged(at + 1) }));
+      return batch.map(({ info }, at) => ({ ...info, writeSequence: writeSequence(at + 1) }));
     },
     ...changes,
   });
@@ -55,7 +55,7 @@ test("Small pulls: while two calls to a source are in flight, further pulls are 
       for (const _ of wanted) yield { bytes: Buffer.alloc(200_000) };
     },
   });
-  const all: Promise<BlobSequence>[] = [];
+  const all: Promise<WriteSequence>[] = [];
   for (const { info } of blobs) {
     all.push(pulls.pull(source, info));
     await new Promise((resolve) => setImmediate(resolve));
@@ -76,14 +76,16 @@ test("Small pulls: a blob that is missing, damaged or has a wrong digest does no
     },
     store: async (batch) => {
       stored.push(batch.length);
-      return batch.map(({ info }, at) => (at === 0 ? { failed: "digest-mismatch" } : { ...info, staged: staged(7) }));
+      return batch.map(({ info }, at) =>
+        at === 0 ? { failed: "digest-mismatch" } : { ...info, writeSequence: writeSequence(7) },
+      );
     },
   });
   const [gone, damaged, wrong, intact] = blobs.map(({ info }) => pulls.pull(source, info));
   await Promise.all([
-    rejectsWith("blob-not-found", gone as Promise<BlobSequence>),
-    rejectsWith("blob-damaged", damaged as Promise<BlobSequence>),
-    rejectsWith("digest-mismatch", wrong as Promise<BlobSequence>),
+    rejectsWith("blob-not-found", gone as Promise<WriteSequence>),
+    rejectsWith("blob-damaged", damaged as Promise<WriteSequence>),
+    rejectsWith("digest-mismatch", wrong as Promise<WriteSequence>),
   ]);
   assert.equal(await intact, 7);
   assert.deepEqual(stored, [2]);
@@ -95,7 +97,7 @@ test("Small pulls: a blob that is already stored is not requested, and a failed 
   const { pulls } = pullsOf([], {
     findLocal: async ({ blobId }) => {
       if (blobId === unknown.info.blobId) throw new DepositoError("internal-error", "too many open files");
-      return blobId === here.info.blobId ? staged(9) : undefined;
+      return blobId === here.info.blobId ? writeSequence(9) : undefined;
     },
     read: async function* (_from, wanted) {
       requested.push(...wanted.map(({ blobId }) => blobId));
@@ -103,7 +105,7 @@ test("Small pulls: a blob that is already stored is not requested, and a failed 
     },
   });
   const all = [here, unknown, missing].map(({ info }) => pulls.pull(source, info));
-  await rejectsWith("internal-error", all[1] as Promise<BlobSequence>);
+  await rejectsWith("internal-error", all[1] as Promise<WriteSequence>);
   assert.deepEqual([await all[0], await all[2]], [9, 1]);
   assert.deepEqual(requested, [missing.info.blobId]);
 });
@@ -114,11 +116,11 @@ test("Small pulls: if a batch does not fit on the disk, each blob that fits is s
     store: async (batch) => {
       const sizeBytes = batch.reduce((sum, { bytes }) => sum + bytes.length, 0);
       if (sizeBytes > 1000) throw new DepositoError("not-enough-space", "the disk is almost full");
-      return batch.map(({ info }) => ({ ...info, staged: staged(1) }));
+      return batch.map(({ info }) => ({ ...info, writeSequence: writeSequence(1) }));
     },
   });
   const [first, large, last] = blobs.map(({ info }) => pulls.pull(source, info));
-  await rejectsWith("not-enough-space", large as Promise<BlobSequence>);
+  await rejectsWith("not-enough-space", large as Promise<WriteSequence>);
   assert.deepEqual([await first, await last], [1, 1]);
 });
 

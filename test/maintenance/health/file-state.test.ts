@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type NodeId, newIncarnation, type ReplicaCount, staged } from "../../../node/base/ids.ts";
+import { type NodeId, newIncarnation, type ReplicaCount, writeSequence } from "../../../node/base/ids.ts";
 import type { ObjectId, RemoteId, RemoteRecord } from "../../../node/catalog/model/remote-types.ts";
 import type { Holder, MemberRecord } from "../../../node/catalog/model/types.ts";
 import { GossipTable } from "../../../node/consensus/membership/gossip-table.ts";
@@ -77,13 +77,19 @@ function holderOf(text: string): Holder {
   const node = text.replace("?", "") as NodeId;
   return text.endsWith("?")
     ? { node, state: "missing", lane: "repair", damaged: false }
-    : { node, state: "present", staged: staged(1), yielding: false };
+    : { node, state: "present", writeSequence: writeSequence(1), yielding: false };
 }
 
 function memberOf(id: NodeId, { away, isLost }: { readonly away: boolean; readonly isLost: boolean }): MemberRecord {
   const address = { host: "127.0.0.1", port: 1 };
   const info = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
-  return { ...info, state: isLost ? "lost" : "member", away, life: 1 as never, collectionFence: staged(0) };
+  return {
+    ...info,
+    state: isLost ? "lost" : "member",
+    away,
+    membershipEpoch: 1 as never,
+    collectionFence: writeSequence(0),
+  };
 }
 
 const situations: readonly (readonly [string, Situation, string])[] = [

@@ -50,7 +50,7 @@ async function setUp() {
       meanwhile = act;
     },
     note: async (node: NodeId, away: boolean) => {
-      await replication.propose({ type: "note-away", node, life: logIndex(1), away });
+      await replication.propose({ type: "note-away", node, membershipEpoch: logIndex(1), away });
     },
     /** Reads the counter, waits for the scan that this may start, and reads it again. */
     counted: async () => {
@@ -137,7 +137,7 @@ test("Risk: the counts drop to zero without a new scan once an absent node's rep
 test("Risk: until the files are counted, nothing is claimed about replicas that may share a machine", async () => {
   const { files, replication, survey, counted } = await setUp();
   await files.deposit("f", [n1, n2], 2);
-  await replication.propose({ type: "set-member", node: n4, life: logIndex(1), machine: "other" });
+  await replication.propose({ type: "set-member", node: n4, membershipEpoch: logIndex(1), machine: "other" });
   assert.deepEqual([survey.read().isExact, survey.filesAtStake(() => "all")], [false, undefined]);
   assert.deepEqual(await counted(), { short: 1, colocated: 1, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
 });

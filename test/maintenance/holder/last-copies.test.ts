@@ -20,7 +20,12 @@ async function keptByTwo(bytes: Uint8Array) {
   const lastAt = cluster.ids.indexOf(last.node);
   // Put the replica behind the collection fence, so that no command can refer to it under its staged number.
   const { replication } = cluster.node(lastAt);
-  await replication.propose({ type: "collection-fence", node: last.node, life: replication.epoch, upTo: last.staged });
+  await replication.propose({
+    type: "collection-fence",
+    node: last.node,
+    membershipEpoch: replication.epoch,
+    upTo: last.writeSequence,
+  });
   cluster.takeDown(lastAt);
   return { record, other: other.node, last: last.node, lastAt, otherAt: cluster.ids.indexOf(other.node) };
 }
@@ -63,7 +68,13 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { replication, holder } = cluster.node(otherAt);
     await holder.discard([blobId]);
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: other, life: replication.epoch, position: 0, reports });
+    await replication.propose({
+      type: "report-replicas",
+      node: other,
+      membershipEpoch: replication.epoch,
+      position: 0,
+      reports,
+    });
     cluster.bringUp(lastAt);
     for (const { service } of cluster.nodes) service.start();
     await cluster.untilReplicated("kept", 1);
@@ -77,7 +88,7 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { replication } = cluster.node(otherAt);
     const { epoch } = replication;
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: last, life: epoch, position: 0, reports });
+    await replication.propose({ type: "report-replicas", node: last, membershipEpoch: epoch, position: 0, reports });
     await replication.propose({ type: "remove-member", node: other, acceptLoss: true });
     cluster.takeDown(otherAt);
     cluster.bringUp(lastAt);
@@ -96,7 +107,13 @@ for (const sizeBytes of [1000, 3_000_000]) {
     const { blobId } = record.blob;
     const { replication } = cluster.node(otherAt);
     const reports = [{ type: "lost", blobId }] as const;
-    await replication.propose({ type: "report-replicas", node: last, life: replication.epoch, position: 0, reports });
+    await replication.propose({
+      type: "report-replicas",
+      node: last,
+      membershipEpoch: replication.epoch,
+      position: 0,
+      reports,
+    });
     flipReplicaByte(await locateBlob(cluster.node(otherAt).dataDir, blobId), headerBytes + sizeBytes / 2);
     cluster.bringUp(lastAt);
     cluster.freeBytes.set(last, 0);

@@ -17,8 +17,8 @@ test("Sources: if the record lists no present replica, every reachable member is
   const files = await FakeFiles.open({ id: n1, replicated: replication });
   const blobId = await files.deposit("f", [n1], 1);
   const reports = [{ type: "lost", blobId }] as const;
-  const life = logIndex(1);
-  await replication.propose({ type: "report-replicas", node: n1, life, position: nextPosition(), reports });
+  const membershipEpoch = logIndex(1);
+  await replication.propose({ type: "report-replicas", node: n1, membershipEpoch, position: nextPosition(), reports });
   const gossip = { of: () => undefined, isSilent: (node) => node === n4 } as MaintenanceOptions["gossip"];
   const sources = new PullSources({ self: n1, replication, gossip });
   const tried: NodeId[] = [];

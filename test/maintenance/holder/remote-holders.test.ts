@@ -84,7 +84,7 @@ test("Remote proofs: a hanging remote keeps the last copy, and delays no other d
   await cluster.deposit(0, "other", someBytes(1000), { replicas: 3 });
   await cluster.setReplicas("other", 1);
   await cluster.untilReplicated("other", 1);
-  assert.deepEqual(statesOf(files), ["doomed"]);
+  assert.deepEqual(statesOf(files), ["pendingDeletion"]);
   assert.equal(await cluster.blobCount(), 2);
   resume();
   await untilStates(files, []);

@@ -55,9 +55,14 @@ for (const sizeBytes of [1000, 400_000]) {
     const defaults = { contentType: undefined, preconditions: noPreconditions, ranking: [], at: 1 };
     await replication.propose({ type: "edit", clientId, name, replicas: 1 as ReplicaCount, ...defaults });
     await cluster.pass(60_000);
-    assert.equal(stateOn(second, record), "doomed");
+    assert.equal(stateOn(second, record), "pendingDeletion");
     const node = cluster.ids[first] as NodeId;
-    await replication.propose({ type: "note-away", node, life: cluster.node(first).replication.epoch, away: true });
+    await replication.propose({
+      type: "note-away",
+      node,
+      membershipEpoch: cluster.node(first).replication.epoch,
+      away: true,
+    });
     const ranking = [cluster.node(coordinator).id];
     await replication.propose({ type: "reassign-replicas", files: [{ clientId, name, blobId: blob.blobId, ranking }] });
     await cluster.until(() => stateOn(second, record) === undefined, "another node has pulled the replica");
@@ -165,7 +170,7 @@ test("Proofs: after a slow failure to read a replica, the next attempt is delaye
   await setReplicas(coordinator, record, 1);
   await cluster.pass(60_000);
   assert.equal(asked, 1);
-  assert.equal(stateOn(second, record), "doomed");
+  assert.equal(stateOn(second, record), "pendingDeletion");
   cluster.prove = prove;
   cluster.clock.advance(100_000);
   await cluster.untilReplicated("unreadable", 1);
@@ -176,11 +181,11 @@ test("Proofs: no proof is requested from a node that is marked away, even if it 
   const [first, second, coordinator] = indexesOf(record);
   const { id: node, replication } = cluster.node(first);
   await setReplicas(coordinator, record, 1);
-  await replication.propose({ type: "note-away", node, life: replication.epoch, away: true });
+  await replication.propose({ type: "note-away", node, membershipEpoch: replication.epoch, away: true });
   await cluster.pass(20_000);
-  assert.equal(stateOn(second, record), "doomed");
+  assert.equal(stateOn(second, record), "pendingDeletion");
   assert.equal(cluster.calls.filter(({ type }) => type === "prove").length, 0);
-  await replication.propose({ type: "note-away", node, life: replication.epoch, away: false });
+  await replication.propose({ type: "note-away", node, membershipEpoch: replication.epoch, away: false });
   await cluster.untilReplicated("away", 1);
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { logIndex, type NodeId, newBlobId, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, newBlobId, writeSequence } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { foundingWrites } from "../../../node/catalog/apply/founding.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
@@ -20,7 +20,7 @@ import { MapCatalog } from "../../support/map-catalog.ts";
 const tick = () => new Promise((resolve) => setImmediate(resolve));
 
 /** A reporter with a manual clock, whose proposals the test resolves by hand. */
-function reporting(reported?: { readonly boots: number; readonly life?: number }, fence = 0) {
+function reporting(reported?: { readonly boots: number; readonly membershipEpoch?: number }, fence = 0) {
   const commands: { readonly position: number; readonly reports: number }[] = [];
   const answers: (() => void)[] = [];
   const propose = (command: Command): Promise<Outcome> => {
@@ -31,11 +31,15 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
   const self = "n1" as NodeId;
   const catalog = new MapCatalog();
   if (reported !== undefined) {
-    const last = { node: self, life: logIndex(reported.life ?? 1), position: reported.boots * 2 ** 30 + 7 };
+    const last = {
+      node: self,
+      membershipEpoch: logIndex(reported.membershipEpoch ?? 1),
+      position: reported.boots * 2 ** 30 + 7,
+    };
     catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
   }
   catalog.write(foundingWrites(foundingOf("n1", "n2", "n3")).writes);
-  const members = readMembers(catalog).map((member) => ({ ...member, collectionFence: staged(fence) }));
+  const members = readMembers(catalog).map((member) => ({ ...member, collectionFence: writeSequence(fence) }));
   catalog.write([{ key: membersKey, value: encodeMembers(members) }]);
   const caughtUp = Promise.resolve();
   const replication = {
@@ -48,7 +52,7 @@ function reporting(reported?: { readonly boots: number; readonly life?: number }
   const clock = new ManualClock();
   const fatal: unknown[] = [];
   const onFatal = (error: unknown) => fatal.push(error);
-  const holder = { lastStaged: staged(500) };
+  const holder = { lastWriteSequence: writeSequence(500) };
   const reports = new ReplicaReporter({ self, replication, holder, clock, logger: silentLogger, onFatal });
   const lose = () => reports.add({ type: "lost", blobId: newBlobId() });
   return { reports, lose, clock, commands, answers, fatal };
@@ -115,7 +119,7 @@ test("Reports: a directory that was copied while its node ran is detected by a f
 });
 
 test("Reports: a node that was killed, or rejoined in another membership epoch, is not mistaken for an older copy", async () => {
-  for (const reported of [{ boots: 1 }, { boots: 9, life: 5 }]) {
+  for (const reported of [{ boots: 1 }, { boots: 9, membershipEpoch: 5 }]) {
     const { reports, answers, fatal } = reporting(reported);
     const announced = reports.announceStart();
     await tick();
@@ -127,11 +131,11 @@ test("Reports: a node that was killed, or rejoined in another membership epoch, 
 
 test("Reports: while its catalog is unavailable, a node returns the last report that it saw from a peer", () => {
   const self = "n1" as NodeId;
-  const last = { node: self, life: logIndex(1), position: 7 };
+  const last = { node: self, membershipEpoch: logIndex(1), position: 7 };
   const catalog = new MapCatalog();
   catalog.write([{ key: lastReportKey(self), value: encodeLastReport(last) }]);
   let isReplacing = false;
-  const known = { life: last.life, position: last.position, applied: logIndex(9) };
+  const known = { life: last.membershipEpoch, position: last.position, applied: logIndex(9) };
   const reports = new LastReports({
     applied: known.applied,
     get catalog(): MapCatalog {
@@ -146,8 +150,8 @@ test("Reports: while its catalog is unavailable, a node returns the last report 
 });
 
 test("Reports: a peer that has applied the last report's entry but does not know the report has lost it", () => {
-  const at = (position: number, applied: number | undefined, life = 1) => ({
-    life: logIndex(life),
+  const at = (position: number, applied: number | undefined, membershipEpoch = 1) => ({
+    life: logIndex(membershipEpoch),
     position,
     applied: applied === undefined ? undefined : logIndex(applied),
   });

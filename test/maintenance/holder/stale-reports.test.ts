@@ -20,7 +20,7 @@ function startNodes(): void {
 test("Reconcile: a node announces each start, even with nothing else to report", async () => {
   startNodes();
   const isReported = ({ id, replication }: InProcessNode) =>
-    readLastReport(replication.catalog, id)?.life === replication.epoch;
+    readLastReport(replication.catalog, id)?.membershipEpoch === replication.epoch;
   await cluster.until(() => cluster.nodes.every(isReported), "every start is in the catalog");
 });
 
@@ -55,16 +55,22 @@ test("Reconcile: a replica that a report from the previous process made present 
     };
   startNodes();
   const { holders } = await cluster.setReplicas("saved", 2);
-  const doomed = cluster.nodes.find(({ id }) => !holders.some(({ node }) => node === id));
-  assert.ok(doomed !== undefined);
+  const pendingDeletion = cluster.nodes.find(({ id }) => !holders.some(({ node }) => node === id));
+  assert.ok(pendingDeletion !== undefined);
   cluster.clock.advance(2000);
   await asked.promise;
   await cluster.setReplicas("saved", 3);
-  const { id, replication } = doomed;
+  const { id, replication } = pendingDeletion;
   const replica = record.holders.find(({ node }) => node === id);
   assert.ok(replica?.state === "present");
-  const reports = [{ type: "made", blobId: record.blob.blobId, staged: replica.staged }] as const;
-  await replication.propose({ type: "report-replicas", node: id, life: replication.epoch, position: 0, reports });
+  const reports = [{ type: "made", blobId: record.blob.blobId, writeSequence: replica.writeSequence }] as const;
+  await replication.propose({
+    type: "report-replicas",
+    node: id,
+    membershipEpoch: replication.epoch,
+    position: 0,
+    reports,
+  });
   hold.resolve();
   await cluster.untilReplicated("saved", 3);
   assert.deepEqual(
@@ -98,20 +104,20 @@ test("Reconcile: a node without space keeps a replica that a report from its pre
   await replication.propose({
     type: "report-replicas",
     node,
-    life: epoch,
+    membershipEpoch: epoch,
     position: 0,
     reports: [{ type: "lost", blobId }],
   });
   await cluster.until(() => isPulling, "the pull starts");
-  const { staged } = replica;
+  const { writeSequence } = replica;
   await replication.propose({
     type: "report-replicas",
     node,
-    life: epoch,
+    membershipEpoch: epoch,
     position: 1,
-    reports: [{ type: "made", blobId, staged }],
+    reports: [{ type: "made", blobId, writeSequence }],
   });
-  await replication.propose({ type: "collection-fence", node, life: epoch, upTo: staged });
+  await replication.propose({ type: "collection-fence", node, membershipEpoch: epoch, upTo: writeSequence });
   await cluster.setReplicas("crowded", 1);
   cluster.freeBytes.set(node, 0);
   hold.resolve();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, describe, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { type Throttle, unthrottled } from "../../../node/base/flow/background-throttle.ts";
-import { type BlobId, staged } from "../../../node/base/ids.ts";
+import { type BlobId, writeSequence } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { TaskRow } from "../../../node/catalog/model/types.ts";
@@ -161,7 +161,7 @@ describe("Scans of all of a node's files", () => {
       replication: { catalog } as Partial<
         GarbageCollectorOptions["replication"]
       > as GarbageCollectorOptions["replication"],
-      holder: { blobIds: namesOnDisk, lastStaged: staged(0) } as Partial<
+      holder: { blobIds: namesOnDisk, lastWriteSequence: writeSequence(0) } as Partial<
         GarbageCollectorOptions["holder"]
       > as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],
@@ -207,7 +207,7 @@ describe("Scans of all of a node's files", () => {
       replication: { catalog, totals: () => founded.meta.totals } as Partial<
         GarbageCollectorOptions["replication"]
       > as GarbageCollectorOptions["replication"],
-      holder: { blobIds: blobIdsAfter, missingIds, lastStaged: staged(0) } as Partial<
+      holder: { blobIds: blobIdsAfter, missingIds, lastWriteSequence: writeSequence(0) } as Partial<
         GarbageCollectorOptions["holder"]
       > as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],

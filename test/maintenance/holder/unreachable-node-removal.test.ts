@@ -33,7 +33,7 @@ async function leftBehind(bytes: Uint8Array, isCorrupt: boolean) {
   cluster.takeDown(leavesAt);
   const { replication } = cluster.node(0);
   await cluster.setReplicas("kept", 1);
-  assert.equal(rowOf(leaves, record)?.state, "doomed");
+  assert.equal(rowOf(leaves, record)?.state, "pendingDeletion");
   await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
   return { record, stays, leaves, leavesAt };
 }
@@ -55,7 +55,7 @@ for (const sizeBytes of [1000, 400_000]) {
       const { holders } = await cluster.record(0, "kept");
       return holders.every(({ state }) => state === "missing");
     }, "the remaining holder finds its copy damaged");
-    assert.equal(rowOf(leaves, record)?.state, "doomed");
+    assert.equal(rowOf(leaves, record)?.state, "pendingDeletion");
     cluster.bringUp(leavesAt);
     await cluster.until(() => rowOf(stays, record)?.state === "present", "the copy is repaired from the leaving node");
     assert.ok((await cluster.retrieve(0, "kept")).equals(bytes));
@@ -70,7 +70,7 @@ test("Removal: forgetting many replicas of an unreachable node takes at most one
   cluster.takeDown(2);
   for (const name of names) await cluster.setReplicas(name, 2);
   const { replication } = cluster.node(0);
-  const toForget = () => replication.totals().nodes.get(leaves)?.doomed ?? 0;
+  const toForget = () => replication.totals().nodes.get(leaves)?.pendingDeletion ?? 0;
   assert.ok(toForget() > 16);
   await replication.propose({ type: "remove-member", node: leaves, acceptLoss: false });
   await cluster.until(() => toForget() === 0, "all replicas are forgotten");

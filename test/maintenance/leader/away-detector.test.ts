@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { logIndex, type NodeId, newIncarnation, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, newIncarnation, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { AwayDetector } from "../../../node/maintenance/leader/away-detector.ts";
 
@@ -10,7 +10,7 @@ const graceMs = 5000;
 function record(id: NodeId, away = false): MemberRecord {
   const address = { host: "h", port: 1 };
   const info = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
-  return { ...info, state: "member", away, life: logIndex(1), collectionFence: staged(0) };
+  return { ...info, state: "member", away, membershipEpoch: logIndex(1), collectionFence: writeSequence(0) };
 }
 
 /** The detector of the leader n1, which checks every 250 ms. `alive` holds the reachable nodes. */

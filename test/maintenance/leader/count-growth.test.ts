@@ -17,8 +17,8 @@ async function startSmall(t: TestContext) {
   const cluster = await InProcessCluster.start({ nodes: 3, reconciling: true, clusterSecret: "a cluster secret" }, t);
   const { replication } = cluster.node(0);
   const setStoring = async (cancel: boolean) => {
-    for (const { id: node, life } of replication.members().slice(1))
-      await replication.propose({ type: "drain-member", node, life, cancel });
+    for (const { id: node, membershipEpoch } of replication.members().slice(1))
+      await replication.propose({ type: "drain-member", node, membershipEpoch, cancel });
   };
   await setStoring(false);
   const options: CountGrowthOptions = {

@@ -127,7 +127,7 @@ for (const { down, drained } of [{ down: 1 }, { down: 2 }, { down: 2, drained: 1
     for (const name of names) await cluster.deposit(down, name, Buffer.from(name));
     if (drained !== undefined) {
       const { id: node, replication } = cluster.node(drained);
-      await replication.propose({ type: "drain-member", node, life: replication.epoch, cancel: false });
+      await replication.propose({ type: "drain-member", node, membershipEpoch: replication.epoch, cancel: false });
     }
     cluster.takeDown(down);
     await harness.rule("ruled/", { replicas: one });

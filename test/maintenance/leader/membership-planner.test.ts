@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { NodeId } from "../../../node/base/ids.ts";
-import { logIndex, newIncarnation, staged } from "../../../node/base/ids.ts";
+import { logIndex, newIncarnation, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { nodesInTransition } from "../../../node/catalog/placement/members.ts";
 import { planMembershipChange } from "../../../node/maintenance/leader/membership-planner.ts";
@@ -18,7 +18,14 @@ const everybody = where(() => true);
 function record(id: NodeId, changes: Partial<MemberRecord> = {}): MemberRecord {
   const address = { host: "h", port: 1 };
   const info = { id, incarnation: newIncarnation(), role: "voter", zone: "a", api: address, peer: address } as const;
-  return { ...info, state: "member", away: false, life: logIndex(1), collectionFence: staged(0), ...changes };
+  return {
+    ...info,
+    state: "member",
+    away: false,
+    membershipEpoch: logIndex(1),
+    collectionFence: writeSequence(0),
+    ...changes,
+  };
 }
 function configuration(voters: readonly NodeId[], learners: readonly NodeId[] = []): Configuration {
   return { voters, outgoing: [], learners, learnersNext: [] };

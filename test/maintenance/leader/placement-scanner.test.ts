@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
-import { type BlobId, logIndex, type NodeId, type ReplicaCount, staged } from "../../../node/base/ids.ts";
+import { type BlobId, logIndex, type NodeId, type ReplicaCount, writeSequence } from "../../../node/base/ids.ts";
 import type { Limits } from "../../../node/base/settings.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
@@ -19,7 +19,7 @@ import { nextPosition } from "../../support/report-positions.ts";
 
 const all = ["n1", "n2", "n3", "n4"] as NodeId[];
 const [n1, n2, n3, n4] = all as [NodeId, NodeId, NodeId, NodeId];
-const life = logIndex(1);
+const membershipEpoch = logIndex(1);
 
 /**
  * The leader n1's view of four nodes, optionally in given zones, or as `zone@machine`. No node carries out its tasks
@@ -74,14 +74,20 @@ class PlacementHarness {
       const id = all[at] as NodeId;
       files.serveTasksOn({ id, replicated });
       replicated.onLocalTasks((rows) => {
-        for (const { state, blob } of rows) if (state === "doomed") void this.#drop(id, blob.blobId);
+        for (const { state, blob } of rows) if (state === "pendingDeletion") void this.#drop(id, blob.blobId);
       });
     }
   }
 
   async #drop(node: NodeId, blobId: BlobId): Promise<void> {
     const reports = [{ type: "dropped", blobId }] as const;
-    await this.replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+    await this.replication.propose({
+      type: "report-replicas",
+      node,
+      membershipEpoch,
+      position: nextPosition(),
+      reports,
+    });
   }
 
   /** Runs the scanner this many times, a second apart, while each node reports its disk usage. */
@@ -102,17 +108,17 @@ class PlacementHarness {
   }
 
   async note(node: NodeId, away = true): Promise<void> {
-    await this.replication.propose({ type: "note-away", node, life, away });
+    await this.replication.propose({ type: "note-away", node, membershipEpoch, away });
   }
 
   async drain(node: NodeId, cancel = false): Promise<void> {
-    await this.replication.propose({ type: "drain-member", node, life, cancel });
+    await this.replication.propose({ type: "drain-member", node, membershipEpoch, cancel });
   }
 
   readonly heard = (node: NodeId) => {
     const bytes = this.usedBytes.get(node) ?? 0;
     const disk = { bytes, freeBytes: 1000 - bytes, takesBytes: !this.full.has(node) };
-    const status = nodeStatus(node, { match: life, applied: life, ...disk });
+    const status = nodeStatus(node, { match: membershipEpoch, applied: membershipEpoch, ...disk });
     return { status, lastSeenWallMs: 0, alive: !this.silent.has(node) };
   };
 }
@@ -191,7 +197,7 @@ test("Placement scan: an unreachable assignee is replaced by a reachable one, an
 
 async function loseReplica(replication: InProcessReplication, node: NodeId, blobId: BlobId): Promise<void> {
   const reports = [{ type: "lost", blobId }] as const;
-  await replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+  await replication.propose({ type: "report-replicas", node, membershipEpoch, position: nextPosition(), reports });
 }
 
 test("Placement scan: a node that is assigned lost files still gets other replicas, ahead of nodes without space", async () => {
@@ -455,8 +461,16 @@ test("Zones: a move over the concurrency limit waits for another to finish, and 
   const moves = () => movesOf(cluster.replication.proposed);
   assert.equal(moves().length, 64);
   const [name, , to] = (moves()[0] as string).split(" ") as [string, NodeId, NodeId];
-  const reports = [{ type: "made", blobId: files.record(name).blob.blobId, staged: staged(1000) }] as const;
-  await cluster.replication.propose({ type: "report-replicas", node: to, life, position: nextPosition(), reports });
+  const reports = [
+    { type: "made", blobId: files.record(name).blob.blobId, writeSequence: writeSequence(1000) },
+  ] as const;
+  await cluster.replication.propose({
+    type: "report-replicas",
+    node: to,
+    membershipEpoch,
+    position: nextPosition(),
+    reports,
+  });
   await cluster.scanner.step();
   assert.equal(moves().length, 65);
   cluster.serveAllTasks(files);
@@ -530,7 +544,7 @@ test("Machines: replicas are moved apart without a pause when an operator declar
   const { cluster, files } = await PlacementHarness.open("z@a", "z@b", "z@c", "z@c");
   await files.deposit("f", [n1, n2], 2, 0);
   assert.deepEqual(await cluster.passAll(), []);
-  await cluster.replication.propose({ type: "set-member", node: n2, life, machine: "a" });
+  await cluster.replication.propose({ type: "set-member", node: n2, membershipEpoch, machine: "a" });
   assert.deepEqual(await cluster.passAll(), ["move-replicas"]);
   assert.match(files.holders("f"), /^n1 n2 n[34]\?$/);
 });

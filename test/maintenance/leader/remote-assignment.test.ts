@@ -153,7 +153,7 @@ test("Placement scan: a replica on a remote is not replaced, and an away node's 
   assert.deepEqual(await run(scanner), []);
   const [holder] = (await cluster.record(0, "b/a")).holders;
   assert.ok(holder);
-  await replication.propose({ type: "note-away", node: holder.node, life: replication.epoch, away: true });
+  await replication.propose({ type: "note-away", node: holder.node, membershipEpoch: replication.epoch, away: true });
   assert.deepEqual(await run(scanner), ["reassign-replicas"]);
   assert.deepEqual(await place("b/a"), [2, 2, "present"]);
   assert.deepEqual(await place("b/cold"), [1, 0, "present"]);

@@ -29,8 +29,8 @@ function rowsOf({ replicated }: RunningNode, node: NodeId): number {
 }
 
 async function drain(coordinator: RunningNode, node: NodeId, cancel = false): Promise<void> {
-  const { life } = memberBy(coordinator, node);
-  const outcome = await coordinator.replicated.propose({ type: "drain-member", node, life, cancel });
+  const { membershipEpoch } = memberBy(coordinator, node);
+  const outcome = await coordinator.replicated.propose({ type: "drain-member", node, membershipEpoch, cancel });
   assert.deepEqual(outcome, { type: "done" });
 }
 
@@ -44,7 +44,7 @@ describe("repair: nodes that are away", () => {
     await cluster.until("all replicas are on other nodes", () => rowsOf(leader, gone.id) === 0);
     const { wanted, present, missing, short, nodes } = leader.replicated.totals();
     assert.deepEqual({ present, missing, short }, { present: wanted, missing: 0, short: 0 });
-    assert.equal(nodes.get(gone.id)?.doomed, 150, "its replicas are surplus when it returns");
+    assert.equal(nodes.get(gone.id)?.pendingDeletion, 150, "its replicas are surplus when it returns");
     assert.equal(memberBy(leader, gone.id).state, "member");
   });
 
@@ -97,7 +97,7 @@ describe("repair: nodes that are away", () => {
     await cluster.until("the node is away", () => memberBy(leader, gone.id).away);
     for (const node of cluster.nodes) files.serveTasksOn(node);
     await leader.replicated.propose({ type: "remove-member", node: gone.id, acceptLoss: false });
-    await files.forgetDoomed(cluster, gone.id);
+    await files.forgetPendingDeletions(cluster, gone.id);
     await cluster.until("the node is forgotten", () => !leader.replicated.members().some(({ id }) => id === gone.id));
     assert.equal(files.record("f").holders.filter(({ state }) => state === "present").length, 2);
   });

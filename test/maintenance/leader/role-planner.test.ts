@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { logIndex, type NodeId, newIncarnation, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, newIncarnation, writeSequence } from "../../../node/base/ids.ts";
 import type { MemberRecord } from "../../../node/catalog/model/types.ts";
 import { chooseVoters } from "../../../node/maintenance/leader/role-planner.ts";
 
@@ -9,7 +9,12 @@ import { chooseVoters } from "../../../node/maintenance/leader/role-planner.ts";
 function member(id: string, changes: Partial<MemberRecord> = {}): MemberRecord {
   const address = { host: "h", port: 1 };
   const info = { id: id as NodeId, incarnation: newIncarnation(), zone: "z", api: address, peer: address };
-  const state = { state: "member", away: false, life: logIndex(1), collectionFence: staged(0) } as const;
+  const state = {
+    state: "member",
+    away: false,
+    membershipEpoch: logIndex(1),
+    collectionFence: writeSequence(0),
+  } as const;
   return { ...info, ...state, role: "storage", isAutomatic: true, machine: id.charAt(0), ...changes };
 }
 

@@ -9,8 +9,8 @@ import {
   newClientId,
   type ReplicaCount,
   type Sha256,
-  staged,
   term,
+  writeSequence,
 } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { foundingWrites, restoredWrites } from "../../../node/catalog/apply/apply.ts";
@@ -100,7 +100,7 @@ class SupervisorHarness {
       contentType: undefined,
       replicas: 1 as ReplicaCount,
       defaultReplicas: 1 as ReplicaCount,
-      copies: [{ node: on, life: this.replication.epoch, staged: staged(1) }],
+      copies: [{ node: on, membershipEpoch: this.replication.epoch, writeSequence: writeSequence(1) }],
       ranking: [],
       preconditions: { ifMatch: undefined, ifNoneMatch: undefined },
       at: 1,
@@ -138,7 +138,7 @@ class SupervisorHarness {
     await this.replication.propose({
       type: "report-replicas",
       node,
-      life: this.replication.epoch,
+      membershipEpoch: this.replication.epoch,
       position,
       reports: [report],
     });
@@ -164,7 +164,7 @@ describe("membership supervisor", () => {
     const waits = cluster.logged.filter((fields) => JSON.stringify(fields) === '{"leaving":"n3","replicas":1}');
     assert.ok(waits.length >= 5 && waits.length <= 7, "logged every ten seconds");
 
-    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
+    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, writeSequence: writeSequence(5) });
     await cluster.pass(5);
     assert.ok(
       !cluster.proposed.includes("forget-member"),
@@ -191,12 +191,12 @@ describe("membership supervisor", () => {
     await cluster.pass(5);
     const n4 = "n4" as NodeId;
     assert.deepEqual(await cluster.replication.propose({ type: "add-member", member: member(n4) }), { type: "done" });
-    const { life } = cluster.replication.members().find(({ id }) => id === n4) ?? {};
-    assert.ok(life);
+    const { membershipEpoch } = cluster.replication.members().find(({ id }) => id === n4) ?? {};
+    assert.ok(membershipEpoch);
     await cluster.pass(5);
     assert.deepEqual(cluster.wanted.at(-1), { voters: [n1, n2, n4], learners: [n3] });
-    const reports = [{ type: "made", blobId, staged: staged(5) }] as const;
-    const made = { type: "report-replicas", node: n4, life, position: nextPosition(), reports } as const;
+    const reports = [{ type: "made", blobId, writeSequence: writeSequence(5) }] as const;
+    const made = { type: "report-replicas", node: n4, membershipEpoch, position: nextPosition(), reports } as const;
     await cluster.replication.propose(made);
     await cluster.report(n3, { type: "dropped", blobId });
     await cluster.pass(5);
@@ -211,8 +211,8 @@ describe("membership supervisor", () => {
     cluster.supervisor.start();
     await cluster.leave(n3);
     await cluster.pass(1);
-    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
-    await cluster.replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
+    for (const node of [n1, n2]) await cluster.report(node, { type: "made", blobId, writeSequence: writeSequence(5) });
+    await cluster.replication.propose({ type: "note-away", node: n3, membershipEpoch: logIndex(1), away: true });
     await cluster.pass(60);
     assert.ok(!cluster.proposed.includes("forget-replicas"), "the other replicas have not been verified");
     await cluster.replication.propose({ type: "remove-member", node: n3, acceptLoss: true });
@@ -250,7 +250,7 @@ describe("membership supervisor", () => {
     const cluster = new SupervisorHarness();
     cluster.gossipOf = (node) => ({ status: nodeStatus(node, { files: 1 }), lastSeenWallMs: 0, alive: false });
     await cluster.leave(n2);
-    await cluster.replication.propose({ type: "note-away", node: n2, life: logIndex(1), away: true });
+    await cluster.replication.propose({ type: "note-away", node: n2, membershipEpoch: logIndex(1), away: true });
     cluster.supervisor.start();
     await cluster.pass(5);
     assert.equal(cluster.proposed.at(-1), "forget-member");
@@ -263,12 +263,17 @@ describe("membership supervisor", () => {
     const blobId = await cluster.deposit(n1);
     await cluster.report(n1, { type: "lost", blobId });
     await cluster.leave(n3);
-    await cluster.replication.propose({ type: "note-away", node: n3, life: cluster.replication.epoch, away: true });
+    await cluster.replication.propose({
+      type: "note-away",
+      node: n3,
+      membershipEpoch: cluster.replication.epoch,
+      away: true,
+    });
     cluster.supervisor.start();
     await cluster.pass(30);
     assert.ok(!cluster.proposed.includes("forget-member"));
     assert.ok(cluster.logged.some((fields) => JSON.stringify(fields) === '{"leaving":"n3","lost":1}'));
-    await cluster.report(n1, { type: "made", blobId, staged: staged(5) });
+    await cluster.report(n1, { type: "made", blobId, writeSequence: writeSequence(5) });
     await cluster.pass(5);
     assert.equal(cluster.proposed.at(-1), "forget-member");
     await cluster.supervisor.stop();
@@ -316,7 +321,7 @@ describe("membership supervisor", () => {
     await cluster.replication.propose({
       type: "report-replicas",
       node: n2,
-      life: logIndex(1),
+      membershipEpoch: logIndex(1),
       position: nextPosition(),
       reports: [{ type: "lost", blobId }],
     });
@@ -335,9 +340,9 @@ describe("membership supervisor", () => {
   test("a node that was drained and then stopped does not block rebalancing", async () => {
     const cluster = new SupervisorHarness();
     await cluster.deposit(n1);
-    const life = logIndex(1);
-    await cluster.replication.propose({ type: "drain-member", node: n3, life, cancel: false });
-    await cluster.replication.propose({ type: "note-away", node: n3, life, away: true });
+    const membershipEpoch = logIndex(1);
+    await cluster.replication.propose({ type: "drain-member", node: n3, membershipEpoch, cancel: false });
+    await cluster.replication.propose({ type: "note-away", node: n3, membershipEpoch, away: true });
     cluster.gossipOf = (node) => (node === n3 ? undefined : unequal(node));
     cluster.supervisor.start();
     await cluster.pass(5);
@@ -351,7 +356,7 @@ describe("membership supervisor", () => {
     await cluster.deposit(n1, "f");
     const blobId = await cluster.deposit(n1, "wide");
     await cluster.setReplicas("wide", 3);
-    for (const node of [n2, n3]) await cluster.report(node, { type: "made", blobId, staged: staged(5) });
+    for (const node of [n2, n3]) await cluster.report(node, { type: "made", blobId, writeSequence: writeSequence(5) });
     cluster.supervisor.start();
     await cluster.leave(n3);
     await cluster.pass(1);

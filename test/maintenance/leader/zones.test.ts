@@ -57,7 +57,7 @@ test("Zones: a replica that is being pulled counts for its zone, so the next one
       state: "member",
       away: false,
       role: "voter",
-      life: logIndex(1),
+      membershipEpoch: logIndex(1),
     };
   }) as unknown as readonly MemberRecord[];
   for (let file = 0; file < 100; file++) {

@@ -22,8 +22,8 @@ for (const hashes of [true, false])
       .linkParts(holder.id, { blobId: whole.blobId, parts, hashes }, neverAborted);
     assert.equal(linked.sha256, hashes ? whole.sha256 : undefined);
     assert.equal(holder.holder.blobs.has(whole.blobId), false);
-    const staged = await linked.commit(whole, linked.checksum);
-    assert.equal(holder.holder.blobs.get(whole.blobId)?.staged, staged);
+    const writeSequence = await linked.commit(whole, linked.checksum);
+    assert.equal(holder.holder.blobs.get(whole.blobId)?.writeSequence, writeSequence);
     assert.deepEqual(holder.holder.checksums, [linked.checksum]);
   });
 

@@ -22,8 +22,8 @@ test("openSink: a blob written in chunks of any size, including empty chunks or 
     const sink = await client.openSink(holder.id, info.blobId);
     assert.equal(sink.node, holder.id);
     for (const chunk of chunks) await sink.write([chunk]);
-    const staged = await sink.commit(info);
-    assert.deepEqual(holder.holder.blobs.get(info.blobId), { info, bytes, staged });
+    const writeSequence = await sink.commit(info);
+    assert.deepEqual(holder.holder.blobs.get(info.blobId), { info, bytes, writeSequence });
     await sink.abort(); // after a commit it does nothing
   }
   assert.equal(holder.holder.aborted, 0);

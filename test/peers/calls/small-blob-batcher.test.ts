@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { staged } from "../../../node/base/ids.ts";
+import { writeSequence } from "../../../node/base/ids.ts";
 import { SmallBlobBatcher } from "../../../node/peers/calls/small-blob-batcher.ts";
 import { blobOf } from "../../storage/blobs/builders.ts";
 
@@ -10,7 +10,7 @@ test("Batches of small blobs share a request, are never split, and each gets its
     maxBytes: 50,
     send: async (blobs) => {
       requests.push(blobs.length);
-      return blobs.map((_, at) => staged(at));
+      return blobs.map((_, at) => writeSequence(at));
     },
   });
   const batchOf = (length: number) => batcher.store(Array.from({ length }, () => blobOf(10)));

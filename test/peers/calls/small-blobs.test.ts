@@ -14,9 +14,9 @@ test("storeSmall: returns the peer's sequence number once the blob is stored the
   const { coordinator, holder } = await pair();
   const bytes = bytesOf("a small blob");
   const info = blobInfoOf(bytes);
-  const staged = await storeOne(coordinator.client(), holder.id, info, bytes);
+  const writeSequence = await storeOne(coordinator.client(), holder.id, info, bytes);
   const kept = ok(holder.holder.blobs.get(info.blobId));
-  assert.deepEqual(kept, { info, bytes, staged });
+  assert.deepEqual(kept, { info, bytes, writeSequence });
 });
 
 test("storeSmall: concurrent blobs share a batch, and each gets its own result", async () => {
@@ -24,11 +24,13 @@ test("storeSmall: concurrent blobs share a batch, and each gets its own result",
   const client = coordinator.client();
   const blobs = Array.from({ length: 100 }, (_, at) => bytesOf(`blob ${at}`));
   const blobInfo = blobs.map((bytes) => blobInfoOf(bytes));
-  const staged = await Promise.all(blobs.map((bytes, at) => storeOne(client, holder.id, ok(blobInfo[at]), bytes)));
+  const writeSequence = await Promise.all(
+    blobs.map((bytes, at) => storeOne(client, holder.id, ok(blobInfo[at]), bytes)),
+  );
   assert.deepEqual(holder.holder.batches, [100]);
   assert.deepEqual(
-    staged,
-    blobInfo.map(({ blobId }) => holder.holder.blobs.get(blobId)?.staged),
+    writeSequence,
+    blobInfo.map(({ blobId }) => holder.holder.blobs.get(blobId)?.writeSequence),
   );
 });
 

@@ -49,7 +49,7 @@ async function withFakePeer(response: (received: ReceivedCall) => void, clock?: 
   };
 }
 
-const stored = (number: number, staged = 5) => encodeMessage("answer", number, [staged]);
+const stored = (number: number, writeSequence = 5) => encodeMessage("answer", number, [writeSequence]);
 
 test("Connection pool: all small calls to a peer share one connection, and responses may arrive out of order", async () => {
   const waiting: ReceivedCall[] = [];

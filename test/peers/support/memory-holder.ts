@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type BlobId, type BlobSequence, type NodeId, type Sha256, staged } from "../../../node/base/ids.ts";
+import { type BlobId, type NodeId, type Sha256, type WriteSequence, writeSequence } from "../../../node/base/ids.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { BlobSink, LinkedParts, LinkRequest, LocalHolder } from "../../../node/storage/local-holder.ts";
 import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
@@ -12,7 +12,7 @@ import type { SmallBlob, StoreResult } from "../../../node/storage/types.ts";
 export class MemoryHolder implements LocalHolder {
   readonly blobs = new Map<
     BlobId,
-    { readonly info: BlobInfo; readonly bytes: Buffer; readonly staged: BlobSequence }
+    { readonly info: BlobInfo; readonly bytes: Buffer; readonly writeSequence: WriteSequence }
   >();
   /** The number of blobs in each `storeSmall` call. */
   readonly batches: number[] = [];
@@ -90,7 +90,7 @@ export class MemoryHolder implements LocalHolder {
     if (this.refuseWith !== undefined) throw this.refuseWith;
     return blobs.map(({ info, bytes }) => {
       if (createHash("sha256").update(bytes).digest("hex") !== info.sha256) return { failed: "digest-mismatch" };
-      return { ...info, staged: this.put(info, Buffer.from(bytes)) };
+      return { ...info, writeSequence: this.put(info, Buffer.from(bytes)) };
     });
   }
 
@@ -104,14 +104,14 @@ export class MemoryHolder implements LocalHolder {
     return this.#chunks(blob.bytes.subarray(range.start, range.end));
   }
 
-  async pull(from: NodeId, info: BlobInfo): Promise<BlobSequence> {
+  async pull(from: NodeId, info: BlobInfo): Promise<WriteSequence> {
     this.pulls.push({ from, info });
     await this.beforePull();
     if (this.refuseWith !== undefined) throw this.refuseWith;
-    return staged(77);
+    return writeSequence(77);
   }
 
-  async copy(source: BlobId, info: BlobInfo): Promise<BlobSequence> {
+  async copy(source: BlobId, info: BlobInfo): Promise<WriteSequence> {
     const blob = this.blobs.get(source);
     if (blob === undefined) throw new DepositoError("blob-not-found", `no blob ${source}`);
     return this.put(info, blob.bytes);
@@ -121,10 +121,10 @@ export class MemoryHolder implements LocalHolder {
     for (const blobId of blobIds) this.blobs.delete(blobId);
   }
 
-  put(info: BlobInfo, bytes: Buffer): BlobSequence {
+  put(info: BlobInfo, bytes: Buffer): WriteSequence {
     this.#last += 1;
-    this.blobs.set(info.blobId, { info, bytes, staged: staged(this.#last) });
-    return staged(this.#last);
+    this.blobs.set(info.blobId, { info, bytes, writeSequence: writeSequence(this.#last) });
+    return writeSequence(this.#last);
   }
 
   async *#chunks(bytes: Buffer): AsyncGenerator<Uint8Array> {

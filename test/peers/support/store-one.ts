@@ -1,7 +1,7 @@
 /** A shorthand for `storeSmall` in the peer tests. */
 
 import { DepositoError } from "../../../node/base/errors.ts";
-import type { BlobSequence, NodeId } from "../../../node/base/ids.ts";
+import type { NodeId, WriteSequence } from "../../../node/base/ids.ts";
 import type { BlobInfo } from "../../../node/catalog/model/types.ts";
 import type { PeerClient } from "../../../node/peers/types.ts";
 
@@ -12,8 +12,8 @@ export async function storeOne(
   info: BlobInfo,
   bytes: Uint8Array,
   checksum?: number,
-): Promise<BlobSequence> {
-  const [staged] = await client.storeSmall(to, [{ info, bytes, checksum }]);
-  if (staged === undefined) throw new DepositoError("digest-mismatch", "the blob arrived damaged");
-  return staged;
+): Promise<WriteSequence> {
+  const [writeSequence] = await client.storeSmall(to, [{ info, bytes, checksum }]);
+  if (writeSequence === undefined) throw new DepositoError("digest-mismatch", "the blob arrived damaged");
+  return writeSequence;
 }

@@ -40,7 +40,13 @@ test("Cluster status: reports node states and wanted, present and missing replic
     surplus: 0,
   };
   assert.deepEqual(files, expected);
-  assert.deepEqual(nodes.get("n3" as NodeId), { present: 0, missing: 1, doomed: 0, bytes: 0, missingBytes: 100 });
+  assert.deepEqual(nodes.get("n3" as NodeId), {
+    present: 0,
+    missing: 1,
+    pendingDeletion: 0,
+    bytes: 0,
+    missingBytes: 100,
+  });
 });
 
 test("Cluster status: replicas on away nodes are counted separately in placements, node conditions and gauges", async () => {
@@ -49,17 +55,17 @@ test("Cluster status: replicas on away nodes are counted separately in placement
   const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
   const [first, second, third] = record.holders.map(({ node }) => node) as [NodeId, NodeId, NodeId];
   const fourth = cluster.ids.find((id) => ![first, second, third].includes(id)) ?? assert.fail();
-  const life = logIndex(1);
-  await replication.propose({ type: "note-away", node: second, life, away: true });
+  const membershipEpoch = logIndex(1);
+  await replication.propose({ type: "note-away", node: second, membershipEpoch, away: true });
   const lost = { type: "lost", blobId: record.blob.blobId } as const;
   await replication.propose({
     type: "report-replicas",
     node: third,
-    life,
+    membershipEpoch,
     position: nextPosition(),
     reports: [lost],
   });
-  await replication.propose({ type: "drain-member", node: fourth, life, cancel: false });
+  await replication.propose({ type: "drain-member", node: fourth, membershipEpoch, cancel: false });
   const { placement: placed, state } = service.health(await cluster.record(0, "f"));
   assert.equal(state, "at-risk");
   assert.deepEqual(

@@ -157,7 +157,9 @@ describe("draining a node", () => {
 
 describe("a node that is away", () => {
   test("gets a replica only if it is reachable and the other nodes are not enough", async () => {
-    await cluster.node(0).replication.propose({ type: "note-away", node: n3, life: logIndex(1), away: true });
+    await cluster
+      .node(0)
+      .replication.propose({ type: "note-away", node: n3, membershipEpoch: logIndex(1), away: true });
     const holders = async (name: string, replicas: number) =>
       (await cluster.deposit(1, name, someBytes(100), { replicas })).record.holders
         .map(({ node, state }) => `${node} ${state}`)
@@ -180,7 +182,8 @@ describe("files at risk", () => {
       lost: 0,
       isExact: true,
     });
-    for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
+    for (const node of [n2, n3])
+      await replication.propose({ type: "note-away", node, membershipEpoch: logIndex(1), away: true });
     while (!(await service.clusterStatus()).risk.isExact);
     const { risk, replicas } = await service.clusterStatus();
     assert.deepEqual([risk.short, risk.atRisk], [1, 1]);
@@ -190,7 +193,8 @@ describe("files at risk", () => {
   test("a single status request returns current counts, not those of the previous request", async () => {
     const { service, replication } = cluster.node(0);
     await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
-    for (const node of [n2, n3]) await replication.propose({ type: "note-away", node, life: logIndex(1), away: true });
+    for (const node of [n2, n3])
+      await replication.propose({ type: "note-away", node, membershipEpoch: logIndex(1), away: true });
     const { short, atRisk, isExact } = (await service.clusterStatus()).risk;
     assert.deepEqual({ short, atRisk, isExact }, { short: 1, atRisk: 1, isExact: true });
     await cluster.deposit(0, "g", someBytes(100), { replicas: 3 });
@@ -298,9 +302,9 @@ describe("events", () => {
     cluster.onHello = () => blank(n4);
     await service.addMember(n4, at);
     const unsubscribe = service.clusterEvents((event) => events.push(event));
-    const life = replication.members().find(({ id }) => id === n4)?.life ?? logIndex(0);
+    const membershipEpoch = replication.members().find(({ id }) => id === n4)?.membershipEpoch ?? logIndex(0);
     await service.removeMember(n4, { acceptLoss: false });
-    await replication.propose({ type: "forget-member", node: n4, life });
+    await replication.propose({ type: "forget-member", node: n4, membershipEpoch });
     assert.deepEqual(events.at(-1), { type: "member", node: n4, membership: "removed" });
     const later: ClusterEvent[] = [];
     service.clusterEvents((event) => later.push(event))();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { logIndex, type NodeId, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, writeSequence } from "../../../node/base/ids.ts";
 import { latencyAt, RequestLatencies } from "../../../node/service/cluster/request-latencies.ts";
 import { sampleEveryMs, TrafficHistory } from "../../../node/service/cluster/traffic-history.ts";
 import { member } from "../../consensus/support/node-disk.ts";
@@ -21,8 +21,8 @@ function twoNodes() {
           ...member(id),
           state: "member",
           away: false,
-          life: logIndex(1),
-          collectionFence: staged(0),
+          membershipEpoch: logIndex(1),
+          collectionFence: writeSequence(0),
         })),
     },
     gossip: {

@@ -222,8 +222,10 @@ test("Deposit: an entry behind the collection fence is refused, and its copies a
   const blobsBefore = await cluster.blobCount();
   cluster.node(0).replication.intercept = async (command, propose) => {
     if (command.type !== "deposit") return propose();
-    for (const { node, life, staged } of command.copies) {
-      await cluster.node(1).replication.propose({ type: "collection-fence", node, life, upTo: staged });
+    for (const { node, membershipEpoch, writeSequence } of command.copies) {
+      await cluster
+        .node(1)
+        .replication.propose({ type: "collection-fence", node, membershipEpoch, upTo: writeSequence });
     }
     return propose();
   };

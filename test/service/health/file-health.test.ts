@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { logIndex, type NodeId, newBlobId, parseBlobId, staged } from "../../../node/base/ids.ts";
+import { logIndex, type NodeId, newBlobId, parseBlobId, writeSequence } from "../../../node/base/ids.ts";
 import type { Holder } from "../../../node/catalog/model/types.ts";
 import { healthOf } from "../../../node/service/health/file-health.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
@@ -16,7 +16,7 @@ test("Placement: a replica's verification time comes from its holder's scrub, an
   const present = (node: string): Holder => ({
     node: node as NodeId,
     state: "present",
-    staged: staged(1),
+    writeSequence: writeSequence(1),
     yielding: false,
   });
   const missing: Holder = { node: "n3" as NodeId, state: "missing", lane: "repair", damaged: false };

@@ -63,7 +63,7 @@ test("Unsafe files: the paginated list covers one client or all clients, and omi
   assert.deepEqual(await listed(undefined, 100), [], "a draining node still has its replicas");
   await cluster
     .node(0)
-    .replication.propose({ type: "note-away", node: cluster.node(2).id, life: logIndex(1), away: true });
+    .replication.propose({ type: "note-away", node: cluster.node(2).id, membershipEpoch: logIndex(1), away: true });
   const short = names.filter((_, at) => at % 50 === 7).map((name) => `${name} short`);
   for (const limit of [2, 100]) {
     assert.deepEqual(

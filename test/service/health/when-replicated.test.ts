@@ -39,9 +39,11 @@ async function reportReplicasMade(record: FileRecord): Promise<void> {
   const { blobId } = record.blob;
   for (const { node, state } of record.holders) {
     if (state !== "missing") continue;
-    const reports = [{ type: "made", blobId, staged: 7 as never }] as const;
+    const reports = [{ type: "made", blobId, writeSequence: 7 as never }] as const;
     const position = nextPosition();
-    await cluster.node(0).replication.propose({ type: "report-replicas", node, life: logIndex(1), position, reports });
+    await cluster
+      .node(0)
+      .replication.propose({ type: "report-replicas", node, membershipEpoch: logIndex(1), position, reports });
   }
 }
 
@@ -83,7 +85,7 @@ describe("waiting for replication", () => {
 
   test("a replica on a node that is away does not count", async () => {
     const { record } = await cluster.deposit(0, "f", someBytes(100), { replicas: 3 });
-    const away = { type: "note-away", node: "n3" as NodeId, life: logIndex(1), away: true } as const;
+    const away = { type: "note-away", node: "n3" as NodeId, membershipEpoch: logIndex(1), away: true } as const;
     await cluster.node(0).replication.propose(away);
     const waited = wait(record);
     assert.ok(await isPending(waited));

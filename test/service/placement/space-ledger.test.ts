@@ -73,7 +73,7 @@ test("Admission: the pending replicas of a lost file reserve no space", async ()
   const reports = [{ type: "lost", blobId }] as const;
   for (const { node } of record.holders) {
     const { epoch } = replication;
-    await replication.propose({ type: "report-replicas", node, life: epoch, position: 0, reports });
+    await replication.propose({ type: "report-replicas", node, membershipEpoch: epoch, position: 0, reports });
     cluster.freeBytes.set(node, minFreeBytes + 2 * sizeBytes - 1);
   }
   const { copyTo } = await service.planEdit(request("f", { replicas: 4 }));

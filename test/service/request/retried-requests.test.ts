@@ -231,8 +231,8 @@ test("Retries: the response shows the current placement, not the original one", 
   const { replication } = cluster.node(0);
   const node = record.holders[1]?.node ?? assert.fail("one holder only");
   const reports = [{ type: "lost", blobId: record.blob.blobId }] as const;
-  const life = logIndex(1);
-  await replication.propose({ type: "report-replicas", node, life, position: nextPosition(), reports });
+  const membershipEpoch = logIndex(1);
+  await replication.propose({ type: "report-replicas", node, membershipEpoch, position: nextPosition(), reports });
   const again = await deposit(0, "held", bytes, key);
   assert.deepEqual([again.outcome, again.record], ["created", await cluster.record(0, "held")]);
   assert.equal(again.record.holders[1]?.state, "missing");

@@ -106,7 +106,9 @@ test("Upload: is unreachable while its node is down, and not found once the node
   const member = readMember(cluster.node(0).replication.catalog, cluster.ids[1]!);
   assert.ok(member !== undefined);
   const note = (away: boolean) =>
-    cluster.node(0).replication.propose({ type: "note-away", node: member.id, life: member.life, away });
+    cluster
+      .node(0)
+      .replication.propose({ type: "note-away", node: member.id, membershipEpoch: member.membershipEpoch, away });
   await note(true);
   await assert.rejects(append(0, upload, 0, Buffer.from("0123456789")), { code: "upload-not-found", message: /away/ });
   // The node is back, but the coordinator still has it marked as away.
@@ -238,7 +240,7 @@ test("Upload: retrying a deposit whose response was lost does not restore a file
   const { holders } = await cluster.record(0, "ended/a");
   await service.remove(parseFileName("ended/a"), { grant, ...noPreconditions });
   const member = replication.members().find(({ id }) => id === holders[0]?.node) ?? assert.fail("no holder");
-  const note = { type: "note-away", node: member.id, life: member.life } as const;
+  const note = { type: "note-away", node: member.id, membershipEpoch: member.membershipEpoch } as const;
   cluster.takeDown(cluster.ids.indexOf(member.id));
   await replication.propose({ ...note, away: true });
   assert.equal((await append(0, upload, 9, Buffer.from("9"))).end?.type, "deposited");

@@ -342,7 +342,7 @@ export const mutants: readonly Mutant[] = [
       {
         file: "maintenance/holder/garbage-collector.ts",
         from: "await holder.collect(unreferenced, fence);",
-        to: "await holder.collect(unreferenced, holder.lastStaged);",
+        to: "await holder.collect(unreferenced, holder.lastWriteSequence);",
       },
     ],
   },
@@ -357,8 +357,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collectOrphans(signal: AbortSignal): Promise<BlobSequence | undefined> {",
-        to: "async #collectOrphans(signal: AbortSignal, upTo?: BlobSequence): Promise<BlobSequence | undefined> {",
+        from: "async #collectOrphans(signal: AbortSignal): Promise<WriteSequence | undefined> {",
+        to: "async #collectOrphans(signal: AbortSignal, upTo?: WriteSequence): Promise<WriteSequence | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
@@ -367,8 +367,8 @@ export const mutants: readonly Mutant[] = [
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collect(blobIds: readonly BlobId[]): Promise<BlobSequence | undefined> {",
-        to: "async #collect(blobIds: readonly BlobId[], upTo?: BlobSequence): Promise<BlobSequence | undefined> {",
+        from: "async #collect(blobIds: readonly BlobId[]): Promise<WriteSequence | undefined> {",
+        to: "async #collect(blobIds: readonly BlobId[], upTo?: WriteSequence): Promise<WriteSequence | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",

@@ -3,7 +3,7 @@ import { describe, test } from "node:test";
 import { crc32 } from "node:zlib";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
-import { type BlobId, newBlobId, type Sha256, staged } from "../../../node/base/ids.ts";
+import { type BlobId, newBlobId, type Sha256, writeSequence } from "../../../node/base/ids.ts";
 import {
   BlockChecksums,
   BlockTable,
@@ -18,7 +18,10 @@ import {
 
 const blobId = "01234567-89ab-4def-8123-456789abcdef" as BlobId;
 const sha256 = "0f".repeat(32) as Sha256;
-const header = { blob: { blobId, sizeBytes: 70_000, sha256, staged: staged(3 * 2 ** 30 + 5) }, tableCrc: 0xdeadbeef };
+const header = {
+  blob: { blobId, sizeBytes: 70_000, sha256, writeSequence: writeSequence(3 * 2 ** 30 + 5) },
+  tableCrc: 0xdeadbeef,
+};
 
 describe("Blob format", () => {
   test("the header matches the documented layout byte for byte", () => {
@@ -37,7 +40,10 @@ describe("Blob format", () => {
   });
 
   test("a header round-trips, even with the largest numbers", () => {
-    const large = { blob: { ...header.blob, sizeBytes: 2 ** 50, staged: staged(2 ** 53 - 1) }, tableCrc: 0 };
+    const large = {
+      blob: { ...header.blob, sizeBytes: 2 ** 50, writeSequence: writeSequence(2 ** 53 - 1) },
+      tableCrc: 0,
+    };
     for (const sample of [header, large])
       assert.deepEqual(decodeHeader(encodeHeader(sample), blobId, fileBytes(sample.blob.sizeBytes)), sample);
   });

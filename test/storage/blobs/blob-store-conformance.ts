@@ -201,8 +201,8 @@ function describeWriting(store: () => BlobStore, harness: () => BlobStoreHarness
     const first = await stream(store(), blobOf(5));
     const [second] = await store().store([blobOf(5)]);
     const third = await stream(store(), blobOf(5));
-    assert.ok(first.staged < (second as StoredBlob).staged);
-    assert.ok((second as StoredBlob).staged < third.staged);
+    assert.ok(first.writeSequence < (second as StoredBlob).writeSequence);
+    assert.ok((second as StoredBlob).writeSequence < third.writeSequence);
   });
 
   test("a hundred concurrent writers, readers and removers do not interfere", async () => {
@@ -386,41 +386,41 @@ function describeCollection(store: () => BlobStore, harness: () => BlobStoreHarn
   test("garbage collection removes blobs up to the fence, and reports totals and the lowest remaining sequence number", async () => {
     await harness().counted();
     const [old, young] = [blobOf(1000), blobOf(2000)];
-    const { staged } = await stream(store(), old);
+    const { writeSequence } = await stream(store(), old);
     const later = await stream(store(), young);
-    assert.equal(store().lastStaged, later.staged);
+    assert.equal(store().lastWriteSequence, later.writeSequence);
     const before = store().usage();
-    const collected = await store().collect([old.info.blobId, young.info.blobId, newBlobId()], staged);
-    assert.deepEqual(collected, { files: 1, bytes: 1000, lowestRemaining: later.staged });
+    const collected = await store().collect([old.info.blobId, young.info.blobId, newBlobId()], writeSequence);
+    assert.deepEqual(collected, { files: 1, bytes: 1000, lowestRemaining: later.writeSequence });
     assert.deepEqual(store().usage(), { files: before.files - 1, bytes: before.bytes - 1000 });
     assert.deepEqual([await exists(old.info.blobId), await exists(young.info.blobId)], [false, true]);
   });
 
   test("garbage collection keeps a blob that is stored again concurrently", async () => {
     const blob = blobOf(5000);
-    const { staged } = await stream(store(), blob);
+    const { writeSequence } = await stream(store(), blob);
     const [replaced, collected] = await Promise.all([
       stream(store(), blob),
-      store().collect([blob.info.blobId], staged),
+      store().collect([blob.info.blobId], writeSequence),
     ]);
-    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes) && replaced.staged > staged);
+    assert.ok((await readBack(store(), blob.info.blobId)).equals(blob.bytes) && replaced.writeSequence > writeSequence);
     assert.ok(collected.files <= 1);
-    assert.deepEqual(await store().collect([blob.info.blobId], staged), {
+    assert.deepEqual(await store().collect([blob.info.blobId], writeSequence), {
       files: 0,
       bytes: 0,
-      lowestRemaining: replaced.staged,
+      lowestRemaining: replaced.writeSequence,
     });
   });
 
   test("a file with a damaged header is collected once the fence reaches the sequence number at which it was first seen", async () => {
     const blob = blobOf(500_000);
-    const { staged } = await stream(store(), blob);
+    const { writeSequence } = await stream(store(), blob);
     await harness().damage(blob.info.blobId, "header");
-    const { staged: firstSeen } = await stream(store(), blobOf(1));
-    assert.equal((await store().collect([blob.info.blobId], staged)).lowestRemaining, firstSeen);
+    const { writeSequence: firstSeen } = await stream(store(), blobOf(1));
+    assert.equal((await store().collect([blob.info.blobId], writeSequence)).lowestRemaining, firstSeen);
     await stream(store(), blobOf(1));
     assert.equal(
-      (await store().collect([blob.info.blobId], staged)).lowestRemaining,
+      (await store().collect([blob.info.blobId], writeSequence)).lowestRemaining,
       firstSeen,
       "the number is remembered",
     );
@@ -438,14 +438,17 @@ function describeReopening(store: () => BlobStore, harness: () => BlobStoreHarne
     await writer.write(lost.bytes);
     await harness().counted();
     const usage = store().usage();
-    const { staged } = await stream(store(), blobOf(0));
+    const { writeSequence } = await stream(store(), blobOf(0));
     await reopen();
     await harness().counted();
     assert.deepEqual(store().usage(), { files: usage.files + 1, bytes: usage.bytes });
     for (const { info, bytes } of kept) assert.ok((await readBack(store(), info.blobId)).equals(bytes));
     await rejectsWith("blob-not-found", store().open(lost.info.blobId));
     assert.equal(await harness().stagesOnDisk(), 0);
-    assert.ok((await stream(store(), blobOf(0))).staged > staged, "sequence numbers increase across a restart");
+    assert.ok(
+      (await stream(store(), blobOf(0))).writeSequence > writeSequence,
+      "sequence numbers increase across a restart",
+    );
   });
 
   test("a writer cannot commit after its store is closed", async () => {

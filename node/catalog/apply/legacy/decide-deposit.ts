@@ -85,7 +85,7 @@ export function decideLegacyDeposit(draft: Draft, index: LogIndex, deposit: Depo
  */
 export function refuseOverLegacyQuota(
   client: ClientRecord | undefined,
-  { sizeBytes, completes, sparesFormer }: Pick<Deposit, "sizeBytes" | "completes" | "sparesFormer">,
+  { sizeBytes, completes, keepsNoncurrent }: Pick<Deposit, "sizeBytes" | "completes" | "keepsNoncurrent">,
   existing: FileRecord | undefined,
   pendingTotals: ClientTotals = noClientTotals,
 ): Outcome | undefined {
@@ -94,7 +94,8 @@ export function refuseOverLegacyQuota(
   if (existing !== undefined && sizeBytes <= existing.blob.sizeBytes) return undefined;
   const freedBytes = (existing?.blob.sizeBytes ?? 0) + (completes?.partsBytes ?? 0);
   const usedBytes = bytes + pendingTotals.bytes - freedBytes;
-  const noncurrentBytes = sparesFormer === true ? (noncurrent?.bytes ?? 0) + (pendingTotals.noncurrent?.bytes ?? 0) : 0;
+  const noncurrentBytes =
+    keepsNoncurrent === true ? (noncurrent?.bytes ?? 0) + (pendingTotals.noncurrent?.bytes ?? 0) : 0;
   if (usedBytes + noncurrentBytes + sizeBytes <= quotaBytes) return undefined;
   const suffix =
     noncurrentBytes === 0
@@ -184,7 +185,7 @@ function storeBytes(
   if (isSame) draft.changeFile(existing, record);
   else replaceFile(draft, existing, record, deposit);
   // An add-only key must not displace any version.
-  if (deposit.sparesFormer !== true) displaceNull(draft, record);
+  if (deposit.keepsNoncurrent !== true) displaceNull(draft, record);
   deleteUnusedCopies(draft, deposit, holders);
   return { type: "deposited", how, record };
 }

@@ -45,7 +45,7 @@ export function decideLegacyRemove(draft: Draft, remove: Extract<Command, { type
   recordEviction(draft, client, existing, remove);
   if (isDestroyed) draft.changeFile(existing, undefined);
   else retireFile(draft, existing, "removed", remove);
-  if (!isDestroyed && remove.sparesFormer !== true) deleteNull(draft, remove, remove);
+  if (!isDestroyed && remove.keepsNoncurrent !== true) deleteNull(draft, remove, remove);
   return { type: "done" };
 }
 

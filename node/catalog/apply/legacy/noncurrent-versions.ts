@@ -57,7 +57,7 @@ export function deleteNull(draft: Draft, file: Pick<FileRecord, "clientId" | "na
 /** Hides the noncurrent `null` version from S3. It remains restorable for as long as the rest of the undo history. */
 function supersedeNullVersion(draft: Draft, { clientId, name }: Pick<FileRecord, "clientId" | "name">): void {
   const noncurrent = readNoncurrentNull(draft, clientId, name);
-  if (noncurrent !== undefined) draft.changeFile(noncurrent, { ...noncurrent, s3Version: "over" });
+  if (noncurrent !== undefined) draft.changeFile(noncurrent, { ...noncurrent, s3Version: "displaced" });
 }
 
 /**
@@ -74,7 +74,7 @@ function retentionMsOf(rules: FileRules, { s3Version, ended }: Pick<FileRecord, 
  * supersedes it.
  */
 function implicitS3Version({ s3Versions }: Rules): FileRecord["s3Version"] {
-  return s3Versions && (s3Versions === "enabled" ? "null" : "over");
+  return s3Versions && (s3Versions === "enabled" ? "null" : "displaced");
 }
 
 /**

@@ -3,7 +3,7 @@
  * changes to make to the segment index afterwards.
  */
 
-import type { BlobId, BlobSequence } from "../../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../../base/ids.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import {
   type BlobHeader,
@@ -96,9 +96,9 @@ export class AppendBatch {
   }
 
   /** Appends a blob. It replaces any blob with the same id. */
-  store(info: BlobInfo, bytes: Uint8Array, staged: BlobSequence, checksums: Checksums): StoredBlob {
+  store(info: BlobInfo, bytes: Uint8Array, writeSequence: WriteSequence, checksums: Checksums): StoredBlob {
     const { blobId, sizeBytes, sha256 } = info;
-    const blob: StoredBlob = { blobId, sizeBytes, sha256, staged };
+    const blob: StoredBlob = { blobId, sizeBytes, sha256, writeSequence };
     this.#appendBlob(blob, (into, location) => writeRecord(into, blob, bytes, location, checksums));
     return blob;
   }
@@ -123,7 +123,7 @@ export class AppendBatch {
   rebuildRecord(row: SegmentRow, bytes: Uint8Array): void {
     const { blob } = row;
     if (isSameLocation(this.rowOf(blob.blobId), row))
-      this.store(blob, bytes, blob.staged, checksumsOf(blob.blobId, bytes));
+      this.store(blob, bytes, blob.writeSequence, checksumsOf(blob.blobId, bytes));
   }
 
   /**

@@ -4,7 +4,7 @@
  */
 
 import { crc32 } from "node:zlib";
-import { type Sha256, staged } from "../../../base/ids.ts";
+import { type Sha256, writeSequence } from "../../../base/ids.ts";
 import { idBytes, readId, readUInt64, writeId, writeUInt64 } from "../blob-format.ts";
 import { aligned, blobRecordBytes, firstRecordAt, type SegmentBytes } from "./segment-format.ts";
 import { type ReadSegment, replaySegment, type SegmentEvent } from "./segment-replay.ts";
@@ -52,7 +52,7 @@ export class SegmentFooter {
     const info = Buffer.alloc(infoBytes);
     for (const event of events) {
       if (event.type === "skipped") continue;
-      const { blobId, sha256, sizeBytes, staged: number } = event.row.blob;
+      const { blobId, sha256, sizeBytes, writeSequence: number } = event.row.blob;
       writeId(info, blobId, 0);
       info.write(sha256, idBytes, "hex");
       writeUInt64(info, sizeBytes, 48);
@@ -163,6 +163,6 @@ function eventAt(footer: Buffer, at: number, segment: number): SegmentEvent | un
   const number = readUInt64(footer, at + 64);
   if (number === 0) return undefined;
   const sha256 = footer.toString("hex", at + 24, at + 56) as Sha256;
-  const blob = { blobId, sha256, sizeBytes: readUInt64(footer, at + 56), staged: staged(number) };
+  const blob = { blobId, sha256, sizeBytes: readUInt64(footer, at + 56), writeSequence: writeSequence(number) };
   return { type: "stored", row: { blob, segment, offset } };
 }

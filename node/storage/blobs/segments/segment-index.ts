@@ -6,7 +6,7 @@
 import { basename } from "node:path";
 import { crc32 } from "node:zlib";
 import { DepositoError } from "../../../base/errors.ts";
-import { type BlobId, type Sha256, staged } from "../../../base/ids.ts";
+import { type BlobId, type Sha256, writeSequence } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { Write } from "../../../catalog/model/types.ts";
 import { listDirectory } from "../../disk/directories.ts";
@@ -376,7 +376,7 @@ function encodeRow([blobId, row]: [BlobId, IndexEntry | undefined]): Write {
     return { key, value };
   }
   writeUInt64(value, row.blob.sizeBytes, 16);
-  writeUInt64(value, row.blob.staged, 24);
+  writeUInt64(value, row.blob.writeSequence, 24);
   value.write(row.blob.sha256, 32, "hex");
   value.writeUInt32BE(crc32(value.subarray(0, 64), crc32(key)), 64);
   return { key, value };
@@ -397,7 +397,7 @@ function decodeIndexEntry(row: Row): IndexEntry | undefined {
   if (value.length !== valueBytes) return undefined;
   if (value.readUInt32BE(64) !== crc32(value.subarray(0, 64), crc32(key))) return undefined;
   const sha256 = value.toString("hex", 32, 64) as Sha256;
-  const numbers = { sizeBytes: readUInt64(value, 16), staged: staged(readUInt64(value, 24)) };
+  const numbers = { sizeBytes: readUInt64(value, 16), writeSequence: writeSequence(readUInt64(value, 24)) };
   return {
     blob: { blobId: readId(key, 1), sha256, ...numbers },
     segment: readUInt64(value, 0),

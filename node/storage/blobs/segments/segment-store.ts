@@ -7,7 +7,7 @@ import { hash } from "node:crypto";
 import { DepositoError } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Coalescer } from "../../../base/flow/coalescer.ts";
-import { type BlobId, type BlobSequence, staged } from "../../../base/ids.ts";
+import { type BlobId, type WriteSequence, writeSequence } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -43,7 +43,7 @@ export interface SegmentStoreOptions {
   readonly tuning: SegmentTuning;
   readonly coalescer: Coalescer | undefined;
   readonly newSalt: () => Uint8Array;
-  readonly nextStaged: () => BlobSequence;
+  readonly nextWriteSequence: () => WriteSequence;
   /** Throttles background work. */
   readonly throttle: Throttle;
 }
@@ -58,7 +58,7 @@ type OnFailure = (error: DepositoError) => void;
 
 /** Smaller than the number of catalog rows that are read at once for comparison with these ids. */
 const idsPerPage = 250;
-const anyStaged = staged(Number.MAX_SAFE_INTEGER);
+const anyWriteSequence = writeSequence(Number.MAX_SAFE_INTEGER);
 const digestMismatch = { failed: "digest-mismatch" } as const;
 
 /**
@@ -113,7 +113,7 @@ export class SegmentStore {
    * @throws {DepositoError} `not-enough-space`, in which case none of them is stored.
    */
   async store(blobs: readonly SmallBlob[]): Promise<readonly StoreResult[]> {
-    const { nextStaged } = this.#options;
+    const { nextWriteSequence } = this.#options;
     const checksums = blobs.map(verifiedChecksums);
     let [at, count, recordBytes] = [0, 0, 0];
     for (const { info } of blobs) {
@@ -126,7 +126,9 @@ export class SegmentStore {
     const apply = (batch: AppendBatch) => {
       results = blobs.map(({ info, bytes }, at) => {
         const blobChecksums = checksums[at];
-        return blobChecksums === undefined ? digestMismatch : batch.store(info, bytes, nextStaged(), blobChecksums);
+        return blobChecksums === undefined
+          ? digestMismatch
+          : batch.store(info, bytes, nextWriteSequence(), blobChecksums);
       });
     };
     await this.#appender.submit({ blobs: count, bytes: recordBytes, apply });
@@ -206,17 +208,17 @@ export class SegmentStore {
 
   /** Removes blobs durably. Returns the ids that were in no segment. */
   async remove(blobIds: readonly BlobId[]): Promise<readonly BlobId[]> {
-    return (await this.collect(blobIds, anyStaged)).notInSegments;
+    return (await this.collect(blobIds, anyWriteSequence)).notInSegments;
   }
 
-  /** Durably removes the given blobs whose staging sequence number is at most `maxStaged`. */
-  async collect(blobIds: readonly BlobId[], maxStaged: BlobSequence): Promise<SegmentCollectResult> {
+  /** Durably removes the given blobs whose staging sequence number is at most `maxWriteSequence`. */
+  async collect(blobIds: readonly BlobId[], maxWriteSequence: WriteSequence): Promise<SegmentCollectResult> {
     let collected: SegmentCollectResult = { files: 0, bytes: 0, lowestRemaining: undefined, notInSegments: [] };
     await this.#appender.submit({
       blobs: 0,
       bytes: 0,
       apply: (batch) => {
-        collected = collectInBatch(batch, blobIds, maxStaged);
+        collected = collectInBatch(batch, blobIds, maxWriteSequence);
       },
     });
     return collected;
@@ -322,24 +324,29 @@ function contentOf({ blob, segment, offset }: SegmentRow, { bytes, salt }: Segme
   const damaged = (reason: string) => new DepositoError("blob-damaged", `blob ${blobId}: ${reason}`);
   if (salt === undefined) throw damaged(`the header of segment ${segment} is damaged`);
   const content = inMemoryContent({ blobId, onFailure }, bytes, { location: recordLocation(salt, offset) });
-  const { sizeBytes, sha256, staged: number } = content.header.blob;
-  if (sizeBytes !== blob.sizeBytes || sha256 !== blob.sha256 || number !== blob.staged)
+  const { sizeBytes, sha256, writeSequence: number } = content.header.blob;
+  if (sizeBytes !== blob.sizeBytes || sha256 !== blob.sha256 || number !== blob.writeSequence)
     throw damaged("its header does not match its row in the segment index");
   return content;
 }
 
-function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStaged: BlobSequence): SegmentCollectResult {
+function collectInBatch(
+  batch: AppendBatch,
+  blobIds: readonly BlobId[],
+  maxWriteSequence: WriteSequence,
+): SegmentCollectResult {
   const notInSegments: BlobId[] = [];
   let files = 0;
   let bytes = 0;
-  let lowestRemaining: BlobSequence | undefined;
+  let lowestRemaining: WriteSequence | undefined;
   for (const blobId of blobIds) {
     const row = batch.rowOf(blobId);
     if (row === undefined) notInSegments.push(blobId);
     else if (row === "damaged") {
       // The staging sequence number is unknown, so only an unconditional removal applies.
-      if (maxStaged === anyStaged) batch.remove(blobId);
-    } else if (row.blob.staged > maxStaged) lowestRemaining = minStaged(lowestRemaining, row.blob.staged);
+      if (maxWriteSequence === anyWriteSequence) batch.remove(blobId);
+    } else if (row.blob.writeSequence > maxWriteSequence)
+      lowestRemaining = minWriteSequence(lowestRemaining, row.blob.writeSequence);
     else {
       batch.remove(blobId);
       files += 1;
@@ -350,7 +357,10 @@ function collectInBatch(batch: AppendBatch, blobIds: readonly BlobId[], maxStage
 }
 
 /** Returns the lower of two optional sequence numbers. */
-export function minStaged(one: BlobSequence | undefined, other: BlobSequence | undefined): BlobSequence | undefined {
+export function minWriteSequence(
+  one: WriteSequence | undefined,
+  other: WriteSequence | undefined,
+): WriteSequence | undefined {
   if (one === undefined || other === undefined) return one ?? other;
   return one < other ? one : other;
 }

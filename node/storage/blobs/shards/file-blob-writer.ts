@@ -6,7 +6,7 @@
 import { createHash, type Hash } from "node:crypto";
 import { totalLength } from "../../../base/chunks.ts";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, BlobSequence, Sha256 } from "../../../base/ids.ts";
+import type { BlobId, Sha256, WriteSequence } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
@@ -30,7 +30,7 @@ export interface FileBlobWriterOptions {
   readonly failStop: FailStop;
   readonly metrics: BlobMetrics;
   readonly writeBuffers: WriteBufferPool;
-  readonly nextStaged: () => BlobSequence;
+  readonly nextWriteSequence: () => WriteSequence;
   /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
   /** Called once, when the staging file has been published or removed. */
@@ -243,7 +243,12 @@ export class FileBlobWriter implements BlobWriter {
     const { sha256 } = expected;
     if (this.#sha256 === undefined ? !hasSameChecksum : this.#sha256.digest("hex") !== sha256)
       throw new DepositoError("digest-mismatch", `the received bytes do not match sha256 ${sha256}`);
-    return { blobId: this.blobId, sizeBytes: this.#sizeBytes, sha256, staged: this.#options.nextStaged() };
+    return {
+      blobId: this.blobId,
+      sizeBytes: this.#sizeBytes,
+      sha256,
+      writeSequence: this.#options.nextWriteSequence(),
+    };
   }
 
   async #sync(): Promise<void> {

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { DepositoError } from "../../../base/errors.ts";
-import type { BlobId, BlobSequence, Sha256 } from "../../../base/ids.ts";
+import type { BlobId, Sha256, WriteSequence } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { BlobInfo } from "../../../catalog/model/types.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -39,7 +39,7 @@ export interface LinkedWriterOptions {
   readonly fileOf: (part: BlobId) => BlobFile;
   /** Opens a part, whether it is in a segment or in a file of its own. */
   readonly openPart: (part: BlobId) => Promise<BlobReader>;
-  readonly nextStaged: () => BlobSequence;
+  readonly nextWriteSequence: () => WriteSequence;
   /** Called once the blob is durably published, before the commit resolves. */
   readonly onPublished: (blobId: BlobId) => Promise<void>;
   /** Called once, when the blob has been committed or removed. */
@@ -125,14 +125,14 @@ export class LinkedBlobWriter implements LinkingWriter {
 
   commit(expected: { readonly sizeBytes: number; readonly sha256: Sha256 }, checksum?: number): Promise<StoredBlob> {
     return this.#run(async () => {
-      const { blobId, shard, stagePath, nextStaged, onPublished } = this.#options;
+      const { blobId, shard, stagePath, nextWriteSequence, onPublished } = this.#options;
       const { sizeBytes, sha256 } = expected;
       const { table, tableCrc } = (this.#checksums ??= this.#table.finish());
       if (this.#sizeBytes !== sizeBytes || this.#coveredBytes !== sizeBytes || sizeBytes === 0)
         throw new DepositoError("size-mismatch", `expected ${sizeBytes} bytes, linked ${this.#sizeBytes}`);
       if (tableCrc !== checksum)
         throw new DepositoError("digest-mismatch", `the linked bytes do not match sha256 ${sha256}`);
-      const blob: StoredBlob = { blobId, sizeBytes, sha256, staged: nextStaged() };
+      const blob: StoredBlob = { blobId, sizeBytes, sha256, writeSequence: nextWriteSequence() };
       await this.#finishCopy();
       await this.#writeFile(join(this.#folder, endMarkerName(sizeBytes)), []);
       await this.#writeFile(stagePath, [encodeLinkedHeader({ blob, tableCrc }), table, encodeExtents(this.#extents)]);

@@ -4,7 +4,7 @@
  */
 
 import { join } from "node:path";
-import type { BlobId, BlobSequence } from "../../../base/ids.ts";
+import type { BlobId, WriteSequence } from "../../../base/ids.ts";
 import { syncDirectory } from "../../disk/directories.ts";
 import { type Layout, layoutOf } from "../../disk/layout.ts";
 import type { CollectResult } from "../../types.ts";
@@ -71,17 +71,17 @@ export class ShardStore {
   }
 
   /**
-   * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
+   * Removes the given blobs whose staging sequence number is at most `maxWriteSequence`. `lastWriteSequence` returns the highest
    * number issued so far.
    */
   async collect(
     blobIds: readonly BlobId[],
-    maxStaged: BlobSequence,
-    lastStaged: () => BlobSequence,
+    maxWriteSequence: WriteSequence,
+    lastWriteSequence: () => WriteSequence,
   ): Promise<CollectResult> {
     const byShard = Map.groupBy(blobIds, (blobId) => this.shardFor(blobId));
     const collected = await inParallel([...byShard], byShard.size, ([shard, shardBlobIds]) =>
-      shard.collect(shardBlobIds, maxStaged, lastStaged),
+      shard.collect(shardBlobIds, maxWriteSequence, lastWriteSequence),
     );
     const remaining = collected.flatMap(({ lowestRemaining }) => lowestRemaining ?? []);
     return {

@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { hasCode } from "../../../base/errors.ts";
-import { type BlobId, type BlobSequence, parseBlobId } from "../../../base/ids.ts";
+import { type BlobId, parseBlobId, type WriteSequence } from "../../../base/ids.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
@@ -73,7 +73,7 @@ export class Shard {
   #running = false;
   #batches: Promise<void> = Promise.resolve();
   /** For each blob with a damaged header, an upper bound on its lost staging sequence number. */
-  readonly #damagedHeaders = new Map<BlobId, BlobSequence>();
+  readonly #damagedHeaders = new Map<BlobId, WriteSequence>();
   /** Initially true, because a shard without a directory has nothing to count. */
   #counted = true;
   /** Blobs that existed when the count started and have not been counted yet. */
@@ -152,20 +152,20 @@ export class Shard {
   }
 
   /**
-   * Removes the given blobs whose staging sequence number is at most `maxStaged`. `lastStaged` returns the highest
+   * Removes the given blobs whose staging sequence number is at most `maxWriteSequence`. `lastWriteSequence` returns the highest
    * number issued so far.
    */
   async collect(
     blobIds: readonly BlobId[],
-    maxStaged: BlobSequence,
-    lastStaged: () => BlobSequence,
+    maxWriteSequence: WriteSequence,
+    lastWriteSequence: () => WriteSequence,
   ): Promise<CollectResult> {
-    const collected = { files: 0, bytes: 0, lowestRemaining: undefined as BlobSequence | undefined };
+    const collected = { files: 0, bytes: 0, lowestRemaining: undefined as WriteSequence | undefined };
     await this.#changeNames(async () => {
       for (const blobId of blobIds) {
-        const found = await this.#stagedAt(blobId, lastStaged);
+        const found = await this.#stagedAt(blobId, lastWriteSequence);
         if (found === undefined) continue;
-        if (found > maxStaged) {
+        if (found > maxWriteSequence) {
           collected.lowestRemaining =
             collected.lowestRemaining === undefined || found < collected.lowestRemaining
               ? found
@@ -331,12 +331,13 @@ export class Shard {
    * issued when the damage was first seen. Returns undefined if the blob is missing or the number cannot be determined
    * yet. Never throws, because that would fail the other changes in the batch.
    */
-  async #stagedAt(blobId: BlobId, lastStaged: () => BlobSequence): Promise<BlobSequence | undefined> {
+  async #stagedAt(blobId: BlobId, lastWriteSequence: () => WriteSequence): Promise<WriteSequence | undefined> {
     try {
-      return (await readHeader({ blobId, path: this.pathOf(blobId), disk: this.#options.disk, onFailure })).staged;
+      return (await readHeader({ blobId, path: this.pathOf(blobId), disk: this.#options.disk, onFailure }))
+        .writeSequence;
     } catch (error) {
       if (!hasCode(error, "blob-damaged")) return undefined;
-      const seen = this.#damagedHeaders.get(blobId) ?? lastStaged();
+      const seen = this.#damagedHeaders.get(blobId) ?? lastWriteSequence();
       if (this.#damagedHeaders.size < maxDamagedHeaders) this.#damagedHeaders.set(blobId, seen);
       return this.#damagedHeaders.has(blobId) ? seen : undefined;
     }

@@ -59,7 +59,7 @@ test("Noncurrent versions: a replaced or removed file is kept with its replicas 
     catalog.apply(remove({ name }));
   }
   assert.deepEqual(noncurrentTexts(catalog, ["one", "two"]), ["kept/a two removed", "kept/a one replaced"]);
-  assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n2, 1)], ["present", "doomed"]);
+  assert.deepEqual([catalog.holder(n2, 2), catalog.holder(n2, 1)], ["present", "pendingDeletion"]);
   assert.deepEqual([catalog.client()?.files, catalog.client()?.noncurrent], [0, { files: 2, bytes: 6 }]);
   checkCatalog(catalog);
 });
@@ -146,7 +146,7 @@ test("Noncurrent versions: they are repaired like files, and deleted by removing
   assert.equal(catalog.range(expiryRange(ann)).length, 1);
   catalog.apply({ ...(remove() as Extract<Command, { type: "remove" }>), name: noncurrent.name });
   assert.deepEqual([noncurrentFiles(catalog, noncurrentPrefixOf("")), catalog.range(expiryRange(ann))], [[], []]);
-  assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.noncurrent], ["doomed", undefined]);
+  assert.deepEqual([catalog.holder(n1, 1), catalog.client()?.noncurrent], ["pendingDeletion", undefined]);
   checkCatalog(catalog);
 });
 

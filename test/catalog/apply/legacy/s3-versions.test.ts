@@ -59,13 +59,13 @@ test("S3 versions: while versioning is suspended, a deposit supersedes the null 
   put(catalog, "one", 1);
   bucketWith("suspended", catalog);
   for (const [at, content] of ["two", "three"].entries()) put(catalog, content, 2 + at);
-  assert.deepEqual(versionIds(catalog), ["over", id(1)]);
+  assert.deepEqual(versionIds(catalog), ["displaced", id(1)]);
   assert.equal(catalog.file(name)?.s3Version, undefined);
   catalog.apply(remove({ name }));
-  assert.deepEqual(versionIds(catalog), ["over", "over", id(1)]);
+  assert.deepEqual(versionIds(catalog), ["displaced", "displaced", id(1)]);
   catalog.apply(onNoncurrent(edit({ newName: name }), noncurrent(catalog, 1)));
   assert.deepEqual([catalog.file(name)?.blob.blobId, catalog.file(name)?.s3Version], [id(2), undefined]);
-  assert.deepEqual(versionIds(catalog), ["over", id(1)]);
+  assert.deepEqual(versionIds(catalog), ["displaced", id(1)]);
   checkCatalog(catalog);
 });
 
@@ -85,9 +85,9 @@ test("S3 versions: a noncurrent null version is superseded by any new content wi
     bucketWith("suspended", catalog);
     assert.deepEqual(versionIds(catalog), ["null"]);
     arrive(catalog);
-    assert.deepEqual(versionIds(catalog), [id(2), "over"]);
+    assert.deepEqual(versionIds(catalog), [id(2), "displaced"]);
     catalog.apply(remove({ name, isPermanent: true }));
-    assert.deepEqual(versionIds(catalog), [id(2), "over"]);
+    assert.deepEqual(versionIds(catalog), [id(2), "displaced"]);
     checkCatalog(catalog);
   }
 });
@@ -98,11 +98,11 @@ test("S3 versions: an add-only key supersedes no null version, and of two null v
   bucketWith("enabled", catalog);
   catalog.apply(remove({ name }));
   bucketWith("suspended", catalog);
-  put(catalog, "one", 2, { sparesFormer: true });
+  put(catalog, "one", 2, { keepsNoncurrent: true });
   assert.deepEqual(versionIds(catalog), ["null"]);
   bucketWith("enabled", catalog);
   put(catalog, "two", 3);
-  assert.deepEqual(versionIds(catalog), ["null", "over"]);
+  assert.deepEqual(versionIds(catalog), ["null", "displaced"]);
   assert.equal(noncurrent(catalog).blob.blobId, id(2));
   checkCatalog(catalog);
 });
@@ -122,9 +122,9 @@ test("S3 versions: a removal while versioning is suspended supersedes the null v
     checkCatalog(catalog);
     return versionIds(catalog);
   };
-  assert.deepEqual(after(withNoncurrentNull()), [id(2), "over"]);
+  assert.deepEqual(after(withNoncurrentNull()), [id(2), "displaced"]);
   assert.deepEqual(after(withNoncurrentNull({ attributes: { isHeld: true } })), [id(2), "null"]);
-  assert.deepEqual(after(withNoncurrentNull(), { sparesFormer: true }), [id(2), "null"]);
+  assert.deepEqual(after(withNoncurrentNull(), { keepsNoncurrent: true }), [id(2), "null"]);
   assert.deepEqual(after(withNoncurrentNull(), { isPermanent: true }), ["null"]);
   assert.deepEqual(after(bucketWith("enabled", withNoncurrentNull())), [id(2), "null"]);
 });
@@ -139,7 +139,7 @@ test("S3 versions: if the file is already removed, only an unconditional S3 dele
     assert.equal(refusal(again(fields)), "file-not-found");
   assert.deepEqual(versionIds(catalog), [id(2), "null"]);
   assert.equal(again({ allowsMissing: true }).type, "done");
-  assert.deepEqual(versionIds(catalog), [id(2), "over"]);
+  assert.deepEqual(versionIds(catalog), [id(2), "displaced"]);
   assert.equal(refusal(again({ allowsMissing: true })), "file-not-found");
   checkCatalog(catalog);
 });
@@ -156,7 +156,7 @@ test("S3 versions: they are kept forever, while the undo history follows the rul
   for (const blob of [3, 4]) put(catalog, `content ${blob}`, blob);
   rules("photos/", { s3Versions: "suspended" });
   for (const blob of [5, 6]) put(catalog, `content ${blob}`, blob);
-  assert.deepEqual(versionIds(catalog), ["over", id(4), id(3), "over", undefined]);
+  assert.deepEqual(versionIds(catalog), ["displaced", id(4), id(3), "displaced", undefined]);
   assert.deepEqual(keeps(), [7, foreverMs, foreverMs, 7, 7]);
   rules("photos/", { keepFormerMs: 9 });
   assert.deepEqual(keeps(), [9, 9, 9, 9, 9], "unless the bucket has its own rule");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { Throttle } from "../../../../node/base/flow/background-throttle.ts";
-import type { BlobId, BlobSequence } from "../../../../node/base/ids.ts";
+import type { BlobId, WriteSequence } from "../../../../node/base/ids.ts";
 import { fileBytes, headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
 import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
@@ -26,11 +26,12 @@ async function segmentBytes({ dataDir }: BlobHarness): Promise<number> {
 }
 
 /** Stores the blobs in small batches, so that they fill several segments. Returns their sequence numbers. */
-async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly BlobSequence[]> {
-  const staged: BlobSequence[] = [];
+async function storeAll(store: BlobStore, blobs: readonly TestBlob[]): Promise<readonly WriteSequence[]> {
+  const writeSequence: WriteSequence[] = [];
   for (let at = 0; at < blobs.length; at += 5)
-    for (const result of await store.store(blobs.slice(at, at + 5))) if ("staged" in result) staged.push(result.staged);
-  return staged;
+    for (const result of await store.store(blobs.slice(at, at + 5)))
+      if ("writeSequence" in result) writeSequence.push(result.writeSequence);
+  return writeSequence;
 }
 
 /** Polls until the condition holds, because compaction runs in the background. */
@@ -43,7 +44,7 @@ test("Segments: compaction reclaims the space of removed blobs and leaves the ot
   const { store } = harness;
   await harness.counted();
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
-  const staged = new Set(await storeAll(store, blobs));
+  const writeSequence = new Set(await storeAll(store, blobs));
   const before = await segmentBytes(harness);
   assert.ok(before > stored * sizeBytes);
   const kept = blobs.filter((_, at) => at % 10 === 0);
@@ -54,7 +55,7 @@ test("Segments: compaction reclaims the space of removed blobs and leaves the ot
     for (const { info, bytes } of kept) assert.ok((await readBack(currentStore, info.blobId)).equals(bytes));
     const listed = await currentStore.list(undefined, 1000);
     assert.equal(listed.length, kept.length);
-    for (const blob of listed) assert.ok(staged.has(blob.staged));
+    for (const blob of listed) assert.ok(writeSequence.has(blob.writeSequence));
   };
   await check(store);
   await check(await harness.reopen());
@@ -140,7 +141,7 @@ test("Segments: compaction repairs a blob if only its header is damaged", async 
   const { store } = harness;
   await harness.counted();
   const blobs = Array.from({ length: stored }, () => blobOf(sizeBytes));
-  const [staged] = await storeAll(store, blobs);
+  const [writeSequence] = await storeAll(store, blobs);
   const [damaged, ...others] = blobs;
   assert.ok(damaged !== undefined);
   const { blobId } = damaged.info;
@@ -151,8 +152,8 @@ test("Segments: compaction repairs a blob if only its header is damaged", async 
   await until(async () => (await systemDisk.sizeAt(first)) === undefined);
   assert.ok((await readBack(store, blobId)).equals(damaged.bytes));
   assert.deepEqual(
-    (await store.list(undefined, 10)).map((blob) => blob.staged),
-    [staged],
+    (await store.list(undefined, 10)).map((blob) => blob.writeSequence),
+    [writeSequence],
   );
   await harness.close();
 });

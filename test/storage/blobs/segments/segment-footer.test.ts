@@ -3,7 +3,7 @@ import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { crc32 } from "node:zlib";
-import { type BlobId, staged } from "../../../../node/base/ids.ts";
+import { type BlobId, writeSequence } from "../../../../node/base/ids.ts";
 import { writeRecord } from "../../../../node/storage/blobs/blob-format.ts";
 import {
   blobRecordBytes,
@@ -83,7 +83,7 @@ test("Segments: a removal record from an earlier release is skipped, and all blo
   const parts = [encodeSegmentHeader(1, salt)];
   for (const { info, bytes } of blobs) {
     const record = Buffer.alloc(blobRecordBytes(info.sizeBytes));
-    writeRecord(record, { ...info, staged: staged(1) }, bytes, recordLocation(salt, lengthOf(parts)));
+    writeRecord(record, { ...info, writeSequence: writeSequence(1) }, bytes, recordLocation(salt, lengthOf(parts)));
     parts.push(record);
     if (parts.length === 2) parts.push(removalOf(info.blobId, salt, lengthOf(parts)));
   }

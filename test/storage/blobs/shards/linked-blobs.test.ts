@@ -76,7 +76,7 @@ onEachDisk((newLocation) => {
       for (const end of edges.filter((edge) => edge >= start))
         assert.ok((await readBack(store, info.blobId, { start, end })).equals(bytes.subarray(start, end)));
     const [listed] = await store.list(undefined, 10);
-    assert.deepEqual(listed, { ...info, staged: listed?.staged });
+    assert.deepEqual(listed, { ...info, writeSequence: listed?.writeSequence });
   });
 
   test("Linked blob: block-aligned parts get the same CRCs as if their bytes had been written", async () => {
@@ -95,7 +95,7 @@ onEachDisk((newLocation) => {
     const store = await harness.reopen();
     await harness.counted();
     assert.deepEqual(store.usage(), usage);
-    const collected = await store.collect([whole.info.blobId], store.lastStaged);
+    const collected = await store.collect([whole.info.blobId], store.lastWriteSequence);
     assert.deepEqual(collected, { ...usage, lowestRemaining: undefined });
     assert.deepEqual([store.usage(), await namesOf(disk, harness, whole)], [{ files: 0, bytes: 0 }, []]);
   });

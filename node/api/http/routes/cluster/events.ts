@@ -83,7 +83,7 @@ function toServerSentEvent(event: ClusterEvent | FileEvent): ServerSentEvent {
       return { event: type, data: data satisfies RepairProgress };
     }
     case "emptying": {
-      const { present, missing, doomed } = event.replicas;
+      const { present, missing, pendingDeletion: doomed } = event.replicas;
       const data: EmptyingJson = { id: event.node, condition: event.condition, present, missing, doomed };
       return { event: "emptying", data };
     }

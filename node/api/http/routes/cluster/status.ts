@@ -171,7 +171,7 @@ function nodeJson(
     membership,
     state,
     condition,
-    replicas: { present, missing, doomed },
+    replicas: { present, missing, pendingDeletion: doomed },
     status,
     progress,
     lastSeenWallMs,

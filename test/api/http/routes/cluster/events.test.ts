@@ -88,7 +88,7 @@ describe("GET /v1/cluster/events", async () => {
   test("sends repair and drain events only to operators, and file events to the client that owns the file", async () => {
     const [operators, clients] = [await open(), await open(client.basic)];
     const lacking = { missing: 1, damaged: 1, away: 0, unplaced: 0, short: 1, atRisk: 0, unreadable: 0, lost: 0 };
-    const replicas = { present: 5, missing: 0, doomed: 1 };
+    const replicas = { present: 5, missing: 0, pendingDeletion: 1 };
     for (const listener of listeners) {
       listener({ type: "repair", ...lacking });
       listener({ type: "emptying", node: n2, condition: "draining", replicas });

@@ -133,7 +133,9 @@ test("Machines: a failure costs nothing only while every file has a readable rep
 test("Machines: a file whose count was capped is not safe between a machine's arrival and its raise", async (t) => {
   const { cluster, get, status } = await start(t, a, b);
   const drain = (cancel: boolean) =>
-    cluster.node(0).replication.propose({ type: "drain-member", node: cluster.node(1).id, life: logIndex(1), cancel });
+    cluster
+      .node(0)
+      .replication.propose({ type: "drain-member", node: cluster.node(1).id, membershipEpoch: logIndex(1), cancel });
   await drain(false);
   await cluster.deposit(0, "capped", someBytes(100));
   await cluster.deposit(0, "explicit", someBytes(100), { replicas: 1 });

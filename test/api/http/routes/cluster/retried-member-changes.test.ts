@@ -26,8 +26,8 @@ async function openCluster(t: TestContext) {
     stateOf: (node: NodeId) => memberOf(node)?.state,
     /** Completes a removal, as the leader would. */
     async forget(node: NodeId) {
-      const { life } = memberOf(node) ?? assert.fail("the node is not a member");
-      assert.equal((await replication.propose({ type: "forget-member", node, life })).type, "done");
+      const { membershipEpoch } = memberOf(node) ?? assert.fail("the node is not a member");
+      assert.equal((await replication.propose({ type: "forget-member", node, membershipEpoch })).type, "done");
     },
     /** Returns an operator client that loses its first response. The callback runs before the client retries. */
     losing(beforeRetry: () => Promise<unknown>): OperatorClient {
