@@ -5,6 +5,7 @@
 
 import type { Command } from "commander";
 import { version } from "../node/base/version.ts";
+import { exitCodes } from "../node/process/exit-codes.ts";
 import { addKey } from "./commands/access/key.ts";
 import { addLogin } from "./commands/access/login.ts";
 import { addProfile } from "./commands/access/profile.ts";
@@ -37,7 +38,6 @@ import { addCompletion } from "./commands/machine/completion.ts";
 import { addDev } from "./commands/machine/dev.ts";
 import { addInit } from "./commands/machine/init.ts";
 import { addReset } from "./commands/machine/reset.ts";
-import { exitCodes } from "./errors/exit-codes.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
 /** The commands under each heading of `--help`, in display order. */

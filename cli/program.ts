@@ -5,13 +5,13 @@
 
 import { styleText } from "node:util";
 import { Command } from "commander";
-import type { CheckOptions } from "./node/check-config.ts";
+import type { CheckOptions } from "../node/server/check-config.ts";
 import type { NodeSelection } from "./node/commands.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
+import { declareLendCommand, type LendFlags } from "./node/lend-command.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
+import { declareServerCommand, type ServerFlags } from "./node/server-command.ts";
 import { withOptionRules } from "./options/option-rules.ts";
-import { declareServerCommand, type ServerFlags } from "./server/command.ts";
-import { declareLendCommand, type LendFlags } from "./server/lend/command.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
 const nodeCommands = ["server", "lend", "healthcheck", "serve", "check-config", "backup", "restore"];
@@ -39,10 +39,10 @@ const nodeSelectionRules = { "--config": "always", "--node": "always", "--secret
 function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
-    runOrExit(async () => (await import("./server/server.ts")).server(directories, flags)),
+    runOrExit(async () => (await import("../node/server/server.ts")).server(directories, flags)),
   );
   declareLendCommand(program.command("lend")).action((directory: string, flags: LendFlags) =>
-    runOrExit(async () => (await import("./server/lend/lend.ts")).lend(directory, flags)),
+    runOrExit(async () => (await import("../node/server/lend/lend.ts")).lend(directory, flags)),
   );
   program
     .command("healthcheck [dir]")
@@ -53,7 +53,7 @@ function addNodeCommands(program: Command): void {
     )
     .action((directory: string | undefined) =>
       runOrExit(async () => {
-        const lines = await (await import("./server/healthcheck.ts")).healthcheck(directory);
+        const lines = await (await import("../node/server/healthcheck.ts")).healthcheck(directory);
         process.stdout.write(`${lines.join("\n")}\n`);
       }),
     );

@@ -13,12 +13,12 @@ import {
   OperatorClient,
   type Retry,
 } from "../client/index.ts";
+import { type ExitReason, exitCodes } from "../node/process/exit-codes.ts";
+import { onExitSignal } from "../node/process/exit-signals.ts";
+import { forceExit } from "../node/process/force-exit.ts";
 import { CommandError } from "./errors/command-error.ts";
-import { type ExitReason, exitCodes } from "./errors/exit-codes.ts";
 import { type Failure, toFailure } from "./errors/failure.ts";
 import { Output } from "./output/output.ts";
-import { onExitSignal } from "./process/exit-signals.ts";
-import { forceExit } from "./process/force-exit.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
 import { addJoinedNodes, pruneRemovedNodes } from "./profile/node-discovery.ts";
 import { type Profile, Profiles } from "./profile/profiles.ts";

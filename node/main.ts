@@ -11,7 +11,7 @@ import { setV8Flags } from "./process/v8-flags.ts";
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
   let args: readonly string[] = process.argv.slice(2);
-  if (args[0]?.startsWith("-")) args = (await import("../cli/server/leading-flags.ts")).withServerFirst(args);
+  if (args[0]?.startsWith("-")) args = (await import("../cli/node/leading-flags.ts")).withServerFirst(args);
   const [command] = args;
   if (command === "serve" || command === "server" || command === "lend") setV8Flags();
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { checkConfig } from "../cli/node/check-config.ts";
 import { version } from "../node/base/version.ts";
+import { checkConfig } from "../node/server/check-config.ts";
 
 const root = new URL("../", import.meta.url);
 

@@ -58,7 +58,8 @@ test("Tidy: no folder of the product holds more than 30 files", () => {
 
 test("Tidy: no log call passes a `node` field, which would name a node twice in one line", () => {
   const named = /[lL]ogger\.\w+\(\s*\{[^}]*[{,]\s*node\s*[:,}]|[lL]ogger\.\w+\(\s*\{\s*node\s*[:,}]/;
-  const twice = sources.filter(({ path, lines }) => path.startsWith("node/") && named.test(lines.join("\n")));
+  // node/server/ makes each node's logger, and gives it that field.
+  const twice = sources.filter(({ path, lines }) => /^node\/(?!server\/)/.test(path) && named.test(lines.join("\n")));
   assert.deepEqual(
     twice.map(({ path }) => path),
     [],
@@ -136,14 +137,16 @@ test("Tidy: only node/storage/system/leveldb-database.ts opens LevelDB", () => {
   );
 });
 
-test("Tidy: only node/storage/system/ imports fs, apart from the readers of settings files and of the package's own files", () => {
+test("Tidy: within a node, only storage/system/ imports fs, apart from the readers of settings files and of the package's own files", () => {
   const files = /from "(node:)?fs(\/promises)?"/;
   assert.deepEqual(
     findings(
       files,
       (path) =>
         path.startsWith("node/") &&
-        !/^node\/(storage\/system\/|(config\/settings-file|startup\/console-page|base\/version)\.ts$)/.test(path),
+        !/^node\/(server\/|storage\/system\/|(config\/settings-file|startup\/console-page|base\/version)\.ts$)/.test(
+          path,
+        ),
     ),
     [],
   );

@@ -1,6 +1,6 @@
 /** The error that a CLI command throws for an expected failure. It carries the exit reason and a hint for the user. */
 
-import type { ExitReason } from "./exit-codes.ts";
+import type { ExitReason } from "../../node/process/exit-codes.ts";
 
 /** A failure that the CLI itself detects, as opposed to an error response from a node. */
 export class CommandError extends Error {

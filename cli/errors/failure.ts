@@ -2,10 +2,10 @@
 
 import { isOverQuota } from "../../client/display/over-quota.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
+import type { ExitReason } from "../../node/process/exit-codes.ts";
 import type { Texts } from "../texts/texts.ts";
 import { CommandError } from "./command-error.ts";
 import { describeError, isSystemError } from "./describe-error.ts";
-import type { ExitReason } from "./exit-codes.ts";
 
 /** A failure, ready to be printed. */
 export interface Failure {

@@ -6,7 +6,7 @@
 
 import { createInterface } from "node:readline";
 import { DepositoError } from "../../node/base/errors.ts";
-import { onExitSignal } from "../process/exit-signals.ts";
+import { onExitSignal } from "../../node/process/exit-signals.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterPlan } from "./cluster-file.ts";
 import { exitText, type NodeProcess } from "./cluster-process.ts";

@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../../node/base/errors.ts";
+import { findServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { operatorLine, readLoan } from "../../node/server/lend/loan.ts";
+import { parseBindAddress } from "../../node/server/settings/addresses.ts";
 import { CommandError } from "../errors/command-error.ts";
+import { defaultAddresses } from "../node/lend-command.ts";
 import { parseSize } from "../output/format.ts";
 import { dataFolder } from "../profile/app-folders.ts";
-import { findServerDirectory } from "../server/directory/server-directory.ts";
-import { defaultAddresses } from "../server/lend/command.ts";
-import { operatorLine, readLoan } from "../server/lend/loan.ts";
-import { parseBindAddress } from "../server/settings/addresses.ts";
 import type { Session } from "../session.ts";
 import { parseTypedPath } from "./actions.ts";
 import { ServerProcess } from "./server-process.ts";

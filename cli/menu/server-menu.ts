@@ -4,15 +4,15 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { isLoopback } from "../../node/base/addresses.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
+import { findServerDirectory, readServerDirectory } from "../../node/server/directory/server-directory.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { isPortFree, planCluster } from "../local/cluster-file.ts";
 import { isExpectedError } from "../local/foreground.ts";
+import { localOperator } from "../local/local-operator.ts";
 import { RunningCluster } from "../local/running-cluster.ts";
 import { timeText } from "../output/format.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import { dataFolder } from "../profile/app-folders.ts";
-import { findServerDirectory, readServerDirectory } from "../server/directory/server-directory.ts";
-import { localOperator } from "../server/join/local-operator.ts";
 import type { Session } from "../session.ts";
 import { ServerProcess } from "./server-process.ts";
 

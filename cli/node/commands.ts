@@ -10,21 +10,21 @@ import { createLogger, type Logger } from "../../node/base/telemetry/logger.ts";
 import { type Config, loadConfig, type NodeConfig } from "../../node/config/config.ts";
 import { readEnvironmentFile } from "../../node/config/settings-file.ts";
 import { runUntilStopped } from "../../node/node.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
+import { forceExit } from "../../node/process/force-exit.ts";
+import { type CheckOptions, checkConfig } from "../../node/server/check-config.ts";
+import { onStopSignal, runNodeProcess } from "../../node/server/node-process.ts";
+import { type BackupSource, saveBackup } from "../../node/server/recovery/backup.ts";
+import type { RemoteRestoreFlags } from "../../node/server/recovery/remote-restore.ts";
+import { type RestoreCommandOptions, restoreNode } from "../../node/server/recovery/restore.ts";
+import { backupSourceOf, chooseSecret, restoreServer } from "../../node/server/recovery/server-recovery.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
 import { refuseForeignDirectory } from "../../node/storage/data-directory.ts";
 import { makePrivate, privateUmask } from "../../node/storage/system/private-folder.ts";
 import { systemDisk } from "../../node/storage/system/system-disk.ts";
-import { exitCodes } from "../errors/exit-codes.ts";
 import { sanitize } from "../output/terminal-text.ts";
-import { forceExit } from "../process/force-exit.ts";
 import { loadCaCertificates } from "../profile/certificate-authority.ts";
-import { backupSourceOf, chooseSecret, restoreServer } from "../server/recovery.ts";
 import { textsFor } from "../texts/texts.ts";
-import { type BackupSource, saveBackup } from "./backup.ts";
-import { type CheckOptions, checkConfig } from "./check-config.ts";
-import { onStopSignal, runNodeProcess } from "./node-process.ts";
-import type { RemoteRestoreFlags } from "./remote-restore.ts";
-import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
 
 /** Selects a configuration file and one of its nodes. */
 export interface NodeSelection {
@@ -151,7 +151,7 @@ function withBackup<Result>(
 ): Promise<{ readonly result: Result; readonly notes: readonly string[] }> {
   return runUntilSignal(async (stop) => {
     if ("from" in options) return { result: await work(options.from, stop), notes: [] };
-    const { restoreFromRemote } = await import("./remote-restore.ts");
+    const { restoreFromRemote } = await import("../../node/server/recovery/remote-restore.ts");
     const variables = { ...fileSecrets(options.secrets), ...process.env };
     const warn = (line: string) => process.stderr.write(`${sanitize(`warning: ${line}`, process.stderr)}\n`);
     return await restoreFromRemote({ flags: options, variables, secret, warn, stop }, (from) => work(from, stop));

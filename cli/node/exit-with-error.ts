@@ -3,11 +3,11 @@
  */
 
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
+import { forceExit } from "../../node/process/force-exit.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { describeError } from "../errors/describe-error.ts";
-import { exitCodes } from "../errors/exit-codes.ts";
 import { sanitize } from "../output/terminal-text.ts";
-import { forceExit } from "../process/force-exit.ts";
 
 /** Prints the error to standard error and exits the process. */
 export function exitWithError(error: unknown): never {

@@ -1,7 +1,7 @@
 /** Declares `deposito backup` and `deposito restore`. Each takes a server's directory, or a configuration file and a node. */
 
 import { type Command, Option } from "commander";
-import { exitCodes } from "../errors/exit-codes.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
 import type { BackupOptions, RecoveryTarget, RestoreOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";

@@ -3,7 +3,7 @@
  * commands themselves see only the documented spelling. `withOptionRules` applies this to every command.
  */
 import { type Command, Option } from "commander";
-import { exitCodes } from "../errors/exit-codes.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
 
 /** The hidden alias of each renamed flag. All of these flags take one value, which is compared with `===`. */
 const aliases: Readonly<Record<string, string>> = {

@@ -4,7 +4,7 @@
  * before the command runs; test/cli/options/option-rules.test.ts fails for an option without one.
  */
 import type { Command, Option } from "commander";
-import { exitCodes } from "../errors/exit-codes.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
 import { addAliases, isAlias, resolveAliases } from "./flag-aliases.ts";
 
 /** The long form of an option, such as `--dry-run`. */

@@ -5,7 +5,7 @@
 
 import { fstatSync, writeFileSync } from "node:fs";
 import type { styleText } from "node:util";
-import { exitCodes } from "../errors/exit-codes.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
 import type { Failure } from "../errors/failure.ts";
 import type { Texts } from "../texts/texts.ts";
 import { type ProgressDisplay, ProgressLog, silentProgress } from "./progress.ts";

@@ -17,9 +17,7 @@ import { createServer, type RequestListener, type ServerResponse } from "node:ht
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { type BackupOptions, saveBackup } from "../../cli/node/backup.ts";
 import { backup } from "../../cli/node/commands.ts";
-import { restoreNode } from "../../cli/node/restore.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import type { NodeId } from "../../node/base/ids.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
@@ -29,6 +27,8 @@ import { isFirstFormat } from "../../node/catalog/tables/format-upgrade.ts";
 import { levelKey } from "../../node/catalog/tables/keys.ts";
 import { metaWrite } from "../../node/catalog/tables/meta.ts";
 import { encodeLevel } from "../../node/catalog/tables/row-codec.ts";
+import { type BackupOptions, saveBackup } from "../../node/server/recovery/backup.ts";
+import { restoreNode } from "../../node/server/recovery/restore.ts";
 import { decodeSlot, encodeSlot, slotBytes } from "../../node/storage/log/hard-state-slot.ts";
 import type { CatalogStore, OpenedStores } from "../../node/storage/types.ts";
 import { foundingOf, openNodeDirectory, temporaryFolder } from "../consensus/support/node-disk.ts";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import type { Command } from "commander";
-import { exitCodes } from "../../cli/errors/exit-codes.ts";
 import { commonHeading } from "../../cli/options/common-options.ts";
 import { createProgram } from "../../cli/program.ts";
+import { exitCodes } from "../../node/process/exit-codes.ts";
 
 const page = new URL("../../docs/command-line.md", import.meta.url);
 

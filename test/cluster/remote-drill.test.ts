@@ -8,9 +8,9 @@ import { createHash, randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { readServerDirectory } from "../../cli/server/directory/server-directory.ts";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
-import { TestMachine } from "../cli/server/disks/support/test-machine.ts";
+import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { TestMachine } from "../server/disks/support/test-machine.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 
 const isFull = process.env["DEPOSITO_DRILL"] === "full";

@@ -5,13 +5,13 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { readServerDirectory } from "../../cli/server/directory/server-directory.ts";
-import { runServer } from "../../cli/server/run-server.ts";
 import { DepositoClient, OperatorClient } from "../../client/index.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
 import { newKeyring } from "../../node/remote/format/keyring.ts";
 import { formatRecoveryKey } from "../../node/remote/format/recovery-key.ts";
-import { InProcessServer, root, rootVariables, until } from "../cli/server/in-process-server.ts";
+import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { runServer } from "../../node/server/run-server.ts";
+import { InProcessServer, root, rootVariables, until } from "../server/in-process-server.ts";
 import { startCluster } from "../support/cluster.ts";
 import { runDeposito } from "../support/run-deposito.ts";
 

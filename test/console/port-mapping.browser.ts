@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessServer, mapApiPort, root } from "../cli/server/in-process-server.ts";
+import { InProcessServer, mapApiPort, root } from "../server/in-process-server.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 const pdf = `%PDF-1.4

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { InProcessServer, root } from "../cli/server/in-process-server.ts";
+import { InProcessServer, root } from "../server/in-process-server.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 const storageProbe = `<body><script>

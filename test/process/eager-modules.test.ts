@@ -8,7 +8,7 @@ test("Idle memory: a server loads neither the remotes' client and jobs nor rarel
     import { registerHooks } from "node:module";
     registerHooks({ load(url, context, next) { console.log(url); return next(url, context); } });
     await import(${JSON.stringify(new URL("../../node/startup/environment.ts", import.meta.url).href)});
-    await import(${JSON.stringify(new URL("../../cli/server/run-server.ts", import.meta.url).href)});
+    await import(${JSON.stringify(new URL("../../node/server/run-server.ts", import.meta.url).href)});
   `;
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "--eval", program]);
 

@@ -5,7 +5,7 @@ import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
 import { runUntilStopped } from "../../node/node.ts";
 import { systemEnvironment } from "../../node/startup/environment.ts";
-import { InProcessServer, rootVariables, until } from "../cli/server/in-process-server.ts";
+import { InProcessServer, rootVariables, until } from "../server/in-process-server.ts";
 
 test("Prepare: a sole voter that cannot finish keeps S3 closed, reports why, and can be stopped", async (t) => {
   const server = await InProcessServer.create(t);

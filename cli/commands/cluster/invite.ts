@@ -8,8 +8,8 @@ import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
 import { timeText } from "../../output/format.ts";
-import type { Inviter } from "../../server/join/find-inviter.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
+import type { Inviter } from "./find-inviter.ts";
 
 interface InviteOptions extends CommonOptions {
   /** In seconds. */
@@ -42,7 +42,7 @@ export function addInvite(program: Command): void {
     inSession(options, async (session) => {
       const { output, signal } = session;
       const { joining } = output.texts;
-      const { findInviter } = await import("../../server/join/find-inviter.ts");
+      const { findInviter } = await import("./find-inviter.ts");
       const inviter = findInviter(session, directory, options);
       if (options.moved === true) return printMoved(session, inviter);
       const invitation = await inviter.operator

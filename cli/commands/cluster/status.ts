@@ -8,7 +8,7 @@ import type { Command } from "commander";
 import { isFailing } from "../../../client/display/remote-status.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
 import type { ClusterStatusJson, UnsafeFileJson } from "../../../client/index.ts";
-import type { ExitReason } from "../../errors/exit-codes.ts";
+import type { ExitReason } from "../../../node/process/exit-codes.ts";
 import { toFailure } from "../../errors/failure.ts";
 import { integerParser, withCommonOptions } from "../../options/common-options.ts";
 import { describeCluster } from "../../output/cluster-status.ts";

@@ -40,8 +40,8 @@ async function reset(
 ): Promise<void> {
   const { output } = session;
   const texts = output.texts.joining;
-  const { findServerDirectory } = await import("../../server/directory/server-directory.ts");
-  const { resetDirectory } = await import("../../server/directory/reset-directory.ts");
+  const { findServerDirectory } = await import("../../../node/server/directory/server-directory.ts");
+  const { resetDirectory } = await import("../../../node/server/directory/reset-directory.ts");
   const found = directories.flatMap((directory) => {
     if (!existsSync(directory)) throw new CommandError("usage", texts.noDirectory(directory));
     const server = findServerDirectory(directory);

@@ -6,13 +6,13 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import { runLoan } from "../../../cli/server/lend/lend.ts";
-import { openLoan, readLendSettings } from "../../../cli/server/lend/open-loan.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { defaultS3Tuning, S3Connection } from "../../../node/remote/s3/connection.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
-import { InProcessServer, until } from "../../cli/server/in-process-server.ts";
+import { runLoan } from "../../../node/server/lend/lend.ts";
+import { openLoan, readLendSettings } from "../../../node/server/lend/open-loan.ts";
+import { InProcessServer, until } from "../../server/in-process-server.ts";
 import { cancelCleanup, cleanUpOnExit } from "../../support/exit-cleanup.ts";
 import { freePorts } from "../../support/free-ports.ts";
 

@@ -3,11 +3,11 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseToken } from "../../../../node/peers/invitations/token.ts";
+import { newMachine } from "../../../server/join/machine.ts";
 import { InProcessNode, secrets } from "../../../startup/in-process-node.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
 import { runDeposito } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { newMachine } from "../../server/join/machine.ts";
 
 const withoutLogin = { DEPOSITO_PROFILES: "none", LC_ALL: "C" };
 const rootKey = { MINIO_ROOT_USER: "admin", MINIO_ROOT_PASSWORD: "a chosen password" };

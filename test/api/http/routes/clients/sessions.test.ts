@@ -5,7 +5,7 @@ import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../../../../client/index.ts";
 import { localSessionTokens } from "../../../../../node/api/admission/session-tokens.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
-import { newMachine } from "../../../../cli/server/join/machine.ts";
+import { newMachine } from "../../../../server/join/machine.ts";
 import { InProcessNode, secrets } from "../../../../startup/in-process-node.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
 import { adminToken, basicOf, newClient, otherAdminToken, startApi } from "../../../support/running-api.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { linkExpiryMs } from "../../../../../client/operations/share-link.ts";
-import { InProcessServer, mapApiPort, root } from "../../../../cli/server/in-process-server.ts";
+import { InProcessServer, mapApiPort, root } from "../../../../server/in-process-server.ts";
 import { startApi } from "../../../support/running-api.ts";
 
 const weekSeconds = 7 * 86_400;

@@ -1,0 +1,58 @@
+/** Declares `deposito lend`. The code that runs it is loaded on demand. */
+
+import type { Command } from "commander";
+import { withOptionRules } from "../options/option-rules.ts";
+import type { ServerFlags } from "./server-command.ts";
+
+/** These differ from the defaults of `deposito server`, so that one machine can run both. */
+export const defaultAddresses = { address: ":9700", consoleAddress: "127.0.0.1:9701" } as const;
+
+/** The flags as typed. */
+export interface LendFlags
+  extends Pick<ServerFlags, "address" | "consoleAddress" | "peerAddress" | "advertise" | "certsDir" | "json"> {
+  readonly quota?: string | undefined;
+  readonly newKey?: boolean | undefined;
+  readonly show?: boolean | undefined;
+}
+
+/** Adds the arguments and options of `deposito lend` to `command`. */
+export function declareLendCommand(command: Command): Command {
+  const { address, consoleAddress } = defaultAddresses;
+  command
+    .summary("lend disk space to a cluster, without joining it")
+    .description(
+      "Serves dir as one S3 bucket with one key, and prints the line with which a cluster's operator adds it as a remote. " +
+        "The cluster stores only encrypted objects there, and this machine gets none of its secrets.",
+    )
+    .argument("<dir>", "the directory for the borrower's data")
+    .option("--quota <size>", "the most that the borrower may store, such as 100GiB; remembered for later starts")
+    .option("--address <host:port>", `where to serve S3 (default: ${address})`)
+    .option("--console-address <host:port>", `where to serve health checks and metrics (default: ${consoleAddress})`)
+    .option("--peer-address <host:port>", "the node's internal port (default: 127.0.0.1, the S3 port plus 10000)")
+    .option("--advertise <host>", "the name or address at which the cluster reaches this machine")
+    .option("-S, --certs-dir <dir>", "serve TLS with public.crt and private.key from this directory")
+    .option("--new-key", "replace the borrower's key; the data stays")
+    .option("--show", "print the operator's line again, and start nothing")
+    .option("--json", "print the address and the key as one line of JSON");
+  return withOptionRules(command, {
+    "--quota": "always",
+    "--address": "always",
+    "--console-address": "always",
+    "--peer-address": "always",
+    "--advertise": "always",
+    "--certs-dir": "always",
+    "--new-key": "always",
+    "--show": {
+      conflicts: [
+        "--quota",
+        "--address",
+        "--console-address",
+        "--peer-address",
+        "--advertise",
+        "--certs-dir",
+        "--new-key",
+      ],
+    },
+    "--json": "always",
+  });
+}

@@ -1,0 +1,73 @@
+/** What `deposito server` prints for a person, on standard output. The log goes to standard error. */
+
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import { baseUrlOf, isLoopback, isWildcardAddress } from "../base/addresses.ts";
+import { version } from "../base/version.ts";
+import { listenAddress, type PortSettings } from "../config/port-settings.ts";
+import type { ServerDirectory } from "./directory/server-directory.ts";
+import type { ServerConfig } from "./server-config.ts";
+import type { RootKey } from "./settings/root-key.ts";
+import type { ServerSettings } from "./settings/server-settings.ts";
+
+type Server = ServerConfig & { readonly settings: ServerSettings; readonly directory: ServerDirectory };
+
+/** The lines that announce a server whose ports are open. They contain no secret. `roots` are its disks. */
+export function readyLines(
+  { settings, config, self, directory }: Server,
+  roots = [directory.layout.root],
+): readonly string[] {
+  if (settings.output === "quiet") return [];
+  const [s3, api] = [urlsOf(self.s3, config.tls !== undefined), urlsOf(self.api, config.tls !== undefined)];
+  const { root } = directory.layout;
+  if (settings.output === "json")
+    return [
+      JSON.stringify({
+        status: "ready",
+        version,
+        s3,
+        console: api,
+        directory: root,
+        directories: roots,
+        node: self.id,
+      }),
+    ];
+  const user = settings.rootKey === undefined || settings.isAnonymous ? "ROOT_USER" : shellQuote(settings.rootKey.id);
+  return [
+    `deposito ${version} is ready, with its data in ${roots.join(", ")}`,
+    "",
+    `  S3       ${s3.join("  ")}`,
+    `  ${config.console === false ? "API    " : "Console"}  ${api.join("  ")}`,
+    "",
+    "Next steps:",
+    ...(config.console === false ? [] : ["  Open the console, and sign in with the root user and password."]),
+    `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
+    `  Use the CLI:    deposito login ${api[0]} --client-id ${user}`,
+    `  Add a machine:  deposito invite ${shellQuote(root)}`,
+  ];
+}
+
+export const hiddenKeyAdvice =
+  "--anonymous hides a generated root key: set DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD";
+
+/** Shows a generated root key, even with `--quiet`: nobody could use the server otherwise. */
+export function generatedKeyLines({ id, secret }: RootKey, { output, isAnonymous }: ServerSettings): readonly string[] {
+  if (isAnonymous) return [hiddenKeyAdvice];
+  if (output === "json") return [JSON.stringify({ status: "root-key", rootUser: id, rootPassword: secret })];
+  return [
+    "A root key was generated. It is shown only this once:",
+    "",
+    `  Root user      ${id}`,
+    `  Root password  ${secret}`,
+    "",
+    "To replace it, restart with DEPOSITO_ROOT_USER and DEPOSITO_ROOT_PASSWORD set. The data stays.",
+    "",
+  ];
+}
+
+/** `localhost` comes first: in a container, the machine's own address is of no use to the reader. */
+function urlsOf(settings: PortSettings, isSecure: boolean): readonly string[] {
+  const { host, port } = settings;
+  const isEverywhere = isWildcardAddress(listenAddress(settings).host);
+  const hosts = !isEverywhere ? [host] : isLoopback(host) ? ["localhost"] : ["localhost", host];
+  return hosts.map((each) => baseUrlOf({ host: each, port }, { isSecure }));
+}

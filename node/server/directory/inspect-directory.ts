@@ -1,0 +1,100 @@
+/** Decides whether `deposito server` may use a directory, and finds the folders that ask for buckets. Writes nothing. */
+
+import type { Dirent } from "node:fs";
+import { opendir } from "node:fs/promises";
+import { join, sep } from "node:path";
+import { parsePublicName } from "../../catalog/tables/publications.ts";
+import { refusal } from "../refusal.ts";
+import { bucketNameRule } from "../settings/bucket-list.ts";
+import type { ServerSettings } from "../settings/server-settings.ts";
+import {
+  explainAccessError,
+  findServerDirectory,
+  type ServerDirectory,
+  type ServerLayout,
+  serverLayout,
+} from "./server-directory.ts";
+
+export interface Inspection {
+  readonly layout: ServerLayout;
+  /** Undefined if the directory is blank or does not exist. */
+  readonly stored: ServerDirectory | undefined;
+  /** The names of the empty folders. */
+  readonly bucketFolders: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Entries that file systems and desktops create. */
+const systemEntry =
+  /^(?:lost\+found|Thumbs\.db|desktop\.ini|System Volume Information|\$RECYCLE\.BIN|@eaDir|#recycle)$/;
+/** Files that only keep a folder in version control, or describe its window. */
+const placeholder = /^\.(?:gitkeep|keep|gitignore|placeholder|DS_Store)$/;
+const maxNamed = 3;
+
+/**
+ * `settings` name the files that may lie in the directory without being data.
+ * @throws {DepositoError} `config-invalid`
+ */
+export async function inspectDirectory(
+  directory: string,
+  { tls, node }: Partial<Pick<ServerSettings, "tls" | "node">> = {},
+  command: "server" | "lend" = "server",
+): Promise<Inspection> {
+  const layout = serverLayout(directory);
+  const { root } = layout;
+  const stored = findServerDirectory(root);
+  if (stored?.facts.lent !== undefined && command === "server")
+    throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
+  if (stored !== undefined && stored.facts.lent === undefined && command === "lend")
+    throw refusal(`${root} holds a server's data: start it with deposito server, or lend another directory`);
+  const ownFiles = [tls?.certificate, tls?.key, node?.file];
+  const bucketFolders: string[] = [];
+  const foreign: string[] = [];
+  for await (const entry of await entriesOf(layout)) {
+    const { name } = entry;
+    const path = join(root, name);
+    if (name === ".minio.sys")
+      throw refusal(
+        `${root} holds MinIO's data, whose format deposito cannot read. ${copyAdvice("mc mirror OLD NEW while both servers run (docs/from-minio.md)")}`,
+      );
+    if (name.startsWith(".") || systemEntry.test(name)) continue;
+    if (ownFiles.some((file) => `${file}${sep}`.startsWith(`${path}${sep}`))) continue;
+    if (!(await isEmptyFolder(entry))) foreign.push(name);
+    else if (command === "lend") continue;
+    else if (parsePublicName(name) !== undefined) bucketFolders.push(name);
+    else if (stored !== undefined) foreign.push(name);
+    else throw refusal(`the empty folder ${path} cannot become a bucket: remove it, or rename it to ${bucketNameRule}`);
+  }
+  const names = `${foreign.sort().slice(0, maxNamed).join(", ")}${foreign.length > maxNamed ? ` and ${foreign.length - maxNamed} more` : ""}`;
+  if (foreign.length > 0 && stored === undefined && command === "lend")
+    throw refusal(`${root} holds other files (${names}). Nothing was changed. Lend a new or empty directory`);
+  if (foreign.length > 0 && stored === undefined)
+    throw refusal(
+      `${root} holds other files (${names}), which deposito would not serve. ${copyAdvice("deposito sync or mc mirror")}`,
+    );
+  // A stray file must not keep a server with data from restarting.
+  const warnings = foreign.length === 0 ? [] : [`not served from ${root}: ${names}. To store files, upload them`];
+  return { layout, stored, bucketFolders: bucketFolders.sort(), warnings };
+}
+
+function copyAdvice(tool: string): string {
+  return `Nothing was changed. Start deposito on an empty directory, and copy the files into it with ${tool}`;
+}
+
+async function entriesOf(layout: ServerLayout): Promise<AsyncIterable<Dirent> | readonly Dirent[]> {
+  try {
+    return await opendir(layout.root);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+    throw explainAccessError(layout, error);
+  }
+}
+
+/** Whether the entry is a folder with no files at any depth. One that cannot be read may have some. */
+async function isEmptyFolder(folder: Dirent): Promise<boolean> {
+  const entries = folder.isDirectory() && (await opendir(join(folder.parentPath, folder.name)).catch(() => undefined));
+  if (!entries) return false;
+  for await (const entry of entries)
+    if (!placeholder.test(entry.name) && !systemEntry.test(entry.name) && !(await isEmptyFolder(entry))) return false;
+  return true;
+}

@@ -1,0 +1,134 @@
+/** The supervisor's handle on the process of one disk: starts it, exchanges messages, and tracks how well it responds. */
+
+import { type ChildProcess, fork } from "node:child_process";
+import type { Socket } from "node:net";
+import { type Exit, exitText } from "../../../cli/local/cluster-process.ts";
+import type { ClientPort } from "../../startup/listen.ts";
+import type { Receiver } from "./dispatcher.ts";
+import { diskProcessVariable, type FromDisk, type NodeStatus, type ToDisk } from "./messages.ts";
+
+export interface DiskExit extends Exit {
+  readonly reason: string;
+}
+
+/** After this many heartbeat intervals without one, a process counts as unresponsive. */
+const unresponsiveTicks = 3;
+
+export class DiskProcess implements Receiver {
+  readonly exited: Promise<DiskExit>;
+  /** Set once it has exited. */
+  exit: DiskExit | undefined;
+  status: NodeStatus = { openPorts: [], isReady: false, isStalled: false };
+  /** Counted instead of measured, so that a pause of the whole machine is not taken for silence. */
+  silentTicks = 0;
+  readonly #child: ChildProcess;
+  #hasStarted = false;
+  #isShedding = false;
+  #failure: string | undefined;
+  readonly #awaited = new Map<FromDisk["type"], PromiseWithResolvers<FromDisk | undefined>>();
+
+  /** Runs this program again, so that the node gets the same tuning as a single one. */
+  constructor(path: string, onMessage: (message: FromDisk) => void) {
+    this.#child = fork(process.argv[1] as string, ["server", path], {
+      // A separate process group, so that Ctrl-C reaches only the supervisor, which stops the nodes in order.
+      detached: true,
+      stdio: ["pipe", "inherit", "inherit", "ipc"],
+      env: { ...process.env, [diskProcessVariable]: "1" },
+    });
+    this.#child.on("message", (message: FromDisk) => {
+      this.#receive(message);
+      onMessage(message);
+    });
+    const exited = Promise.withResolvers<DiskExit>();
+    const onExit = (exit: Exit): void => {
+      this.status = { openPorts: [], isReady: false, isStalled: false };
+      for (const { resolve } of this.#awaited.values()) resolve(undefined);
+      this.exit = { ...exit, reason: this.#failure ?? `its node exited with ${exitText(exit)}` };
+      exited.resolve(this.exit);
+    };
+    this.#child.on("close", (code, signal) => onExit({ code, signal }));
+    this.#child.on("error", ({ message }) => {
+      if (this.#child.pid !== undefined) return;
+      this.#failure = `its process cannot be started: ${message}`;
+      onExit({ code: 1, signal: null });
+    });
+    this.exited = exited.promise;
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
+  get isResponsive(): boolean {
+    return this.silentTicks < unresponsiveTicks;
+  }
+
+  /** Whether the node has started, although it may lack a quorum. */
+  get isServing(): boolean {
+    return this.status.openPorts.includes("s3") && this.isResponsive;
+  }
+
+  get isHealthy(): boolean {
+    return this.status.isReady && this.isResponsive && !this.status.isStalled;
+  }
+
+  /** Call it once per heartbeat interval. Loading the program takes long on a busy machine, and does not count. */
+  tick(): void {
+    if (this.#hasStarted) this.silentTicks++;
+  }
+
+  /** A node that is not ready still ranks above none, because it tells clients why. */
+  rank(port: ClientPort): number {
+    const { openPorts, isReady } = this.status;
+    if (!openPorts.includes(port) || !this.#child.connected) return 0;
+    if (isReady) return this.isHealthy ? 5 : 4;
+    if (!this.isResponsive) return 1;
+    return this.isServing ? 3 : 2;
+  }
+
+  async offer(port: ClientPort, socket: Socket): Promise<boolean> {
+    return (await this.ask({ type: "connection", port }, "offer-answered", socket))?.isTaken === true;
+  }
+
+  send(message: ToDisk, socket?: Socket): void {
+    // A message fails only if the process is gone, which `exited` reports.
+    if (this.#child.connected) this.#child.send(message, socket, { keepOpen: true }, () => undefined);
+  }
+
+  /** Resolves to the next message of the type `answer`, or to undefined if the process exits first. */
+  async ask<Type extends FromDisk["type"]>(
+    message: ToDisk,
+    answer: Type,
+    socket?: Socket,
+  ): Promise<Extract<FromDisk, { type: Type }> | undefined> {
+    if (!this.#child.connected) return undefined;
+    const awaited = this.#awaited.get(answer) ?? Promise.withResolvers();
+    this.#awaited.set(answer, awaited);
+    this.send(message, socket);
+    return (await awaited.promise) as Extract<FromDisk, { type: Type }> | undefined;
+  }
+
+  /** Call it once per heartbeat interval. See `SharedPorts.shed`. */
+  setShedding(isShedding: boolean): void {
+    if (isShedding || this.#isShedding) this.send({ type: "shed", isShedding });
+    this.#isShedding = isShedding;
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#child.kill(signal);
+  }
+
+  kill(reason: string): void {
+    this.#failure ??= reason;
+    this.signal("SIGKILL");
+  }
+
+  #receive(message: FromDisk): void {
+    this.#hasStarted = true;
+    if (message.type === "heartbeat" || message.type === "inspected") this.silentTicks = 0;
+    if (message.type === "status") this.status = message.status;
+    if (message.type === "failed") this.#failure ??= message.reason;
+    this.#awaited.get(message.type)?.resolve(message);
+    this.#awaited.delete(message.type);
+  }
+}

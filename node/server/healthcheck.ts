@@ -1,0 +1,131 @@
+/**
+ * `deposito healthcheck [DIR]`: asks a server on this machine whether it is ready, at the addresses that it really uses.
+ * Container engines run it every few seconds, so it loads neither the node nor the client library.
+ */
+
+import type { IncomingMessage } from "node:http";
+import { z } from "zod";
+import { baseUrlOf, isWildcardAddress } from "../base/addresses.ts";
+import { listenAddress } from "../config/port-settings.ts";
+import { readEnvironmentFile } from "../config/settings-file.ts";
+import { readServerDirectory } from "./directory/server-directory.ts";
+import { refusal } from "./refusal.ts";
+import { findRunningNodes, type RunningNode } from "./running-nodes.ts";
+
+/** Half the timeout of the image's HEALTHCHECK, so that the engine records the reason. */
+const defaultTimeoutMs = 5000;
+/** Far more than a probe's response; another program on the port may send any amount. */
+const maxBodyLength = 65_536;
+
+/** Where a server answers. */
+interface Target {
+  readonly apiUrl: string;
+  readonly s3Url: string | undefined;
+  /** The nodes that may answer there: one for each disk. */
+  readonly nodeIds: readonly string[];
+}
+
+/**
+ * Checks the server on `directory`, or without it every server that runs on this machine.
+ * @returns a line for each server
+ * @throws {DepositoError} with the reason, unless all are ready
+ */
+export async function healthcheck(
+  directory: string | undefined,
+  timeoutMs = defaultTimeoutMs,
+): Promise<readonly string[]> {
+  const nodes = directory === undefined ? findRunningNodes() : [{ type: "directory", directory } as const];
+  if (nodes.length === 0)
+    throw refusal("found no running server of this user: start one, or name its directory: deposito healthcheck DIR");
+  const targets = await targetsOf(nodes);
+  const deadline = { signal: AbortSignal.timeout(timeoutMs), timeoutMs };
+  return await Promise.all(targets.map((target) => checkTarget(target, deadline)));
+}
+
+/** The disks of one server share its addresses, and it serves while some of them cannot be read. */
+async function targetsOf(nodes: readonly RunningNode[]): Promise<readonly Target[]> {
+  const results = await Promise.allSettled(nodes.map(targetOf));
+  const found = results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+  if (found.length === 0) throw results.find((result) => result.status === "rejected")?.reason;
+  return [...Map.groupBy(found, ({ apiUrl }) => apiUrl)].map(([apiUrl, disks]) => ({
+    apiUrl,
+    s3Url: disks[0]?.s3Url,
+    nodeIds: disks.flatMap(({ nodeIds }) => nodeIds),
+  }));
+}
+
+async function targetOf(running: RunningNode): Promise<Target> {
+  if (running.type === "directory") {
+    const { apiUrl, s3Url, facts } = readServerDirectory(running.directory);
+    return { apiUrl, s3Url, nodeIds: [facts, ...facts.disks].map(({ nodeId }) => nodeId) };
+  }
+  const { loadConfig } = await import("../config/config.ts");
+  const secrets = running.secrets === undefined ? {} : readEnvironmentFile(running.secrets);
+  const { nodes, tls } = loadConfig(running.config, { ...secrets, ...process.env });
+  const self = nodes.find(({ id }) => id === running.node);
+  if (self === undefined) throw refusal(`${running.config} has no node ${running.node}, which is running`);
+  const urlOf = (settings: typeof self.api) => {
+    const { host, port } = listenAddress(settings);
+    const local = isWildcardAddress(host) ? "127.0.0.1" : host;
+    return baseUrlOf({ host: local, port }, { isSecure: tls !== undefined });
+  };
+  return { apiUrl: urlOf(self.api), s3Url: self.s3 && urlOf(self.s3), nodeIds: [self.id] };
+}
+
+interface Deadline {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+}
+
+const liveness = z.object({ node: z.string() });
+const readiness = z.object({ reasons: z.array(z.string()) });
+
+async function checkTarget({ apiUrl, s3Url, nodeIds }: Target, deadline: Deadline): Promise<string> {
+  // The server may have stopped, and another program may have taken its port.
+  const { node } = liveness.safeParse((await probe(apiUrl, "/livez", deadline)).json).data ?? {};
+  if (node === undefined || !nodeIds.includes(node))
+    throw refusal(`another program answers at ${apiUrl}, not node ${nodeIds.join(" or ")}`);
+  const { status, json } = await probe(apiUrl, "/readyz", deadline);
+  if (status !== 200)
+    throw refusal(
+      `${apiUrl} is not ready: ${readiness.safeParse(json).data?.reasons.join("; ") ?? `status ${status}`}`,
+    );
+  if (s3Url === undefined) return `ready: ${apiUrl}`;
+  const s3 = await probe(s3Url, "/minio/health/ready", deadline);
+  if (s3.status !== 200) throw refusal(`S3 at ${s3Url} is not ready: status ${s3.status}`);
+  return `ready: ${apiUrl}, S3 at ${s3Url}`;
+}
+
+async function probe(
+  baseUrl: string,
+  path: string,
+  { signal, timeoutMs }: Deadline,
+): Promise<{ readonly status: number | undefined; readonly json: unknown }> {
+  const { get } = baseUrl.startsWith("https:") ? await import("node:https") : await import("node:http");
+  // The certificate is for the server's public name, not for a local address, and a probe carries no secret.
+  const options = { signal, agent: false, rejectUnauthorized: false };
+  try {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      get(baseUrl + path, options, resolve).on("error", reject);
+    });
+    let body = "";
+    for await (const text of response.setEncoding("utf8")) {
+      body += String(text);
+      if (body.length > maxBodyLength) break;
+    }
+    return { status: response.statusCode, json: parseJson(body) };
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (signal.aborted) throw refusal(`${baseUrl} did not answer within ${timeoutMs / 1000} s: see the server's log`);
+    if (code === "ECONNREFUSED") throw refusal(`nothing listens at ${baseUrl}: the server is starting or has stopped`);
+    throw refusal(`cannot reach ${baseUrl}: ${message}`, error);
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

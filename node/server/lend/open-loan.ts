@@ -1,0 +1,69 @@
+/** Opens a directory for `deposito lend`: as for a server, and with the quota and the borrower's key stored in it. */
+
+import { randomBytes, randomUUID } from "node:crypto";
+import { defaultAddresses, type LendFlags } from "../../../cli/node/lend-command.ts";
+import { parseSize } from "../../../cli/output/format.ts";
+import { baseUrlOf } from "../../base/addresses.ts";
+import { choosePeerPort } from "../choose-facts.ts";
+import { inspectDirectory } from "../directory/inspect-directory.ts";
+import type { ServerDirectory } from "../directory/server-directory.ts";
+import { probeNetwork } from "../machine-network.ts";
+import { type OpenServer, openServer } from "../open-server.ts";
+import { refusal } from "../refusal.ts";
+import { serverConfig } from "../server-config.ts";
+import { readServerSettings, type ServerSettings } from "../settings/server-settings.ts";
+import { keyVariables, lentBucket, loanOf } from "./loan.ts";
+
+const loopback = "127.0.0.1";
+
+/**
+ * Reads only the log level from the environment. Its other variables are meant for a server on the same machine, and
+ * would make this node join that cluster or accept its root key.
+ * @throws {DepositoError} `config-invalid`
+ */
+export function readLendSettings(directory: string, flags: LendFlags, environment: NodeJS.ProcessEnv): ServerSettings {
+  const { address = defaultAddresses.address, consoleAddress = defaultAddresses.consoleAddress } = flags;
+  const variables = { DEPOSITO_LOG_LEVEL: environment["DEPOSITO_LOG_LEVEL"] ?? "" };
+  if (directory === "") throw refusal("name the directory to lend, as in: deposito lend /data --quota 100GiB");
+  const settings = readServerSettings([directory], { ...flags, address, consoleAddress }, variables);
+  return { ...settings, node: { values: { defaultReplicas: 1, console: false }, file: undefined } };
+}
+
+/** @throws {DepositoError} `config-invalid`, `data-directory-in-use` */
+export async function openLoan(settings: ServerSettings, flags: LendFlags): Promise<OpenServer> {
+  const inspection = await inspectDirectory(settings.directories[0] as string, settings, "lend");
+  const facts = inspection.stored?.facts;
+  const quotaBytes = flags.quota === undefined ? facts?.lent?.quotaBytes : parseQuota(flags.quota);
+  if (quotaBytes === undefined) throw refusal("say how much space to lend, as in: --quota 100GiB");
+  // No other node ever calls this one.
+  const peer = settings.peer ?? {
+    host: loopback,
+    port:
+      facts?.peerPort ??
+      (await choosePeerPort({ ...settings, s3: { ...settings.s3, host: loopback } }, await probeNetwork())),
+  };
+  const withPeer = { ...settings, peer };
+  return await openServer(withPeer, inspection, async (planned, network) => {
+    const { self, config } = serverConfig(withPeer, planned, network);
+    const host = planned.facts.advertise ?? self.s3.host;
+    const url = `${baseUrlOf({ host, port: self.s3.port }, { isSecure: config.tls !== undefined })}/${lentBucket}`;
+    const lent: ServerDirectory = {
+      ...planned,
+      facts: { ...planned.facts, needsRootKey: false, foundedAtMs: undefined, lent: { quotaBytes, url } },
+    };
+    return flags.newKey === true || loanOf(lent) === undefined ? withNewKey(lent) : lent;
+  });
+}
+
+function parseQuota(text: string): number {
+  const bytes = parseSize(text);
+  // To the catalog, a quota of 0 means none.
+  if (bytes === undefined || bytes < 1 || !Number.isSafeInteger(bytes))
+    throw refusal(`--quota is ${text}: write a size above 0, such as 100GiB`);
+  return bytes;
+}
+
+function withNewKey(directory: ServerDirectory): ServerDirectory {
+  const key = { [keyVariables.id]: randomUUID(), [keyVariables.secret]: randomBytes(32).toString("base64url") };
+  return { ...directory, secrets: { ...directory.secrets, ...key } };
+}

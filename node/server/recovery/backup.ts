@@ -1,0 +1,164 @@
+/**
+ * `deposito backup`: saves the cluster's metadata to a file, either through the API of a running node or from the data
+ * directory of a stopped one. The file is read back and verified before it is renamed into place.
+ */
+import { mkdir } from "node:fs/promises";
+import { dirname } from "node:path";
+import { Agent, request } from "undici";
+import { apiUrl } from "../../../cli/profile/api-url.ts";
+import { isTlsError, networkError } from "../../../client/connection/classify-error.ts";
+import { type BackupHeader } from "../../backup/format.ts";
+import { withLogTail } from "../../backup/log-tail.ts";
+import { readBackup } from "../../backup/read.ts";
+import { writeBackup } from "../../backup/write.ts";
+import { DepositoError } from "../../base/errors.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
+import { readMeta } from "../../catalog/apply/apply.ts";
+import type { NodeConfig } from "../../config/config.ts";
+import { readPemFile } from "../../config/settings-file.ts";
+import { migrateCatalogFormat } from "../../storage/catalog/format-migration.ts";
+import { openDataDirectory } from "../../storage/data-directory.ts";
+import type { Outdated } from "../../storage/log/hard-state-slot.ts";
+import { replaceFile } from "../../storage/system/atomic-file.ts";
+import { chownToDirectoryOwner } from "../../storage/system/directory-owner.ts";
+import { systemDisk } from "../../storage/system/system-disk.ts";
+
+/** The node to back up, and how to call it. */
+export interface BackupSource {
+  readonly self: Pick<NodeConfig, "id" | "api" | "dataDir">;
+  readonly adminToken: string;
+  /** The path of the node's certificate, if the node uses TLS. */
+  readonly certificate?: string | undefined;
+  /** PEM certificates to trust instead of `certificate`, which may differ from node to node. */
+  readonly ca?: string | undefined;
+  /** Whether `self.api` is a local address of the node, which its certificate need not name. */
+  readonly isOnThisMachine?: boolean;
+}
+
+export interface BackupOptions extends BackupSource {
+  /** The path of the backup; an existing file is replaced once the new one is complete. */
+  readonly out: string;
+  /** Read the data directory of the stopped node instead of calling its API. */
+  readonly offline: boolean;
+  readonly logger: Logger;
+  /** Aborts the backup, with the same cleanup as a failure. */
+  readonly stop?: AbortSignal;
+}
+
+/** A backup that is durable at its final path and has been verified. */
+export interface SavedBackup {
+  readonly header: BackupHeader;
+  readonly sizeBytes: number;
+  /** Whether a start has found that the directory was rolled back. */
+  readonly isOlderCopy: boolean;
+}
+
+/** @throws {DepositoError} with advice for the operator; the output file is then unchanged */
+export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
+  await mkdir(dirname(options.out), { recursive: true });
+  let outdated: Outdated | undefined;
+  const { checked: header, sizeBytes } = await replaceFile(
+    options.out,
+    async (consume) => {
+      if (options.offline) outdated = await fromDirectory(options, consume);
+      else await consume(fromNode(options));
+    },
+    (bytes) => readBackup(bytes, async () => options.stop?.throwIfAborted()),
+  );
+  return { header, sizeBytes, isOlderCopy: outdated === "older" || outdated === "needed" };
+}
+
+async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
+  const { self, adminToken, certificate, ca, isOnThisMachine, stop } = options;
+  const url = `${apiUrl(self, certificate !== undefined)}/v1/cluster/backup`;
+  // Trust the node's certificate directly, because this machine may not know its issuer.
+  const connect = certificate && {
+    ca: ca ?? readPemFile(certificate),
+    allowPartialTrustChain: true,
+    ...(isOnThisMachine === true && { checkServerIdentity: () => undefined }),
+  };
+  const dispatcher = new Agent(connect ? { connect } : {});
+  const headers = { authorization: `Bearer ${adminToken}` };
+  try {
+    const response = await request(url, { headers, dispatcher, signal: stop ?? null });
+    if (response.statusCode !== 200) throw refusalError(self, response.statusCode, await response.body.text());
+    yield* response.body as AsyncIterable<Buffer>;
+  } catch (error) {
+    if (error instanceof DepositoError) throw error;
+    const advice =
+      isTlsError(networkError(error)) && isOnThisMachine !== true
+        ? "use --ca to name a file with the certificate of its authority"
+        : "back up from a running node, or stop this one and use --offline on its machine";
+    throw new DepositoError(
+      "peer-unreachable",
+      `node ${self.id} at ${self.api.host}:${self.api.port} ${describeError(error)}: ${advice}`,
+      { cause: error },
+    );
+  } finally {
+    await dispatcher.destroy();
+  }
+}
+
+function refusalError({ id }: Pick<NodeConfig, "id">, status: number, body: string): DepositoError {
+  let detail = "";
+  try {
+    detail = `: ${(JSON.parse(body) as { readonly detail: string }).detail}`;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error; // not a problem document, so another program listens on that port
+  }
+  const advice = status === 503 ? "; without a majority, stop the node and use --offline" : "";
+  return new DepositoError("peer-refused", `node ${id} responded with ${status}${detail}${advice}`);
+}
+
+function describeError(error: unknown): string {
+  const isRefused = error instanceof Error && "code" in error && error.code === "ECONNREFUSED";
+  return isRefused
+    ? "is not running"
+    : `did not complete the request (${error instanceof Error ? error.message : String(error)})`;
+}
+
+async function fromDirectory(
+  { self, logger, stop }: BackupOptions,
+  consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
+): Promise<Outdated | undefined> {
+  const directory = await openDataDirectory({
+    path: self.dataDir,
+    nodeId: self.id,
+    disk: systemDisk,
+    logger,
+    readApplied: (catalog) => readMeta(catalog).applied,
+    keepsFormat: true,
+    onReleased: () => chownToDirectoryOwner(self.dataDir, logger),
+  });
+  try {
+    if (directory.identity?.clusterId === undefined)
+      throw new DepositoError(
+        "data-directory-foreign",
+        `${self.dataDir} holds no metadata: node ${self.id} is not a member of any cluster`,
+      );
+    const stores = await directory.open();
+    const { catalog, log } = stores;
+    if (catalog === undefined)
+      throw new DepositoError(
+        "no-catalog",
+        `the catalog in ${self.dataDir} is damaged or missing; try the data directory of another node`,
+      );
+    const throwIfAborted = () => stop?.throwIfAborted();
+    // Migrate a copy, because the release that wrote this directory must still be able to open it.
+    const installCatalog = () => stores.installCatalog({ isCopy: true, isRewrite: true });
+    const upgraded = await migrateCatalogFormat({ catalog, installCatalog, logger, onProgress: throwIfAborted });
+    throwIfAborted();
+    const { view, committed } = await withLogTail(upgraded, log);
+    await consume(abortable(writeBackup(view, new Date(), committed), throwIfAborted));
+    return directory.outdated;
+  } finally {
+    await directory.close();
+  }
+}
+
+async function* abortable(bytes: AsyncIterable<Uint8Array>, throwIfAborted: () => void): AsyncGenerator<Uint8Array> {
+  for await (const chunk of bytes) {
+    throwIfAborted();
+    yield chunk;
+  }
+}

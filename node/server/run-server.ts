@@ -1,0 +1,142 @@
+/** Runs the node of an open server directory: gives it its root key and buckets, and announces it. */
+
+import { hasCode } from "../base/errors.ts";
+import type { Logger } from "../base/telemetry/logger.ts";
+import { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
+import { runUntilStopped } from "../node.ts";
+import { newSecret } from "../service/access/authentication.ts";
+import type { ChangeListener } from "../service/request/audit-changes.ts";
+import type { Service } from "../service/service.ts";
+import { FormerMemberError } from "../startup/former-member.ts";
+import type { NodeOptions } from "../startup/node-context.ts";
+import { generatedKeyLines, readyLines } from "./announce.ts";
+import { explainOutdated, formerMemberRefusal } from "./changed-machine.ts";
+import { createBuckets } from "./create-buckets.ts";
+import { findServerDirectory } from "./directory/server-directory.ts";
+import { updateFacts, writeLastStart } from "./directory/write-directory.ts";
+import { nodeChecks } from "./node-checks.ts";
+import type { OpenServer } from "./open-server.ts";
+import { refusal } from "./refusal.ts";
+import type { RootKey } from "./settings/root-key.ts";
+
+export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "die" | "onOwnRecord"> {
+  readonly logger: Logger;
+  /** Shows lines to the person who started the server. */
+  readonly print: (lines: readonly string[]) => void;
+  /** Replaces the preparation of the root key and the buckets. */
+  readonly prepare?: NodeOptions["prepare"];
+  /** Called once, when the ports have opened, instead of printing the addresses. */
+  readonly onReady?: (() => void) | undefined;
+}
+
+const supersededWarning =
+  "the root user and password in this machine's environment were not applied, because they are an earlier root key: " +
+  "set the variables to the current key, or remove them. To reset the key, restart with a new password";
+
+/** Runs until `stop` aborts, and then unlocks the directory. @throws {DepositoError} if the node cannot run. */
+export async function runServer(server: OpenServer, { print, onReady, ...options }: RunOptions): Promise<void> {
+  const { config, self, settings, inspection, directory, lock } = server;
+  for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
+    options.logger.warn(warning);
+  const start = new ServerStart(server, { ...options, print, onReady });
+  try {
+    await runUntilStopped({
+      ...options,
+      config,
+      nodeId: self.id,
+      ...nodeChecks(server, options.environment.clock.wallMs()),
+      requestedSettings: { zone: settings.zone, machine: settings.machine },
+      prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
+      onServing: () => start.announce(),
+    });
+  } catch (error) {
+    if (error instanceof OutdatedDirectoryError) throw explainOutdated(error, directory);
+    if (!(error instanceof FormerMemberError)) throw error;
+    // Stored, because the server would otherwise answer clients for a moment at each restart.
+    await updateFacts(directory.layout.root, (facts) => ({ ...facts, formerMember: error.notice }));
+    throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory, settings) ?? error;
+  } finally {
+    await start.announced;
+    await lock.release();
+  }
+}
+
+/** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
+function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
+  const hasBuckets = settings.buckets.length + inspection.bucketFolders.length > 0;
+  return directory.facts.joined === undefined || settings.rootKey !== undefined || hasBuckets;
+}
+
+/** What happens once per process, although the node may restart within it. */
+class ServerStart {
+  readonly #server: OpenServer;
+  readonly #options: RunOptions;
+  #isPrepared = false;
+  /** A generated key that has not been shown yet. */
+  #generated: RootKey | undefined;
+  /** Undefined until the ports have opened. */
+  announced: Promise<void> | undefined;
+
+  constructor(server: OpenServer, options: RunOptions) {
+    this.#server = server;
+    this.#options = options;
+  }
+
+  /** Idempotent, because it is called again after a failure. */
+  async prepare(service: Service, onChange: ChangeListener): Promise<void> {
+    if (this.#isPrepared) return;
+    const { settings, inspection } = this.#server;
+    const { grant, outcome } = await this.#ensureRootKey(service, onChange);
+    if (outcome === "superseded") this.#options.logger.warn(supersededWarning);
+    if (settings.rootKey !== undefined) await this.#markRootKeyKnown();
+    else if (this.announced !== undefined) await this.announced.then(() => this.#showGeneratedKey());
+    await createBuckets({ service, grant, logger: this.#options.logger }, settings.buckets, inspection);
+    this.#isPrepared = true;
+    this.#options.logger.info("the root key and the buckets are ready");
+  }
+
+  announce(): void {
+    const { print, onReady = () => print(readyLines(this.#server)), die } = this.#options;
+    this.announced ??= Promise.all([this.#showGeneratedKey(), this.#forgetFormerPeer()]).then(() => onReady(), die);
+  }
+
+  async #forgetFormerPeer(): Promise<void> {
+    const { directory, lastStart } = this.#server;
+    if (lastStart.formerPeer !== undefined)
+      await writeLastStart(directory.layout, { ...lastStart, formerPeer: undefined });
+  }
+
+  async #ensureRootKey(service: Service, onChange: ChangeListener): ReturnType<Service["ensureRootKey"]> {
+    const { settings } = this.#server;
+    const key = await service.ensureRootKey(settings.rootKey, onChange).catch((error: unknown) => {
+      if (!hasCode(error, "name-taken")) throw error;
+      throw refusal(
+        "another access key has the id of the root user: choose another root user, or remove that key",
+        error,
+      );
+    });
+    if (key.generatedSecret !== undefined) this.#generated = { id: key.id, secret: key.generatedSecret };
+    if (settings.rootKey !== undefined || this.#generated !== undefined || !this.#needsRootKey()) return key;
+    // An earlier start stored this key, but ended before it could show it.
+    const replacement = { id: "root", secret: newSecret(this.#options.environment.random) };
+    const replaced = await service.ensureRootKey(replacement, onChange);
+    this.#generated = replacement;
+    return replaced;
+  }
+
+  /** Waits for the ports, so that a start that fails on a port in use does not use up the one showing. */
+  async #showGeneratedKey(): Promise<void> {
+    if (this.#generated === undefined) return;
+    this.#options.print(generatedKeyLines(this.#generated, this.#server.settings));
+    this.#generated = undefined;
+    await this.#markRootKeyKnown();
+  }
+
+  #needsRootKey(): boolean {
+    return findServerDirectory(this.#server.directory.layout.root)?.facts.needsRootKey === true;
+  }
+
+  async #markRootKeyKnown(): Promise<void> {
+    await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, needsRootKey: false }));
+  }
+}

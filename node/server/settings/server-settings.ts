@@ -1,0 +1,165 @@
+/**
+ * The first step of `deposito server`: turns flags and environment into settings. It reads the files that they name,
+ * but never touches a server directory.
+ */
+
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { Command } from "commander";
+import { declareServerCommand, type ServerFlags } from "../../../cli/node/server-command.ts";
+import { type CertificateFiles, readCertificate } from "../../config/certificate.ts";
+import { secretVariables } from "../../config/config.ts";
+import { refusal } from "../refusal.ts";
+import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from "./addresses.ts";
+import { readBucketList, type WantedBucket } from "./bucket-list.ts";
+import { translateMinioVariables } from "./minio-variables.ts";
+import { mergeSettings, type NodeSettings, readNodeSettings } from "./node-settings.ts";
+import { type RootKey, readRootKey } from "./root-key.ts";
+import { readVariables, type Variables } from "./variables.ts";
+
+/** Plain data, which survives JSON. It contains secrets. */
+export interface ServerSettings {
+  /** As typed, with ranges such as `{1...4}` not expanded. At least one. */
+  readonly directories: readonly string[];
+  readonly s3: BindAddress;
+  readonly api: BindAddress;
+  readonly peer: BindAddress | undefined;
+  readonly advertise: string | undefined;
+  readonly machine: string | undefined;
+  readonly zone: string | undefined;
+  /** The token of an invitation, as given. */
+  readonly join: string | undefined;
+  readonly isExisting: boolean;
+  readonly isSeparate: boolean;
+  readonly tls: CertificateFiles | undefined;
+  readonly rootKey: RootKey | undefined;
+  readonly buckets: readonly WantedBucket[];
+  /** Those of `DEPOSITO_SECRET` and its kin that the environment sets. */
+  readonly secrets: Variables;
+  readonly node: NodeSettings;
+  readonly output: "text" | "json" | "quiet";
+  readonly logLevel: string;
+  readonly isAnonymous: boolean;
+  /** What was given but has no effect. */
+  readonly warnings: readonly string[];
+}
+
+/** @throws {DepositoError} `config-invalid` */
+export function readServerSettings(
+  operands: readonly string[],
+  typed: ServerFlags,
+  environment: NodeJS.ProcessEnv,
+): ServerSettings {
+  const variables = readVariables(environment);
+  const flags = { ...parseMinioOptions(variables["MINIO_OPTS"]), ...typed };
+  const minio = translateMinioVariables(variables);
+  const { values, file } = readNodeSettings(flags.config);
+  const { directories, warnings } = readDirectories(operands, variables);
+  return {
+    directories,
+    s3: readAddress(["--address", flags.address], variables, ["MINIO_ADDRESS", "MINIO_API_PORT_NUMBER"], 9000),
+    api: readAddress(
+      ["--console-address", flags.consoleAddress],
+      variables,
+      ["MINIO_CONSOLE_ADDRESS", "MINIO_CONSOLE_PORT_NUMBER"],
+      9001,
+    ),
+    peer: flags.peerAddress === undefined ? undefined : parseBindAddress(flags.peerAddress, "--peer-address"),
+    advertise: flags.advertise === undefined ? undefined : parseAdvertisedHost(flags.advertise),
+    machine: flags.machine,
+    zone: flags.zone,
+    join: flags.join ?? variables["DEPOSITO_JOIN"],
+    isExisting: flags.existing === true,
+    isSeparate: flags.separate === true,
+    tls: readTls(flags, variables, environment["HOME"]),
+    rootKey: readRootKey(variables),
+    buckets: readBucketList(variables),
+    secrets: Object.fromEntries(Object.entries(variables).filter(([name]) => name in secretVariables)),
+    node: { values: mergeSettings(values, minio.values), file },
+    output: flags.quiet === true ? "quiet" : flags.json === true ? "json" : "text",
+    logLevel: variables["DEPOSITO_LOG_LEVEL"] ?? "warn",
+    isAnonymous: flags.anonymous === true,
+    warnings: [...warnings, ...minio.warnings],
+  };
+}
+
+/** MinIO's systemd unit keeps the flags in this variable. Flags that were typed take precedence. */
+function parseMinioOptions(text: string | undefined): ServerFlags {
+  if (text === undefined) return {};
+  const words = (unquote(text).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []).map((word) =>
+    word.replace(/(["'])(.*?)\1/g, "$2"),
+  );
+  const command = declareServerCommand(new Command()).configureOutput({ writeErr: () => undefined });
+  command.exitOverride((error) => {
+    throw refusal(`MINIO_OPTS: ${error.message.replace(/^error: /, "")}`);
+  });
+  const { operands, unknown } = command.parseOptions(words);
+  const [extra] = [...unknown, ...operands];
+  if (extra !== undefined)
+    throw refusal(`MINIO_OPTS has ${extra.split("=")[0]}, which is not a flag of deposito server: remove it`);
+  return command.opts();
+}
+
+/** The flag takes precedence over MinIO's variable, and that over the port variable of Bitnami's image. */
+function readAddress(
+  [flag, text]: readonly [string, string | undefined],
+  variables: Variables,
+  [addressName, portName]: readonly [string, string],
+  defaultPort: number,
+): BindAddress {
+  const { [addressName]: address, [portName]: port = String(defaultPort) } = variables;
+  if (text !== undefined) return parseBindAddress(text, flag);
+  return address === undefined
+    ? parseBindAddress(`:${unquote(port)}`, portName)
+    : parseBindAddress(address, addressName);
+}
+
+function readDirectories(
+  operands: readonly string[],
+  variables: Variables,
+): Pick<ServerSettings, "directories" | "warnings"> {
+  const { MINIO_VOLUMES: volumes, MINIO_DATA_DIR: bitnami } = variables;
+  const typed = operands.length === 0 && bitnami !== undefined ? [bitnami] : operands;
+  // As in MinIO, the variable overrides the arguments, which may be only an image's default.
+  const directories = unquote(volumes ?? "").match(/\S+/g) ?? typed;
+  if (directories.length === 0 || directories.includes(""))
+    throw refusal("name the directory for the data, as in: deposito server /data");
+  const url = directories.find((text) => /^["']?https?:\/\//i.test(text));
+  if (url !== undefined)
+    throw refusal(
+      `${url} is a URL, and MinIO's distributed mode is not supported: start the first machine with deposito server DIR, ` +
+        "and run deposito invite there to get the command for each further machine",
+    );
+  const used = directories.join(" ");
+  const warnings = [
+    ...(operands.length > 0 && operands.join(" ") !== used
+      ? [`MINIO_VOLUMES overrides the arguments: the data is in ${used}`]
+      : []),
+    ...(bitnami !== undefined && bitnami !== used ? [`MINIO_DATA_DIR has no effect: the data is in ${used}`] : []),
+  ];
+  return { directories: [...directories], warnings };
+}
+
+/** MinIO serves plain HTTP if the files are missing. Here, asking for TLS yields TLS or an error. */
+function readTls(
+  { certsDir, configDir }: ServerFlags,
+  variables: Variables,
+  home: string | undefined,
+): CertificateFiles | undefined {
+  const { MINIO_SCHEME: scheme = "http", MINIO_CERTS_DIR: bitnamiDir } = variables;
+  if (!/^https?$/i.test(scheme)) throw refusal(`MINIO_SCHEME is ${scheme}: it must be http or https`);
+  const required = certsDir ?? (/^https$/i.test(scheme) ? (bitnamiDir ?? "/certs") : undefined);
+  // MinIO finds certificates in its configuration directory without being asked.
+  const minioDir = configDir ?? (home ? join(home, ".minio") : undefined);
+  const folder = required ?? bitnamiDir ?? (minioDir && join(unquote(minioDir), "certs"));
+  if (folder === undefined) return undefined;
+  const files = { certificate: resolve(unquote(folder), "public.crt"), key: resolve(unquote(folder), "private.key") };
+  const missing = [files.certificate, files.key].filter((path) => !existsSync(path));
+  if (required === undefined && missing.length === 2) return undefined;
+  if (missing.length > 0)
+    throw refusal(
+      `${missing[0]} is missing or cannot be reached: TLS needs public.crt and private.key in that directory`,
+    );
+  readCertificate(files);
+  return files;
+}
