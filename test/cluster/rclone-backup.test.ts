@@ -1,4 +1,4 @@
-/** Runs the commands in "Back up the files" of `docs/operations.md` verbatim. */
+/** Runs the commands in "Back up the files" of `docs/backup.md` verbatim. */
 import assert from "node:assert/strict";
 import { execFile, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
@@ -18,7 +18,7 @@ import { environmentOf as commandEnvironment, runDeposito } from "../support/run
 import { temporaryFolder } from "../support/serve.ts";
 
 const run = promisify(execFile);
-const page = readFileSync(fileURLToPath(new URL("../../docs/operations.md", import.meta.url)), "utf8");
+const page = readFileSync(fileURLToPath(new URL("../../docs/backup.md", import.meta.url)), "utf8");
 const section = page.slice(page.indexOf("\n## Back up the files\n"));
 const storageClass = /^storage_class = (.+)$/m.exec(section)?.[1] ?? "";
 
