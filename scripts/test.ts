@@ -12,27 +12,26 @@ import { fileURLToPath } from "node:url";
 import { exitWithUsage, integerOption, readOptions } from "./options.ts";
 import { useTemporaryHome } from "./temporary-home.ts";
 
-const usage = `npm test [-- [--all | --slow | --long-forms] [--except GLOB] [--name PATTERN] [--parallel N] [--stalling-disk] FILE|FOLDER|GLOB …]
+const usage = `npm test [-- [--slow | --long-forms] [--except GLOB] [--name PATTERN] [--parallel N] [--stalling-disk] FILE|FOLDER|GLOB …]
 
-  --all            every test, in its long form
-  --slow           only the slow tests, which the default run skips
-  --long-forms     only the tests that the default run shortens, in their long form
+  --slow           only the tests with real programs and clusters, and other slow ones
+  --long-forms     only the tests that have a long form, in that form
   --except GLOB    leaves out this file, folder or glob; can be repeated
   --name PATTERN   only tests whose title matches the regular expression
   --parallel N     number of processes at a time (default: 3)
   --stalling-disk  delays file operations at random, to expose tests that need a quick disk
 `;
 
-/** Tests that only `npm run test:all` runs: most tests on real clusters, and other slow ones. */
+/** Tests that only CI runs: most tests on real clusters, and other slow ones. */
 const slowTests = /^test\/cluster\/|\.long\.test\.ts$/;
-/** Matches the source of tests that `npm test` runs in a short form and `npm run test:all` in a long form. */
+/** Matches the source of tests that `npm run soak` runs with more examples. */
 const hasLongForm = /from ".*support\/long-form\.ts"/;
 /**
  * Test files that get a process of their own: those that spawn processes, and those that emulate a browser page. Other
  * files share a process with files of the same folder, so that their imports load only once.
  */
 const isolatedTests = /^test\/(cluster|console|promises)\/|\.long\.test\.ts$/;
-const filesPerProcess = 12;
+const filesPerProcess = 30;
 const slowestTests = /^test\/(cluster|promises|simulator)\//;
 /** A process without any test event for this long is hung, even on a slow machine, and is killed. */
 const idleTimeoutMs = 600_000;
@@ -49,7 +48,6 @@ process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "comp
 useTemporaryHome();
 const { values, positionals } = readOptions(usage, {
   options: {
-    all: { type: "boolean", default: false },
     slow: { type: "boolean", default: false },
     "long-forms": { type: "boolean", default: false },
     except: { type: "string", multiple: true, default: [] },
@@ -60,9 +58,8 @@ const { values, positionals } = readOptions(usage, {
   allowPositionals: true,
 });
 
-const selections = (["all", "slow", "long-forms"] as const).filter((name) => values[name]);
-if (selections.length > 1) exitWithUsage(usage, "Give only one of --all, --slow and --long-forms.");
-if (selections.length > 0) process.env["DEPOSITO_TEST_LONG"] = "1";
+if (values.slow && values["long-forms"]) exitWithUsage(usage, "Give only one of --slow and --long-forms.");
+if (values["long-forms"]) process.env["DEPOSITO_TEST_LONG"] = "1";
 
 const parallel = integerOption(usage, "parallel", values.parallel, { from: 1 }) ?? 3;
 const preloads = [fixedSeed, spreadGuard, ...(values["stalling-disk"] ? [stallingDisk] : [])];
@@ -87,7 +84,8 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
     forceExit: values.name.length > 0,
     signal: idleAbort.signal,
     execArgv: preloads.flatMap((url) => ["--import", url]),
-    ...(others.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
+    // On its own, a file with a top-level `await` would be ended before it has declared its later tests.
+    ...(others.length === 0 && values.name.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
   });
   let succeeded = false;
   for await (const event of stream as AsyncIterable<TestEvent>) {
@@ -154,11 +152,8 @@ function groupByProcess(files: readonly string[]): readonly (readonly string[])[
 function chooseFiles(): string[] {
   if (positionals.length > 0) return [...new Set(positionals.flatMap(filesOf))].sort();
   const allFiles = globSync("test/**/*.test.ts", { cwd: root }).sort();
-  if (values.all) return allFiles;
-  if (values.slow) return allFiles.filter((file) => slowTests.test(file));
-  const defaultFiles = allFiles.filter((file) => !slowTests.test(file));
-  if (!values["long-forms"]) return defaultFiles;
-  return defaultFiles.filter((file) => hasLongForm.test(readFileSync(join(root, file), "utf8")));
+  if (values["long-forms"]) return allFiles.filter((file) => hasLongForm.test(readFileSync(join(root, file), "utf8")));
+  return allFiles.filter((file) => slowTests.test(file) === values.slow);
 }
 
 function filesOf(argument: string): string[] {

@@ -33,7 +33,7 @@ for (const [args, why] of [
   ],
   [["test", "--except", "test/raffft"], /^No test file matches test\/raffft\.\n\n/],
   [["test", "test/raft", "--except", "test/raft"], /^--except leaves no test file to run\.\n\n/],
-  [["test", "--slow", "--long-forms"], /^Give only one of --all, --slow and --long-forms\.\n\n/],
+  [["test", "--slow", "--long-forms"], /^Give only one of --slow and --long-forms\.\n\n/],
   [["simulate", "--mutant", "nonsense"], /^--mutant nonsense: no mutant has that in its name\.\n\n/],
 ] as const)
   test(`Scripts: npm run ${args.join(" ")} reports the argument that matches nothing, instead of ignoring it`, () => {
@@ -104,14 +104,4 @@ test("Scripts: .ci/run puts the installed programs on PATH, passes without the o
     stdout,
     /Could not run here\na backup # NOT RUN: there is no rclone\nconsole # NOT RUN: .*\n\nAll passed/,
   );
-});
-
-test("Scripts: .ci/run runs the long forms, and fails with them", {
-  skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
-}, (t) => {
-  const { write, runCi } = emptyProject(t);
-  write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8"));
-  for (const name of [".ci/chromium", ".ci/programs", "bin/node"]) write(name, "#!/bin/sh\n");
-  write("bin/npm", '#!/bin/sh\n[ "$4" != --long-forms ]\n');
-  assert.match(runCi().stdout, /\nFailed: long forms\n$/);
 });

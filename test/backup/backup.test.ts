@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { examples } from "../support/long-form.ts";
 import { describe, test } from "node:test";
 import { crc32 } from "node:zlib";
 import { backupId } from "../../node/backup/format.ts";
@@ -79,7 +80,7 @@ describe("a backup", () => {
 
   test("with any bit flipped is refused", async () => {
     const backup = await backupOf(catalogWith(3).catalog);
-    for (let bit = 0; bit < backup.length * 8; bit += 5) {
+    for (let bit = 0; bit < backup.length * 8; bit += examples(37, 5)) {
       const flipped = Buffer.from(backup);
       flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
       await assert.rejects(contentOf(flipped), damaged(/./), `bit ${bit}`);
@@ -88,7 +89,7 @@ describe("a backup", () => {
 
   test("that is truncated at any point is refused as incomplete", async () => {
     const backup = await backupOf(catalogWith(3).catalog);
-    for (let size = 18; size < backup.length; size += 1)
+    for (let size = 18; size < backup.length; size += examples(7, 1))
       await assert.rejects(contentOf(backup.subarray(0, size)), damaged(/not complete/), `${size} bytes`);
     for (const size of [0, 17]) await assert.rejects(contentOf(backup.subarray(0, size)), damaged(/not begin/));
   });

@@ -6,7 +6,7 @@ import { startNodes } from "./server.ts";
 import { operations } from "./steps.ts";
 
 // DEPOSITO_MODEL_SEEDS=1001-2000 runs other sequences, so that processes can share a range.
-const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(24, 200)}`)
+const [first = 1, last = first] = (process.env["DEPOSITO_MODEL_SEEDS"] ?? `1-${examples(5, 200)}`)
   .split("-")
   .map(Number);
 const readAllEvery = Number(process.env["DEPOSITO_MODEL_READ_ALL_EVERY"] ?? 20);
@@ -56,7 +56,7 @@ test(`Model: a node agrees with the reference model on the sequences ${first} to
     );
 });
 
-const lastWithRemote = process.env["DEPOSITO_MODEL_SEEDS"] === undefined ? examples(8, 40) : last;
+const lastWithRemote = process.env["DEPOSITO_MODEL_SEEDS"] === undefined ? examples(2, 40) : last;
 
 test(`Model: a node with a remote agrees with the model on the sequences ${first} to ${lastWithRemote}`, async () => {
   const outcomes: Outcomes = new Map();

@@ -201,7 +201,7 @@ export type TaskRow = ReplicaInfo & TaskState;
 /** A replica in any state, read from the blob table or the task table. */
 export type Replica = TaskRow | (ReplicaInfo & { readonly state: "present" });
 
-/** `pendingDeletion`: the node must delete the replica (a pending deletion). `missing`: the node must create it. */
+/** `pendingDeletion`: the node must delete the replica. `missing`: the node must create it. */
 export type TaskState =
   | { readonly state: "pendingDeletion" }
   | { readonly state: "missing"; readonly lane: ReplicaLane };
@@ -272,7 +272,7 @@ export interface MemberRecord extends MemberInfo {
    * apart, because a removed id may be added again.
    */
   readonly membershipEpoch: LogIndex;
-  /** Commands cannot refer to copies that this node staged at or before this sequence number. */
+  /** Commands cannot refer to copies that this node wrote at or before this sequence number. */
   readonly collectionFence: WriteSequence;
 }
 
@@ -347,7 +347,6 @@ export type RefusalCode =
 export interface NodeTotals {
   readonly present: number;
   readonly missing: number;
-  /** The number of pending deletions. */
   readonly pendingDeletion: number;
   /** The size of the present replicas. */
   readonly bytes: number;

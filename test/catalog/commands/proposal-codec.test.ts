@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { examples } from "../../support/long-form.ts";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -30,7 +31,7 @@ test("Codec: every proposal round-trips, and a retry has the same bytes", () => 
       assert.deepEqual(decodeProposal(bytes), proposal);
       assert.equal(hex(encodeProposal(decodeProposal(new Uint8Array(bytes)))), hex(bytes));
     }),
-    { numRuns: 500 },
+    { numRuns: examples(150, 500) },
   );
 });
 
@@ -49,7 +50,7 @@ test("Codec: membership changes are recognized from a proposal's first bytes, ex
       assert.equal(mayChangeMembers(encodeProposal(proposal)), changes);
       seen.add(changes);
     }),
-    { numRuns: 500 },
+    { numRuns: examples(150, 500) },
   );
   assert.equal(seen.size, 2);
   for (const bytes of [[], [0x93], [0x93, 0xd8, 16], [0xdc, 0, 3, 0xc4, 16]])
@@ -110,7 +111,7 @@ test("Codec: truncated or extended bytes are refused, and a changed byte is refu
         assert.equal(mutation.type, "flip");
       }
     }),
-    { numRuns: 1500 },
+    { numRuns: examples(300, 1500) },
   );
 });
 
@@ -126,7 +127,7 @@ test("Codec: random bytes are refused with an error code", () => {
         (error: unknown) => hasCode(error, "catalog-damaged"),
       );
     }),
-    { numRuns: 1000 },
+    { numRuns: examples(300, 1000) },
   );
 });
 
@@ -255,7 +256,7 @@ test("Codec: any string in any field of a command is either refused or round-tri
       assert.equal(JSON.stringify(textsOf(decodeProposal(bytes))), JSON.stringify(textsOf(proposal)), key);
       verdicts.add("accepted");
     }),
-    { numRuns: 1000 },
+    { numRuns: examples(300, 1000) },
   );
   assert.equal(verdicts.size, 2);
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { examples } from "../../support/long-form.ts";
 import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
@@ -80,7 +81,7 @@ test("Names: a name is accepted only if it obeys every rule, and it round-trips 
       const bytes = Buffer.from(parseFileName(candidate));
       assert.equal(new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes), candidate);
     }),
-    { numRuns: 2000 },
+    { numRuns: examples(300, 2000) },
   );
 });
 

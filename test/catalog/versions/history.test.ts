@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { examples } from "../../support/long-form.ts";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
@@ -272,6 +273,6 @@ test("History: after any commands, S3's latest entry is the current file or a ma
         }
       }
     }),
-    { numRuns: 150 },
+    { numRuns: examples(30, 150) },
   );
 });

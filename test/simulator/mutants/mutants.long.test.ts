@@ -8,3 +8,10 @@ test("Mutants: a failure of a check that is not in foundBy does not count as det
   assert.ok(early !== undefined);
   assert.equal(await detectMutant({ ...early, foundBy: ["Network"] }, 2), undefined);
 });
+
+test("Mutants: the simulator detects a planted bug", async () => {
+  const early = mutants.find(({ name }) => name === "an acknowledgement is sent before the sync");
+  assert.ok(early !== undefined);
+  const caught = await detectMutant(early);
+  assert.ok(caught !== undefined && early.foundBy.includes(caught.check));
+});

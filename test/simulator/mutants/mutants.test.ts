@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { detectMutant } from "./hunt.ts";
 import { mutants } from "./mutants.ts";
 
 const nodeFolder = fileURLToPath(new URL("../../../node/", import.meta.url));
@@ -20,11 +19,4 @@ test("Mutants: each mutant lists the checks that detect it, and NoBug is not amo
     assert.ok(foundBy.length > 0, name);
     assert.equal(foundBy.includes("NoBug"), false, name);
   }
-});
-
-test("Mutants: the simulator detects a planted bug", async () => {
-  const early = mutants.find(({ name }) => name === "an acknowledgement is sent before the sync");
-  assert.ok(early !== undefined);
-  const caught = await detectMutant(early);
-  assert.ok(caught !== undefined && early.foundBy.includes(caught.check));
 });

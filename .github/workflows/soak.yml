@@ -1,0 +1,31 @@
+# Runs fresh seeds and the long forms of the tests every night.
+name: Soak
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  soak:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
+          package-manager-cache: false
+      - run: npm run soak
+      - name: Keep the seeds that failed
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: simulator-findings
+          path: simulator-findings/
+          if-no-files-found: ignore
