@@ -85,7 +85,9 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
     signal: idleAbort.signal,
     execArgv: preloads.flatMap((url) => ["--import", url]),
     // On its own, a file with a top-level `await` would be ended before it has declared its later tests.
-    ...(others.length === 0 && values.name.length === 0 ? { files: [file] } : { files: ["scripts/test-files.ts"], argv: [...files] }),
+    ...(others.length === 0 && values.name.length === 0
+      ? { files: [file] }
+      : { files: ["scripts/test-files.ts"], argv: [...files] }),
   });
   let succeeded = false;
   for await (const event of stream as AsyncIterable<TestEvent>) {

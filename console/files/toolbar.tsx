@@ -4,11 +4,11 @@ import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
 import { mayAdd } from "../state/access/own-key.ts";
+import { layout } from "../state/files/layout.ts";
 import { filesLink, search, searchFor } from "../state/route.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FolderMenu, PublicBadge } from "./folder-menu.tsx";
-import { LayoutSwitch } from "./list/layout-switch.tsx";
 import { UploadMenu } from "./upload-menu.tsx";
 
 export function Toolbar({ folder }: { readonly folder: string }) {
@@ -35,5 +35,25 @@ export function Toolbar({ folder }: { readonly folder: string }) {
       <FolderMenu key={`menu ${folder}`} folder={folder} />
       {mayAdd.value && <UploadMenu folder={folder} />}
     </div>
+  );
+}
+
+/** The toolbar's button that switches between the list and the grid. */
+function LayoutSwitch() {
+  const other = layout.value === "list" ? "grid" : "list";
+  const label = text.value.grid.showAs[other];
+  return (
+    <button
+      type="button"
+      class="button square"
+      data-key="g"
+      title={label}
+      aria-label={label}
+      onClick={() => {
+        layout.value = other;
+      }}
+    >
+      <Icon name={other} />
+    </button>
   );
 }

@@ -1,6 +1,8 @@
 /** The console's root component. It shows the sign-in page, or the header and the page that the route names. */
 
-import { useEffect, useLayoutEffect } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useState } from "preact/hooks";
+import type { RegisteredClient } from "../../client/index.ts";
 import { AccessView } from "../access/access-view.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
@@ -15,14 +17,13 @@ import { RulesView } from "../rules/rules-view.tsx";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
 import { landingLink } from "../state/pages.ts";
 import { homeLink, replaceRoute, route } from "../state/route.ts";
-import { hasExpired, statusClient } from "../state/session.ts";
+import { client, hasExpired, statusClient } from "../state/session.ts";
 import { isHelpOpen, listenForShortcuts } from "../state/shortcuts.ts";
 import { text } from "../text/text.ts";
 import { TrashView } from "../trash/trash-view.tsx";
-import { ClientOnly } from "./client-only.tsx";
 import { Header } from "./header.tsx";
 import { ShortcutsDialog } from "./shortcuts-dialog.tsx";
-import { SignIn } from "./sign-in.tsx";
+import { ClientForm, NewClient, RegisterForm, SignIn } from "./sign-in.tsx";
 
 export function App() {
   useLayoutEffect(listenForShortcuts, []);
@@ -119,5 +120,33 @@ export function ConnectionBanner() {
         </p>
       )}
     </div>
+  );
+}
+
+/** The frame of the pages that show a client's files. An operator who is no client gets a sign-in form instead. */
+function ClientOnly({ title, children }: { readonly title: string; readonly children: ComponentChildren }) {
+  useEffect(() => {
+    document.title = `${title} · deposito`;
+  }, [title]);
+  return client.value === undefined ? <NeedClient /> : <>{children}</>;
+}
+
+/** An operator can register a client here even if registration is closed. */
+function NeedClient() {
+  const [registered, setRegistered] = useState<RegisteredClient>();
+  const { files: strings } = text.value;
+  return (
+    <section class="need-client">
+      <h1>{strings.needClient}</h1>
+      {registered === undefined ? (
+        <>
+          <p>{strings.needClientDetail}</p>
+          <ClientForm />
+          <RegisterForm onRegistered={setRegistered} />
+        </>
+      ) : (
+        <NewClient client={registered} />
+      )}
+    </section>
   );
 }

@@ -8,7 +8,7 @@
  */
 import type { Clock } from "../base/clock.ts";
 import { DepositoError } from "../base/errors.ts";
-import type { CommandId, LogIndex, NodeId } from "../base/ids.ts";
+import { type CommandId, type LogIndex, type NodeId, term } from "../base/ids.ts";
 import { Listeners } from "../base/listeners.ts";
 import { type CatalogMeta, isRecentCommand, readMeta } from "../catalog/apply/apply.ts";
 import { levelOfCommand } from "../catalog/commands/command-layouts.ts";
@@ -20,6 +20,7 @@ import type { Roster } from "../peers/calls/hello.ts";
 import type { ConsensusReport } from "../peers/streams/node-status.ts";
 import type { PeerFrame } from "../peers/types.ts";
 import { isQuorum } from "../raft/quorum.ts";
+import { Raft } from "../raft/raft.ts";
 import type {
   Configuration,
   ConsensusCore,
@@ -27,6 +28,7 @@ import type {
   Entry,
   Leadership,
   MembershipRefusal,
+  RaftOptions,
   RaftStatus,
 } from "../raft/types.ts";
 import type { CatalogStore } from "../storage/types.ts";
@@ -37,6 +39,7 @@ import { type AppliedBatch, Applier } from "./log/applier.ts";
 import { CatalogComparison, type Checkpoint, Checkpoints } from "./log/checkpoints.ts";
 import { ConsensusDriver } from "./log/driver.ts";
 import { appliedByOthers, LogRetention, logDemandsOf } from "./log/log-retention.ts";
+import { readStartState } from "./log/start-state.ts";
 import { LeadershipHandover } from "./membership/leadership-handover.ts";
 import { type AppliedMembership, LogMembership } from "./membership/log-membership.ts";
 import { MemberList, removedError } from "./membership/member-list.ts";
@@ -426,4 +429,17 @@ export class ReplicatedCatalog implements Replication {
     this.#requests.rejectAll();
     this.#options.onFatal(removedError(this.#options.self, this.clusterName));
   }
+}
+
+/** Reads the Raft state from the stores, and builds the core on it. The returned catalog is inactive until `start` is called. */
+export async function openReplicatedCatalog(options: ReplicatedCatalogOptions): Promise<ReplicatedCatalog> {
+  readLevel(options.stores.catalog); // throws on a level that this build does not support, before anything is applied
+  const state = await readStartState(options.stores.catalog, options.stores.log);
+  const { self: id, settings, clock, random, tuning, observer } = options;
+  // In seconds, because a hard-state slot has little space for more digits.
+  const termFloor = term(Math.max(0, Math.floor(clock.wallMs() / 1000)));
+  const raftOptions: RaftOptions = { id, ...state, ...settings, ...tuning.core, termFloor, random: random.random };
+  const core = new Raft(raftOptions);
+  const watched = observer?.watch(core, raftOptions, readMeta(options.stores.catalog)) ?? core;
+  return new ReplicatedCatalog(options, watched, state.entries);
 }

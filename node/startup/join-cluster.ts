@@ -17,8 +17,7 @@ import { OutdatedDirectoryError } from "../consensus/membership/outdated-directo
 import { RosterWatch } from "../consensus/membership/roster-watch.ts";
 import { StartCounter } from "../consensus/membership/start-counter.ts";
 import { TwinWatch } from "../consensus/membership/twin-watch.ts";
-import { openReplicatedCatalog } from "../consensus/open-replicated-catalog.ts";
-import type { ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
+import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
 import { diskUsage } from "../maintenance/disk/disk-usage.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";

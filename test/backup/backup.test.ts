@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { examples } from "../support/long-form.ts";
 import { describe, test } from "node:test";
 import { crc32 } from "node:zlib";
 import { backupId } from "../../node/backup/format.ts";
@@ -7,6 +6,7 @@ import { readBackup } from "../../node/backup/read.ts";
 import { type ErrorCode, hasCode } from "../../node/base/errors.ts";
 import { digestHex } from "../../node/catalog/tables/digest.ts";
 import { membersKey, metaKey } from "../../node/catalog/tables/keys.ts";
+import { examples } from "../support/long-form.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, chunksOf, contentOf, rowsOf } from "./support.ts";
 

@@ -1,12 +1,17 @@
 /** The list on the Files page: a sortable table with a row for each file and folder. */
 
 import { useRef } from "preact/hooks";
-import { ColumnHead, mapColumns } from "../../components/replica-map.tsx";
+import { ColumnHead, mapColumns, ReplicaMap } from "../../components/replica-map.tsx";
+import { Time } from "../../components/time.tsx";
+import { bytes } from "../../format.ts";
 import type { SortOrder } from "../../state/files/entries.ts";
+import { folderUsage } from "../../state/files/folder-usage.ts";
 import { rows } from "../../state/files/listing.ts";
 import { cursor } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
-import { FileRow } from "./file-row.tsx";
+import { LockBadge } from "../lock-note.tsx";
+import { displayNameOf, EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } from "./entry-parts.tsx";
+import { FileIcon } from "./file-icon.tsx";
 import { useListKeys } from "./keyboard.ts";
 import { useVirtualRows } from "./use-virtual-rows.ts";
 import { directionOf, SelectAll, sortBy, type ViewProps } from "./view-parts.tsx";
@@ -79,5 +84,31 @@ function Column({ by }: { readonly by: SortOrder["by"] }) {
         {text.value.files.columns[by]}
       </button>
     </th>
+  );
+}
+
+/** A row of the file list. */
+function FileRow({ measure, ...props }: ItemProps & { readonly measure: (row: HTMLElement | null) => void }) {
+  const { entry, index } = props;
+  const file = entry.type === "file" ? entry : undefined;
+  const sum = file === undefined ? folderUsage.value.get(entry.name) : undefined;
+  const size = file?.size ?? sum?.bytes;
+  const changedMs = (file ?? sum)?.changedMs;
+  return (
+    <tr ref={measure} aria-rowindex={index + 2} {...itemAttributes(props)}>
+      <td class="tick">
+        <EntryTick {...props} />
+      </td>
+      <th scope="row">
+        <FileIcon name={entry.name} contentType={file?.contentType} />
+        <EntryLink {...props}>{displayNameOf(props)}</EntryLink>
+        <PublicBadge entry={entry} />
+        {file && <LockBadge endMs={file.lockEndMs} />}
+        {sum && <span class="file-count dim"> {text.value.files.inFolder(sum.files)}</span>}
+      </th>
+      <td class="size">{size !== undefined && bytes(size)}</td>
+      <td class="replicas">{file && <ReplicaMap record={file.health} />}</td>
+      <td class="changed">{changedMs !== undefined && <Time at={changedMs} />}</td>
+    </tr>
   );
 }

@@ -15,8 +15,7 @@ import type { HttpMetrics } from "../observability/http-metrics.ts";
 import { requestIdFor } from "../observability/request-id.ts";
 import type { AdmissionControl, ApiConfig, ApiLimits, ApiOptions, ServerCertificate } from "../options.ts";
 import * as http from "./node-http.ts";
-import { handleParserErrors } from "./parser-errors.ts";
-import { trackRawSockets } from "./tls-sockets.ts";
+import { endWithError, type FormatRawError, handleParserErrors } from "./parser-errors.ts";
 
 export interface ServerOptions extends Pick<ApiOptions, "clock" | "logger"> {
   /** Supplies the prototypes of requests and responses. The HTTP API also uses it for routing. */
@@ -111,4 +110,33 @@ function messageClassesFor(app: Express) {
   Object.setPrototypeOf(ExpressResponse.prototype, app.response);
   Object.assign(app, { request: ExpressRequest.prototype, response: ExpressResponse.prototype });
   return { IncomingMessage: ExpressRequest, ServerResponse: ExpressResponse };
+}
+
+/**
+ * Tracks the raw TCP sockets of an HTTPS server, which itself sees a connection only after the TLS handshake. This lets
+ * the node tell plain HTTP clients to use HTTPS, and close stalled handshakes at shutdown.
+ */
+function trackRawSockets(server: Server, formatError: FormatRawError): void {
+  const sockets = new Map<string, Socket>();
+  server.prependListener("connection", (socket: Socket) => {
+    const endpoint = remoteEndpointOf(socket);
+    sockets.set(endpoint, socket);
+    socket.once("close", () => sockets.get(endpoint) === socket && sockets.delete(endpoint));
+  });
+  server.prependListener("tlsClientError", ({ code }: NodeJS.ErrnoException, tlsSocket: Socket) => {
+    const socket = sockets.get(remoteEndpointOf(tlsSocket));
+    if (code !== "ERR_SSL_HTTP_REQUEST" || socket === undefined) return;
+    const detail = "this port accepts only HTTPS: use a URL that starts with https://";
+    endWithError(socket, formatError, "invalid-request", detail);
+  });
+  const closeTlsConnections = server.closeAllConnections.bind(server);
+  server.closeAllConnections = () => {
+    closeTlsConnections();
+    for (const socket of sockets.values()) socket.destroy();
+  };
+}
+
+/** Matches a TLS socket to its raw socket: they are different objects with the same remote address and port. */
+function remoteEndpointOf({ remoteAddress, remotePort }: Socket): string {
+  return `${remoteAddress} ${remotePort}`;
 }

@@ -51,11 +51,7 @@ export async function deposit(options: DepositOptions, given: DepositRequest): P
     if (request.idempotency?.needsDigest === true) await identifyByBytes(request, body);
     return await runChange(options.replication, request, {
       // Without the read barrier, an attempt may use a stale record. `pending-deposit.ts` therefore adds a precondition
-      // to the command. If that precondition fails, the attempt is repeated. These requests pass the barrier first
-      // instead (`run-change.ts`, `pending-deposit.ts` and `api/http/unmodified-since.ts` add other cases):
-      // - A large or chunked body may be streamed, and then cannot be read again for a second attempt.
-      // - `If-None-Match` with ETags does not detect a stale record, and only unconditional requests get the added
-      //   precondition.
+      // to the command. If that precondition fails, the attempt is repeated. `run-change.ts` lists the exceptions.
       needsBarrier: !body.isSmall || request.preconditions.ifNoneMatch?.type === "tags",
       replay: (stored) => replayDeposit(options, request, stored, body),
       // `stored` is set for a retry whose first attempt succeeded, but whose replicas are no longer readable. The retry
@@ -130,7 +126,7 @@ async function attemptDeposit(
   }
   const { sha256, sizeBytes } = body.info;
   pending.detectType(body.isText);
-  // A second reason for the barrier, known only now: the content type was detected from the body.
+  // Known only now, because the content type is detected from the body.
   if (pending.needsBarrier) await consistency.confirm();
   const isIdentical = existing !== undefined && pending.isIdentical(sha256, sizeBytes);
   const result = isIdentical ? await commitIdentical(options, pending, existing) : undefined;

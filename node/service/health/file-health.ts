@@ -4,8 +4,9 @@
  */
 
 import type { NodeId } from "../../base/ids.ts";
+import { uuidSizeBytes, uuidToBytes } from "../../catalog/codec/uuid-bytes.ts";
 import type { RemoteReplica } from "../../catalog/model/remote-types.ts";
-import type { FileRecord } from "../../catalog/model/types.ts";
+import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import {
   type ClusterView,
@@ -20,8 +21,8 @@ import {
 } from "../../maintenance/health/file-state.ts";
 import { currentRemotes } from "../../maintenance/health/remote-state.ts";
 import { verifiedAt } from "../../maintenance/scrub-progress.ts";
+import type { ScrubProgress } from "../../storage/types.ts";
 import type { ServiceOptions } from "../options.ts";
-import { ScrubGroups } from "./scrub-groups.ts";
 import type { FileHealth, HealthView, ReplicaHealth } from "./types.ts";
 
 type HealthOptions = Pick<ServiceOptions, "replication" | "gossip">;
@@ -112,4 +113,41 @@ function memoizeByHolder<Id extends HolderId, T>(compute: (holder: Id) => T): (h
     if (!cache.has(holder)) cache.set(holder, compute(holder));
     return cache.get(holder) as T;
   };
+}
+
+// Groups files that have the same last-scrubbed times on all nodes, so that a listing can share one health result among
+// files with the same group and holders.
+
+/**
+ * `verifiedAt` depends only on how the blob id compares with each node's scrub cursor, and how the creation time
+ * compares with the start of each scrub pass. Files that fall between the same cursors and start times therefore get
+ * the same result.
+ */
+class ScrubGroups {
+  readonly #cursors: readonly Buffer[];
+  readonly #startTimes: readonly WallMs[];
+
+  constructor(progress: readonly ScrubProgress[]) {
+    this.#cursors = progress.flatMap(({ cursor }) => (cursor === undefined ? [] : [uuidToBytes(cursor)]));
+    this.#startTimes = progress.flatMap(({ roundStartedAt, previousRoundStartedAt: previous }) =>
+      previous === undefined ? [roundStartedAt] : [roundStartedAt, previous],
+    );
+  }
+
+  /** Returns the file's group number. `blobIdAt` is the offset of the blob id in `bytes`. */
+  groupOf(bytes: Uint8Array, blobIdAt: number, createdAt: WallMs): number {
+    let passed = 0;
+    for (const cursor of this.#cursors) if (isLess(cursor, bytes, blobIdAt)) passed += 1;
+    let started = 0;
+    for (const startTime of this.#startTimes) if (startTime < createdAt) started += 1;
+    return passed * (this.#startTimes.length + 1) + started;
+  }
+}
+
+function isLess(id: Uint8Array, bytes: Uint8Array, from: number): boolean {
+  for (let at = 0; at < uuidSizeBytes; at += 1) {
+    const difference = (id[at] ?? 0) - (bytes[from + at] ?? 0);
+    if (difference !== 0) return difference < 0;
+  }
+  return false;
 }

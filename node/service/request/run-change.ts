@@ -7,6 +7,14 @@
  *        └────────── read barrier, then try again ◄──┘
  *
  * The read barrier waits until this node has applied every change that was acknowledged before the request arrived.
+ * A request passes it before it proposes only if a precondition in the command could not catch a stale read, or if a
+ * second attempt would be impossible. For a deposit, the cases are:
+ *
+ * - The body is large or chunked, so it may be streamed and cannot be read again (`deposit/deposit.ts`).
+ * - `If-None-Match` has ETags. Only unconditional requests get an added precondition (`deposit/deposit.ts`).
+ * - The content type was detected, and would replace that of the existing file (`deposit/pending-deposit.ts`).
+ * - The request has `If-Unmodified-Since`, which is translated from the record (`api/http/unmodified-since.ts`).
+ * - The request has an idempotency key, below level 3 (`runChange`).
  */
 import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
 import type { CommandOf, Preconditions } from "../../catalog/commands/command-types.ts";

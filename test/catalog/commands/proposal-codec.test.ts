@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { examples } from "../../support/long-form.ts";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import fc from "fast-check";
@@ -22,6 +21,7 @@ import {
   encodeFile,
   encodeTask,
 } from "../../../node/catalog/tables/row-codec.ts";
+import { examples } from "../../support/long-form.ts";
 import { anyClient, anyFile, anyMembers, anyProposal, anyTask } from "../support/arbitraries.ts";
 
 test("Codec: every proposal round-trips, and a retry has the same bytes", () => {

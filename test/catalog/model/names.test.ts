@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { examples } from "../../support/long-form.ts";
 import { test } from "node:test";
 import fc from "fast-check";
 import { hasCode } from "../../../node/base/errors.ts";
@@ -10,6 +9,7 @@ import {
   parseFileName,
   parseStoredName,
 } from "../../../node/catalog/model/names.ts";
+import { examples } from "../../support/long-form.ts";
 
 const good = [
   "a",

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { examples } from "../../support/long-form.ts";
 import { test } from "node:test";
 import fc from "fast-check";
 import type { Command, FileCommand } from "../../../node/catalog/commands/command-types.ts";
@@ -10,6 +9,7 @@ import { PointInTimeFinder } from "../../../node/catalog/versions/point-in-time.
 import { followMoves } from "../../../node/catalog/versions/read-history.ts";
 import { isCurrent } from "../../../node/service/versions/history-reader.ts";
 import { isListedByS3 } from "../../../node/service/versions/s3-find.ts";
+import { examples } from "../../support/long-form.ts";
 import { ann, edit, id, n1, n2, refusal, remove, report, TestCatalog } from "../support/fixture.ts";
 import { byKey, copyOf, entriesOf, historyOf, put, removalOf, restore, setRules } from "../support/history-fixture.ts";
 import { checkCatalog } from "../support/invariant-checker.ts";

@@ -769,7 +769,7 @@ export const mutants: readonly Mutant[] = [
     foundBy: ["ConfigurationKept"],
     edits: [
       {
-        file: "consensus/open-replicated-catalog.ts",
+        file: "consensus/replicated-catalog.ts",
         from: "const core = new Raft(raftOptions);",
         to: "const before = (globalThis.configurations ??= new Map());\n          if (options.wasCatalogReplaced) raftOptions.configuration = before.get(options.incarnation) ?? raftOptions.configuration;\n          before.set(options.incarnation, raftOptions.configuration);\n          const core = new Raft(raftOptions);",
       },

@@ -3,6 +3,7 @@
  * batches, and larger files one by one.
  */
 
+import { TarError } from "../../../../client/tar/format.ts";
 import { type TarEntry, TarReader } from "../../../../client/tar/read.ts";
 import { DepositoError, type ErrorCode } from "../../../base/errors.ts";
 import type { BatchContext, ItemResult, SmallDeposit } from "../../../service/batch/types.ts";
@@ -11,7 +12,6 @@ import type { DepositResult } from "../../../service/types.ts";
 import type { ApiOptions } from "../../options.ts";
 import { parseOrRefuse, type Refused, runValidItems } from "./item-refusals.ts";
 import { type ArchiveDefaults, type ArchivedFile, fileNameOfEntry, parseArchiveEntry } from "./parse-archive-entry.ts";
-import { TarEntryBody, toArchiveError } from "./tar-entry-body.ts";
 
 /** Larger files are streamed instead of buffered. */
 const maxSmallFileBytes = 64 * 1024;
@@ -227,4 +227,52 @@ function blockedByEarlierEntry(code: ErrorCode): DepositoError {
 
 function fatalErrorOf({ result }: EntryResult): DepositoError | undefined {
   return "refusal" in result && fatalCodes.has(result.refusal.code) ? result.refusal : undefined;
+}
+
+// Exposes one entry of an uploaded tar archive as the streaming body of a deposit.
+
+/** All entries share one reader, so the next entry may be read only after `finished` resolves. */
+class TarEntryBody implements AsyncIterableIterator<Uint8Array> {
+  readonly #reader: TarReader;
+  readonly #finished = Promise.withResolvers<void>();
+  #reading: Promise<unknown> = Promise.resolve();
+
+  constructor(reader: TarReader) {
+    this.#reader = reader;
+  }
+
+  /** Resolves when the deposit has stopped reading this entry. */
+  get finished(): Promise<void> {
+    return this.#finished.promise;
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  async next(): Promise<IteratorResult<Uint8Array, undefined>> {
+    const reading = this.#reader.readChunk();
+    this.#reading = reading;
+    try {
+      const value = await reading;
+      if (value !== undefined) return { done: false, value };
+      this.#finished.resolve();
+      return { done: true, value };
+    } catch (error) {
+      this.#finished.resolve(); // the next read of the archive gets the same error
+      throw toArchiveError(error);
+    }
+  }
+
+  async return(): Promise<IteratorResult<Uint8Array, undefined>> {
+    await this.#reading.catch(() => undefined);
+    this.#finished.resolve();
+    return { done: true, value: undefined };
+  }
+}
+
+/** Converts a tar parsing error into an `invalid-body` error for the client. */
+function toArchiveError(error: unknown): Error {
+  if (error instanceof TarError) return new DepositoError("invalid-body", error.message, { cause: error });
+  return error instanceof Error ? error : new Error(String(error));
 }

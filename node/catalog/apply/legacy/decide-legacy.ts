@@ -5,13 +5,17 @@
  */
 import type { LogIndex } from "../../../base/ids.ts";
 import type { Command } from "../../commands/command-types.ts";
+import { refuse } from "../../model/preconditions.ts";
 import type { Outcome } from "../../model/types.ts";
+import { refuseByCount } from "../../placement/replica-count.ts";
 import type { Draft } from "../../tables/draft.ts";
+import { patchPublications, readPublications, readPublicNameOwner } from "../../tables/publications.ts";
+import { readClient, readMembers } from "../../tables/read-rows.ts";
+import { patchRules, readRules, rulesDigest } from "../../tables/rules.ts";
+import { refuseByClient } from "../decide-client.ts";
 import { decideLegacyDeposit } from "./decide-deposit.ts";
 import { decideLegacyEdit } from "./decide-edit.ts";
-import { decideSetPublication } from "./decide-publications.ts";
 import { decideLegacyRemove } from "./decide-remove.ts";
-import { decideReplaceRules, decideSetRules } from "./decide-rules.ts";
 
 /** Returns undefined for a command that is decided the same way at every level. */
 export function decideLegacy(draft: Draft, index: LogIndex, command: Command): Outcome | undefined {
@@ -22,4 +26,45 @@ export function decideLegacy(draft: Draft, index: LogIndex, command: Command): O
   if (command.type === "replace-rules") return decideReplaceRules(draft, command);
   if (command.type === "set-publication") return decideSetPublication(draft, command);
   return undefined;
+}
+
+/** Changes a folder's publication. A public name belongs to the first client that requests it. */
+function decideSetPublication(draft: Draft, command: Extract<Command, { type: "set-publication" }>): Outcome {
+  const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command);
+  if (refusal !== undefined) return refusal;
+  const { name } = change;
+  const before = readPublications(draft, clientId);
+  const owner = typeof name === "string" ? readPublicNameOwner(draft, name) : undefined;
+  if (owner !== undefined && owner !== clientId)
+    return refuse("precondition-failed", `the public name ${name} is taken`);
+  const other = before.find((publication) => publication.name === name && publication.folder !== folder);
+  if (other !== undefined) return refuse("precondition-failed", `the public name ${name} shows ${other.folder}`);
+  draft.putPublications(clientId, patchPublications(before, folder, change));
+  return { type: "done" };
+}
+
+/** Changes the rules of one folder. The leader later proposes the resulting changes to existing files. */
+function decideSetRules(draft: Draft, command: Extract<Command, { type: "set-rules" }>): Outcome {
+  const { clientId, folder, provenBy: _, storesResponse: __, type: ___, ...change } = command;
+  const client = readClient(draft, clientId);
+  const members = readMembers(draft);
+  const refusal =
+    refuseByClient(client, command) ??
+    refuseByCount(change.replicas ?? undefined, members) ??
+    refuseByCount(change.later?.replicas, members);
+  if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
+  draft.putRules(client, patchRules(readRules(draft, client), folder, change));
+  return { type: "done" };
+}
+
+/** Replaces the rules of all the client's folders atomically. */
+function decideReplaceRules(draft: Draft, command: Extract<Command, { type: "replace-rules" }>): Outcome {
+  const client = readClient(draft, command.clientId);
+  const refusal = refuseByClient(client, command);
+  if (client === undefined || refusal !== undefined) return refusal ?? { type: "done" };
+  if (rulesDigest(readRules(draft, client)) !== command.seen)
+    return refuse("precondition-failed", "the rules were changed meanwhile: look at them again");
+  draft.putRules(client, command.rules);
+  return { type: "done" };
 }
