@@ -14,6 +14,7 @@ import { ShareLinks } from "./api/server/share-links.ts";
 import { isWildcardAddress } from "./base/addresses.ts";
 import { DepositoError, hasCode } from "./base/errors.ts";
 import { sleep, waitForAbort } from "./base/flow/abort.ts";
+import { Jobs } from "./base/flow/job.ts";
 import { newIncarnation, writeSequence } from "./base/ids.ts";
 import { invariant } from "./base/invariant.ts";
 import { readMeta } from "./catalog/apply/apply.ts";
@@ -168,6 +169,7 @@ async function runNode(options: NodeOptions, carryOver: CarryOver): Promise<void
     nodeConfig,
     metrics,
     clientTraffic,
+    jobs: new Jobs({ clock: options.environment.clock, logger: options.logger, onFatal: fatal }),
     carryOver,
     late,
     resources,
@@ -329,6 +331,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     clock,
     random,
     segments,
+    jobs: context.jobs,
     throttle,
     memory,
   });
@@ -403,6 +406,7 @@ async function openApis(
     gossip,
     clock,
     clients: clientTraffic,
+    jobs: context.jobs,
     random,
     logger,
     defaultReplicas: config.defaultReplicas,

@@ -102,6 +102,11 @@ export function hasCode(error: unknown, code: ErrorCode): error is DepositoError
   return error instanceof DepositoError && error.code === code;
 }
 
+/** Whether `error` means that this node cannot go on: its disk has failed, or its catalog is damaged. */
+export function isFatalError(error: unknown): boolean {
+  return hasCode(error, "storage-failed") || hasCode(error, "catalog-damaged");
+}
+
 /** Returns `error` if it is an expected failure. @throws any other error, because that is a bug. */
 export function asExpectedError(error: unknown): DepositoError {
   if (error instanceof DepositoError) return error;

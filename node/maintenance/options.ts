@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from "../base/clock.ts";
+import type { Jobs } from "../base/flow/job.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { RandomSource } from "../base/random-source.ts";
 import type { GcSettings, Limits, RepairSettings } from "../base/settings.ts";
@@ -28,6 +29,7 @@ export interface MaintenanceOptions {
   readonly clock: Clock;
   /** Client activity on this node, and the throttles that depend on it. */
   readonly clients: ClientTraffic;
+  readonly jobs: Jobs;
   readonly random: RandomSource;
   readonly logger: Logger;
   readonly limits: Limits;

@@ -67,7 +67,7 @@ export function createReplicaMaintenance(options: ReplicaMaintenanceOptions): Re
   return {
     start: () => {
       reconciler.start();
-      nodeRemoval.start();
+      nodeRemoval.wake();
       remoteJobs.start();
       // Until it has caught up, the catalog may list replicas that this node deleted before a crash, which would look
       // lost.

@@ -25,7 +25,7 @@ import {
 import { ChosenSecrets } from "./access/chosen-secrets.ts";
 import { editClient, listClients } from "./access/client-admin.ts";
 import { GuessLimit } from "./access/guess-limit.ts";
-import { resealSecrets } from "./access/reseal-secrets.ts";
+import { startResealing } from "./access/reseal-secrets.ts";
 import { Signers } from "./access/signers.ts";
 import { batchOperations } from "./batch/batch-operations.ts";
 import { ClusterEvents } from "./cluster/cluster-events.ts";
@@ -98,7 +98,6 @@ export function createService(node: ServiceOptions): RunningService {
   });
   const authOptions = { replication, clock, barrier, signers, chosenSecrets, guesses };
   const closing = new AbortController();
-  let resealing = Promise.resolve();
   const events = new ClusterEvents({ ...options, status });
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
   const runDeposit = (request: DepositRequest) =>
@@ -168,7 +167,7 @@ export function createService(node: ServiceOptions): RunningService {
     raiseLevel: () => raiseLevel(options),
     start: () => {
       localReplicas.start();
-      resealing = resealSecrets(options, closing.signal);
+      startResealing(options, closing.signal);
     },
     reportLost: (lost) => localReplicas.reportLost(lost),
     prove: (blobs, signal) => localReplicas.prove(blobs, signal),
@@ -177,7 +176,7 @@ export function createService(node: ServiceOptions): RunningService {
     localUploads,
     close: async () => {
       closing.abort();
-      await Promise.all([resealing, ...[localReplicas, riskCounter, localUploads].map((part) => part.close())]);
+      await Promise.all([localReplicas, riskCounter, localUploads].map((part) => part.close()));
     },
   };
 }

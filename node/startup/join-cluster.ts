@@ -194,7 +194,7 @@ export async function joinCluster(
     limits: config.limits,
     clock,
     logger,
-    onFatal: fatal,
+    jobs: context.jobs,
   });
   // Stopped concurrently: the supervisor waits for requests that only stopping the replicated catalog aborts.
   resources.defer(async () => {

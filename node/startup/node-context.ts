@@ -1,5 +1,6 @@
 /** The options of a node, and the state that `node.ts` shares with the startup steps in this folder. */
 
+import type { Jobs } from "../base/flow/job.ts";
 import type { NodeId } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
 import type { Metrics } from "../base/telemetry/metrics.ts";
@@ -111,6 +112,7 @@ export interface NodeContext extends NodeOptions {
   readonly nodeConfig: NodeConfig;
   readonly metrics: Metrics;
   readonly clientTraffic: ClientTraffic;
+  readonly jobs: Jobs;
   readonly carryOver: CarryOver;
   readonly late: LateBindings;
   /** Disposed in reverse order when the node shuts down. */

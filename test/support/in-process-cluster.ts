@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { after, type SuiteContext, type TestContext } from "node:test";
 import type { Clock } from "../../node/base/clock.ts";
 import { DepositoError } from "../../node/base/errors.ts";
+import { Jobs } from "../../node/base/flow/job.ts";
 import {
   type ClientId,
   type ClusterId,
@@ -376,6 +377,7 @@ export class InProcessCluster implements TestNetwork {
       gossip: this.#gossip(),
       clock,
       clients: new ClientTraffic(clock),
+      jobs: new Jobs({ clock, logger, onFatal }),
       random: systemRandom,
       logger,
       defaultReplicas: this.#options.defaultReplicas ?? 2,

@@ -1,6 +1,8 @@
 /** A bandwidth limiter: delays work so that it stays within a given number of bytes per second. */
 
+import { setMaxListeners } from "node:events";
 import type { Clock } from "../clock.ts";
+import { sleep } from "./abort.ts";
 
 /**
  * Each transfer adds a debt of time, and may start as soon as the debt of earlier transfers has elapsed. So even a
@@ -11,12 +13,13 @@ export class ByteThrottle {
   readonly #bytesPerMs: number;
   /** The monotonic time at which the debt of all charged bytes has elapsed. */
   #paidUntilMs = 0;
-  readonly #waiters = new Set<() => void>();
-  #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(clock: Clock, maxMiBPerSecond: number) {
     this.#clock = clock;
     this.#bytesPerMs = (maxMiBPerSecond * 1024 * 1024) / 1000;
+    // Every waiting transfer listens to it.
+    setMaxListeners(0, this.#closing.signal);
   }
 
   /** How long a new transfer would have to wait. */
@@ -33,24 +36,11 @@ export class ByteThrottle {
   async acquire(bytes: number): Promise<boolean> {
     const { debtMs } = this;
     this.charge(bytes);
-    if (debtMs > 0 && !this.#isClosed) await this.#wait(debtMs);
-    return !this.#isClosed;
+    if (debtMs > 0) await sleep(this.#clock, debtMs, this.#closing.signal);
+    return !this.#closing.signal.aborted;
   }
 
   close(): void {
-    this.#isClosed = true;
-    for (const wake of this.#waiters) wake();
-  }
-
-  #wait(delayMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = () => {
-        cancel();
-        this.#waiters.delete(wake);
-        resolve();
-      };
-      const cancel = this.#clock.after(delayMs, wake);
-      this.#waiters.add(wake);
-    });
+    this.#closing.abort();
   }
 }

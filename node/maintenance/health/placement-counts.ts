@@ -65,7 +65,7 @@ export class PlacementCounts {
    * Counts all files, then follows changes until `signal` aborts.
    * @throws catalog read errors; the call can be retried
    */
-  async start(signal: AbortSignal): Promise<void> {
+  async start(signal: AbortSignal): Promise<undefined> {
     const { cluster, snapshotCatalog, throttle } = this.#options;
     this.#counters.clear();
     this.#byKey.clear();

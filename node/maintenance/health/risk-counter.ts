@@ -6,6 +6,7 @@
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
+import type { Job, Jobs } from "../../base/flow/job.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { countFilesToRaise } from "../../catalog/placement/replica-count.ts";
 import type { Gossip, Replication } from "../../consensus/types.ts";
@@ -47,8 +48,7 @@ export interface RiskCounterOptions extends PlacementCountsOptions {
   readonly isSilent: Gossip["isSilent"];
   readonly remotes: () => readonly RemoteView[];
   readonly clock: Clock;
-  /** Called on a bug; the process must exit. */
-  readonly onFatal: (error: unknown) => void;
+  readonly jobs: Jobs;
 }
 
 /** How long a request waits for the initial count, which takes longer than this with millions of files. */
@@ -62,12 +62,13 @@ export const noFilesAtRisk: FilesAtRisk = { short: 0, colocated: 0, atRisk: 0, u
 export class RiskCounter {
   readonly #options: RiskCounterOptions;
   readonly #placements: PlacementCounts;
-  #inFlight: Promise<void> | undefined;
-  readonly #closing = new AbortController();
+  readonly #job: Job;
 
   constructor(options: RiskCounterOptions) {
     this.#options = options;
     this.#placements = new PlacementCounts(options);
+    const step = (signal: AbortSignal) => this.#placements.start(signal);
+    this.#job = options.jobs.add({ name: "risk-count", step });
   }
 
   /** The current counts. `isExact` is true if the totals suffice, or the initial count has finished. */
@@ -115,7 +116,7 @@ export class RiskCounter {
   /** The counts if `holders` were also unreachable. Waits for the initial count. @throws {DepositoError} `no-quorum` */
   async assumingDown(holders: ReadonlySet<HolderId>): Promise<FilesAtRisk> {
     this.#startCounting();
-    await this.#inFlight;
+    await this.#job.stepEnded;
     const placements = this.#placements.all;
     if (placements === undefined)
       throw new DepositoError(
@@ -132,16 +133,15 @@ export class RiskCounter {
   /** Resolves once the initial count has finished, or after `firstCountTimeoutMs`. */
   async waitUntilExact(): Promise<void> {
     this.#startCounting();
-    if (this.#inFlight === undefined) return;
+    if (!this.#job.isStepping) return;
     const ended = new AbortController();
-    void this.#inFlight.then(() => ended.abort());
+    void this.#job.stepEnded.then(() => ended.abort());
     await sleep(this.#options.clock, firstCountTimeoutMs, ended.signal);
   }
 
   /** Resolves when counting has stopped. */
-  async close(): Promise<void> {
-    this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
-    await this.#inFlight;
+  close(): Promise<void> {
+    return this.#job.close();
   }
 
   /** The nodes that hold replicas and are not reachable now, and the remotes that are not. */
@@ -158,17 +158,7 @@ export class RiskCounter {
   }
 
   #startCounting(): void {
-    const { signal } = this.#closing;
-    if (signal.aborted || this.#inFlight !== undefined || this.#placements.isComplete) return;
-    this.#inFlight = this.#placements
-      .start(signal)
-      .catch((error: unknown) => {
-        // A `DepositoError` means that the catalog is unreadable for now. The next request restarts the count.
-        if (!(error instanceof DepositoError)) this.#options.onFatal(error);
-      })
-      .finally(() => {
-        this.#inFlight = undefined;
-      });
+    if (!this.#job.isStepping && !this.#placements.isComplete) this.#job.wake();
   }
 }
 

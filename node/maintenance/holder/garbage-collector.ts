@@ -15,7 +15,7 @@
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
-import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { Job } from "../../base/flow/job.ts";
 import { type BlobId, newBlobId, type WriteSequence, writeSequence } from "../../base/ids.ts";
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
@@ -48,7 +48,7 @@ export interface GarbageCollectorOptions
     | "scanProgress"
     | "metrics"
     | "onDiskCompared"
-    | "onFatal"
+    | "jobs"
   > {
   readonly proofs: ReplicaProofs;
   readonly throttle: Throttle;
@@ -62,7 +62,7 @@ export interface GarbageCollectorOptions
 export class GarbageCollector {
   readonly #options: GarbageCollectorOptions;
   readonly #metrics: ReturnType<typeof createGcMetrics>;
-  readonly #loop: PeriodicTask;
+  readonly #job: Job;
   /** Blobs staged up to this number have been on disk for at least one full pause. */
   #agedUpTo = writeSequence(0);
   #dueMs = Number.NEGATIVE_INFINITY;
@@ -71,29 +71,21 @@ export class GarbageCollector {
   #cursor: BlobId;
 
   constructor(options: GarbageCollectorOptions) {
-    const { random, clock, logger, metrics, scanProgress, onFatal } = options;
+    const { random, metrics, scanProgress, jobs } = options;
     // Start at a random id, so that a node that restarts often still covers the whole disk eventually.
     this.#cursor = scanProgress.comparedUpTo ?? newBlobId(random);
     this.#options = options;
     this.#hasCompared = options.onDiskCompared === undefined;
     this.#metrics = createGcMetrics(metrics);
-    this.#loop = new PeriodicTask({
-      clock,
-      runOnce: (signal) => this.#runPass(signal),
-      onFailure: (error) => {
-        logger.info({ err: error }, "could not finish comparing the disk with the catalog; retrying");
-        return pollIntervalMs;
-      },
-      onFatal,
-    });
+    this.#job = jobs.add({ name: "garbage-collection", step: (signal) => this.#runPass(signal) });
   }
 
   start(): void {
-    this.#loop.start();
+    this.#job.wake();
   }
 
   close(): Promise<void> {
-    return this.#loop.close();
+    return this.#job.close();
   }
 
   async #runPass(signal: AbortSignal): Promise<number> {

@@ -3,12 +3,13 @@
  * reports them as dropped. The reconciler feeds it.
  */
 
-import type { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import { steadyBackoff } from "../../base/flow/backoff.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { TaskRow } from "../../catalog/model/types.ts";
+import { readRemote } from "../../catalog/remotes/read-remotes.ts";
 import { readFileByBlob, readTask } from "../../catalog/tables/read-rows.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
@@ -62,7 +63,7 @@ export class PendingDeletions {
   readonly #dependencies: DeletionDependencies;
   readonly #lanes = new Map<string, Lane>();
   readonly #deleting = new Set<BlobId>();
-  readonly #loops: PeriodicTask[] = [];
+  readonly #jobs: Job[] = [];
   #isClosed = false;
 
   constructor(options: MaintenanceOptions, dependencies: DeletionDependencies) {
@@ -95,7 +96,7 @@ export class PendingDeletions {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all(this.#loops.map((loop) => loop.close()));
+    await Promise.all(this.#jobs.map((job) => job.close()));
   }
 
   /** Starts a lane on first use. */
@@ -104,15 +105,25 @@ export class PendingDeletions {
     const existing = this.#lanes.get(key);
     const lane: Lane = existing ?? new Map();
     if (existing !== undefined || this.#isClosed) return lane;
-    const { clock, logger, onFatal } = this.#options;
-    const onFailure = (error: DepositoError) => {
-      logger.info({ err: error }, "could not delete replicas; retrying");
-      return pollIntervalMs;
-    };
-    const loop = new PeriodicTask({ clock, runOnce: (signal) => this.#deleteDue(lane, signal), onFailure, onFatal });
+    const { jobs, replication } = this.#options;
+    const remote = () => (remoteId === undefined ? undefined : readRemote(replication.catalog, remoteId)?.name);
+    const job = jobs.add({
+      name: isLarge ? "deletion-large" : "deletion",
+      remote: remote(),
+      step: async (signal, self) => {
+        if (remoteId === undefined || lane.size > 0 || remote() !== undefined)
+          return await this.#deleteDue(lane, signal);
+        // The remote has been removed.
+        this.#lanes.delete(key);
+        return void self.close();
+      },
+      backoff: () => steadyBackoff(pollIntervalMs),
+      details: () => ({ remaining: lane.size }),
+    });
     this.#lanes.set(key, lane);
-    this.#loops.push(loop);
-    loop.start();
+    this.#jobs.push(job);
+    // Not at once: the caller has yet to add its row.
+    job.wake(pollIntervalMs);
     return lane;
   }
 

@@ -87,6 +87,10 @@ export class PullScheduler<K> {
     return this.#ready.sizeOf(lane);
   }
 
+  get isBusy(): boolean {
+    return this.#running.size + this.#ready.size > 0;
+  }
+
   isRunning(key: K): boolean {
     return this.#running.has(key);
   }

@@ -14,7 +14,9 @@
  * The reconciler handles a row when it changes, and periodically scans all rows in case it missed a change. It reads
  * the row again just before acting, and never pulls and deletes the same blob concurrently.
  */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { type Backoff, backoffMs } from "../../base/flow/backoff.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import type { FileRecord, TaskRow } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
@@ -41,10 +43,9 @@ const idlePullWeight = 4 * maxPullWeight;
 /** One burst while clients are active: one large replica, or few enough small ones that no client waits long. */
 const busyPullWeight = maxPullWeight / 4;
 const maxWaitingPulls = 65_536;
-const firstRetryMs = 250;
-const maxRetryMs = 8000;
-/** The backoff limit when no node is known to have the bytes and the search was inconclusive. */
-const maxSearchRetryMs = 3_600_000;
+const pullBackoff: Backoff = { firstMs: 250, maxMs: 8000 };
+/** For a replica that no node is known to have, after a search that was inconclusive. */
+const searchBackoff: Backoff = { ...pullBackoff, maxMs: 3_600_000 };
 /**
  * Retry delays on a full disk. The first is short, since other in-flight writes may hold the space only briefly. The
  * second applies when no other node has space either.
@@ -96,6 +97,7 @@ export class Reconciler {
     });
     this.#remotePulls = new RemotePulls(options, {
       rates: this.#rates,
+      noteError: (error) => this.#scan.notePullError(error),
       wanted: (blobId) => this.#wantedFromRemote(blobId),
       reportMade: (blobId, writeSequence) => this.#reportPulledFromRemote(blobId, writeSequence),
       recheck: (blobId) => this.#recheck(blobId),
@@ -109,7 +111,7 @@ export class Reconciler {
     });
     this.#search = new LostFileSearch(options);
     this.#scan = new TaskScanner(
-      { ...options, throttle: clients.urgentThrottle },
+      { ...options, throttle: clients.urgentThrottle, isPulling: () => this.#pulls.isBusy || this.#remotePulls.isBusy },
       (row, isSearch) => (!isSearch && this.#skipIfNoNodeHasIt(row)) || this.#enqueue(row),
       this.#search,
     );
@@ -224,10 +226,10 @@ export class Reconciler {
       this.#metrics.failed();
       const { logger } = this.#options;
       logger.info({ blob: blobId, failures, err: error }, "could not repair a replica; retrying");
-      const delayMs = firstRetryMs * 2 ** (failures - 1);
-      if (priority.copies === 0) return Math.min(delayMs, maxSearchRetryMs);
+      this.#scan.notePullError(error);
+      if (priority.copies === 0) return backoffMs(searchBackoff, failures);
       if (hasCode(error, "not-enough-space")) return failures === 1 ? firstDiskFullRetryMs : diskFullRetryMs;
-      return Math.min(delayMs, maxRetryMs);
+      return backoffMs(pullBackoff, failures);
     }
   }
 

@@ -5,6 +5,7 @@
  */
 
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { type Backoff, backoffMs } from "../../base/flow/backoff.ts";
 import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import type { ObjectId, RemoteId } from "../../catalog/model/remote-types.ts";
 import type { FileRecord, ReplicaLane } from "../../catalog/model/types.ts";
@@ -36,14 +37,14 @@ const maxWaitingObjects = 65_536;
 const idleConcurrency = 4;
 const maxBatchBytes = 4 * 1024 * 1024;
 const maxBatchSize = 1024;
-const firstRetryMs = 1000;
-const maxRetryMs = 30_000;
-/** The backoff limit for an object that the remote has lost. It may still bring the object back. */
-const maxLostRetryMs = 3_600_000;
+const pullBackoff: Backoff = { firstMs: 1000, maxMs: 30_000 };
+/** For an object that the remote has lost. It may still bring the object back. */
+const lostBackoff: Backoff = { ...pullBackoff, maxMs: 3_600_000 };
 
 /** What `RemotePulls` needs from the reconciler. */
 export interface RemotePullDependencies {
   readonly rates: PullRateLimiter;
+  noteError(error: DepositoError): void;
   /** The blob's file, if this node needs the replica from the remote and is neither pulling nor deleting it. */
   wanted(blobId: BlobId): FileRecord | undefined;
   /** Resolves once the report of a stored replica is applied. */
@@ -88,6 +89,10 @@ export class RemotePulls {
     const pull = this.#pulling.get(blobId);
     if (pull !== undefined) pull.needsRecheck = true;
     return pull !== undefined;
+  }
+
+  get isBusy(): boolean {
+    return this.#pulling.size > 0;
   }
 
   async close(): Promise<void> {
@@ -141,7 +146,8 @@ export class RemotePulls {
       if (this.#failures.size >= maxWaitingObjects) this.#failures.clear();
       this.#failures.set(objectId, failures);
       this.#options.logger.info({ object: objectId, failures, err: error }, "could not pull from a remote; retrying");
-      return Math.min(firstRetryMs * 2 ** (failures - 1), isRemoteLoss(error) ? maxLostRetryMs : maxRetryMs);
+      this.#dependencies.noteError(error);
+      return backoffMs(isRemoteLoss(error) ? lostBackoff : pullBackoff, failures);
     } finally {
       for (const { blobId } of claimed) {
         const needsRecheck = this.#pulling.get(blobId)?.needsRecheck;

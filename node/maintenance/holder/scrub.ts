@@ -13,8 +13,9 @@
 import { asExpectedError, DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
+import { steadyBackoff } from "../../base/flow/backoff.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
-import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { blobRange } from "../../catalog/tables/keys.ts";
@@ -25,7 +26,7 @@ import type { MaintenanceOptions } from "../options.ts";
 import { sourcesOf } from "../read-sources.ts";
 import { remoteBlobOf } from "../remote-replicas.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
-import { idFraction } from "../scrub-progress.ts";
+import { idFraction, roundRatio } from "../scrub-progress.ts";
 import { checkCatalog } from "./catalog-check.ts";
 import { createScrubMetrics } from "./metrics.ts";
 import { pullFromRemote } from "./remote-pulls.ts";
@@ -43,7 +44,7 @@ const checkOverheadBytes = 4096;
 export interface ScrubOptions
   extends Pick<
     MaintenanceOptions,
-    "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "onFatal"
+    "self" | "replication" | "holder" | "clock" | "logger" | "repair" | "metrics" | "jobs"
   > {
   readonly throttle: Throttle;
   /** Returns a snapshot of the applied catalog, which the caller must close. */
@@ -64,7 +65,7 @@ export class Scrub {
   readonly #options: ScrubOptions;
   readonly #rate: ByteThrottle;
   readonly #metrics: ReturnType<typeof createScrubMetrics>;
-  readonly #loop: PeriodicTask;
+  readonly #job: Job;
   #progress: ScrubProgress;
   /** When the round began, on the monotonic clock. */
   #startedMs: number;
@@ -72,17 +73,13 @@ export class Scrub {
   #isUrgent: boolean;
 
   constructor(options: ScrubOptions) {
-    const { clock, logger, repair, record, onCompared, metrics, onFatal } = options;
+    const { clock, repair, record, onCompared, metrics, jobs } = options;
     this.#options = options;
-    this.#loop = new PeriodicTask({
-      clock,
-      runOnce: (signal) => this.#runRound(signal),
-      onFailure: (error) => {
-        if (error.code === "catalog-damaged") throw error;
-        logger.info({ err: error }, "the scrub was interrupted; it will resume at its cursor");
-        return retryMs;
-      },
-      onFatal,
+    this.#job = jobs.add({
+      name: "scrub",
+      step: (signal) => this.#runRound(signal),
+      backoff: () => steadyBackoff(retryMs),
+      details: () => ({ progress: roundRatio(this.#progress) }),
     });
     this.#rate = new ByteThrottle(clock, repair.maxMiBPerSecond);
     const wallMs = clock.wallMs();
@@ -103,12 +100,12 @@ export class Scrub {
   }
 
   start(): void {
-    this.#loop.start();
+    this.#job.wake();
   }
 
   async close(): Promise<void> {
     this.#rate.close();
-    await this.#loop.close();
+    await this.#job.close();
     await this.#options.record.save(this.#progress);
   }
 
@@ -211,7 +208,7 @@ export class Scrub {
     for (;;) {
       const remainingMs = dueMs - clock.monotonicMs();
       if (remainingMs <= 0 || signal.aborted) return;
-      await sleep(clock, Math.min(remainingMs, maxPauseMs), signal);
+      await this.#job.idleUntil(sleep(clock, Math.min(remainingMs, maxPauseMs), signal));
     }
   }
 }

@@ -3,10 +3,9 @@
  * This catches tasks whose change notification was missed, mostly those from before the node started.
  */
 
-import type { DepositoError } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
-import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { TaskRow } from "../../catalog/model/types.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
 import { type Row, taskOfRow } from "../../catalog/tables/read-rows.ts";
@@ -20,9 +19,11 @@ const minPauseMs = 30_000;
 /** Retry delay while the reconciler's queue is full. */
 const retryMs = 1000;
 
-export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "clock" | "logger" | "onFatal"> {
+export interface TaskScannerOptions extends Pick<MaintenanceOptions, "self" | "clock" | "jobs"> {
   readonly replication: Pick<Replication, "catalog" | "totals">;
   readonly throttle: Throttle;
+  /** Whether pulls are in flight, which count as work of the repair job. */
+  readonly isPulling?: () => boolean;
 }
 
 type Search = Pick<LostFileSearch, "isDue" | "markStarted" | "reschedule">;
@@ -44,7 +45,7 @@ export class TaskScanner {
   readonly #enqueue: (row: TaskRow, isSearch: boolean) => boolean;
   readonly #search: Search;
   readonly #schedules: readonly ScanSchedule[];
-  readonly #loops: readonly PeriodicTask[];
+  readonly #jobs: readonly Job[];
 
   /**
    * `enqueue` accepts a task, or returns false if its queue is full. When `search` is due, all missing replicas are
@@ -55,7 +56,6 @@ export class TaskScanner {
     enqueue: (row: TaskRow, isSearch: boolean) => boolean,
     search: Search = noSearch,
   ) {
-    const { clock, logger, onFatal } = options;
     this.#options = options;
     this.#enqueue = enqueue;
     this.#search = search;
@@ -64,18 +64,23 @@ export class TaskScanner {
       dueMs: 0,
       isRequested: true,
     }));
-    const onFailure = (error: DepositoError) => {
-      logger.info({ err: error }, "could not finish scanning this node's tasks; retrying later");
-      return retryMs;
-    };
-    this.#loops = this.#schedules.map(
-      (schedule) =>
-        new PeriodicTask({ clock, runOnce: (signal) => this.#runPass(schedule, signal), onFailure, onFatal }),
-    );
+    this.#jobs = this.#schedules.map((schedule) => {
+      const step = (signal: AbortSignal) => this.#runPass(schedule, signal);
+      const remaining = () => this.#countTasks(schedule);
+      if (schedule.state === "pendingDeletion")
+        return options.jobs.add({ name: "deletion-scan", step, details: () => ({ remaining: remaining() }) });
+      const state = () => (options.isPulling?.() === true ? "running" : "idle");
+      return options.jobs.add({ name: "repair", step, details: () => ({ state: state(), remaining: remaining() }) });
+    });
   }
 
   start(): void {
-    for (const loop of this.#loops) loop.start();
+    for (const job of this.#jobs) job.wake();
+  }
+
+  /** Shows a failed pull as the last error of the repair job. */
+  notePullError(error: unknown): void {
+    this.#jobs[0]?.noteError(error);
   }
 
   /** Requests an early scan because a task was dropped. Without `state`, both kinds are scanned. */
@@ -85,7 +90,7 @@ export class TaskScanner {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#loops.map((loop) => loop.close()));
+    await Promise.all(this.#jobs.map((job) => job.close()));
   }
 
   async #runPass(schedule: ScanSchedule, signal: AbortSignal): Promise<number> {
@@ -96,7 +101,7 @@ export class TaskScanner {
     schedule.isRequested = false;
     if (isSearch) this.#search.markStarted();
     try {
-      if (this.#hasTasks(schedule)) await this.#scan(schedule, isSearch, signal);
+      if (this.#countTasks(schedule) > 0) await this.#scan(schedule, isSearch, signal);
     } catch (error) {
       if (isSearch) this.#search.reschedule();
       throw error;
@@ -121,8 +126,8 @@ export class TaskScanner {
       }
   }
 
-  #hasTasks({ state }: ScanSchedule): boolean {
+  #countTasks({ state }: ScanSchedule): number {
     const { replication, self } = this.#options;
-    return (replication.totals().nodes.get(self)?.[state] ?? 0) > 0;
+    return replication.totals().nodes.get(self)?.[state] ?? 0;
   }
 }

@@ -2,12 +2,12 @@
  * Lets the removal of an unreachable node finish. Such a node cannot carry out its pending deletions, so the leader
  * drops them from the catalog once other holders have verified their own copies.
  *
- * Every node starts this task, but it acts only on the leader. It does the work of `pending-deletions.ts` on behalf of
+ * Every node starts this job, but it acts only on the leader. It does the work of `pending-deletions.ts` on behalf of
  * the unreachable node, and uses the same proofs (`replica-proofs.ts`).
  */
 
 import type { Throttle } from "../../base/flow/background-throttle.ts";
-import { PeriodicTask } from "../../base/flow/periodic-task.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { MemberRecord } from "../../catalog/model/types.ts";
 import { taskRange } from "../../catalog/tables/keys.ts";
 import { taskOfRow } from "../../catalog/tables/read-rows.ts";
@@ -16,7 +16,7 @@ import type { ReplicaProofs } from "./replica-proofs.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
 export interface UnreachableNodeRemovalOptions
-  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "clock" | "logger" | "onFatal"> {
+  extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "jobs"> {
   readonly proofs: ReplicaProofs;
   readonly throttle: Throttle;
 }
@@ -24,22 +24,18 @@ export interface UnreachableNodeRemovalOptions
 const pollIntervalMs = 1000;
 
 /**
- * Creates the periodic task, which acts only on the leader. A removed node's disk is never read again, so forgetting a
+ * Creates the job, which acts only on the leader. A removed node's disk is never read again, so forgetting a
  * replica needs the same proof as deleting it. Without a proof, the removal waits until the node returns or an operator
- * accepts the loss. The proof makes this safe, so the task does not wait for the node to be marked away.
+ * accepts the loss. The proof makes this safe, so the job does not wait for the node to be marked away.
  */
-export function createUnreachableNodeRemoval(options: UnreachableNodeRemovalOptions): PeriodicTask {
-  const { replication, clock, logger, onFatal } = options;
-  return new PeriodicTask({
-    clock,
-    onFatal,
-    runOnce: async (signal) => {
+export function createUnreachableNodeRemoval(options: UnreachableNodeRemovalOptions): Job {
+  const { replication, jobs } = options;
+  return jobs.add({
+    name: "node-removal",
+    details: () => ({ state: replication.raft().role === "leader" ? "idle" : "standby" }),
+    step: async (signal) => {
       for (const member of replication.members())
         if (isBlockingRemoval(options, member)) await forgetDeletions(options, member, signal);
-      return pollIntervalMs;
-    },
-    onFailure: (error) => {
-      logger.debug({ err: error }, "could not drop the pending deletions of an unreachable node; retrying");
       return pollIntervalMs;
     },
   });

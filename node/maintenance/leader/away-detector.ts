@@ -25,19 +25,16 @@ export class AwayDetector {
     this.#graceMs = options.graceMs;
   }
 
-  /** Forgets all measurements. Called when leadership changes. */
-  reset(): void {
-    this.#silentMs.clear();
-    this.#lastCheckMs = undefined;
-  }
-
   /** Polled while this node is the leader in `term`. Returns the changes to propose. */
   check(
     at: { readonly nowMs: number; readonly term: number },
     members: readonly MemberRecord[],
     isAlive: (node: NodeId) => boolean,
   ): readonly AwayChange[] {
-    if (at.term !== this.#term) this.reset();
+    if (at.term !== this.#term) {
+      this.#silentMs.clear();
+      this.#lastCheckMs = undefined;
+    }
     this.#term = at.term;
     const elapsedMs = Math.min(at.nowMs - (this.#lastCheckMs ?? at.nowMs), maxElapsedPerCheckMs);
     this.#lastCheckMs = at.nowMs;

@@ -6,6 +6,7 @@
  * The catalog's totals tell how many files are due, so the job reads no file unless one is, and repeats its scan until
  * none is left. It persists no state: the next leader finds the same work in the catalog.
  */
+
 import type { Clock } from "../../base/clock.ts";
 import { parseReplicaCount, type ReplicaCount } from "../../base/ids.ts";
 import { wantedReplicaCount } from "../../catalog/apply/decide-raise-counts.ts";
@@ -17,12 +18,12 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
-import { IncrementalJob } from "./incremental-job.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
 import { rangePages } from "./range-pages.ts";
 
 export interface CountGrowthOptions extends DiskFillOptions {
   readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
-  readonly clock: Pick<Clock, "monotonicMs" | "wallMs">;
+  readonly clock: Pick<Clock, "wallMs">;
 }
 
 /** Kept small: every node applies a command in one step, and clients wait meanwhile. */
@@ -31,29 +32,14 @@ const batchFiles = 64;
 const upgradePasses = 2;
 
 export class CountGrowth {
-  readonly #options: CountGrowthOptions;
-  readonly #job: IncrementalJob;
+  readonly step: ScanStep;
 
   constructor(options: CountGrowthOptions) {
-    this.#options = options;
-    const isDue = (file: FileRecord) => dueReplicaCount(file, options.cluster.members()) > file.replicas;
-    this.#job = new IncrementalJob(options.clock, 0, () => raiseFiles(options, isDue));
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#job.reset();
-  }
-
-  /**
-   * Processes one page or batch, and returns true if more may remain.
-   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
-   */
-  async step(): Promise<boolean> {
-    const { cluster } = this.#options;
-    if (countFilesToRaise(cluster.totals(), cluster.members()) > 0) return await this.#job.step();
-    this.reset();
-    return false;
+    const { cluster } = options;
+    this.step = inSteps({
+      pass: () => raiseFiles(options, (file) => dueReplicaCount(file, cluster.members()) > file.replicas),
+      isWanted: () => countFilesToRaise(cluster.totals(), cluster.members()) > 0,
+    });
   }
 }
 

@@ -33,11 +33,6 @@ export class InFlightMoves {
     this.#gossipOf = gossipOf;
   }
 
-  clear(): void {
-    this.#moves.clear();
-    this.#netBytesTo.clear();
-  }
-
   /** Idempotent: adding a known move replaces it. */
   add({ clientId, name, blobId, from, to }: ReplicaMove, sizeBytes: number): void {
     this.#forget(blobId);

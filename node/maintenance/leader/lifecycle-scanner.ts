@@ -9,6 +9,7 @@
  * scanned again for an hour unless its rules change. A count is not lowered before the folder's remote has the file, so
  * a client with such files is also scanned again once the remotes have received more.
  */
+
 import type { ClientId, Sha256 } from "../../base/ids.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
@@ -31,7 +32,7 @@ import type { Replication } from "../../consensus/types.ts";
 import { proposeInBatches } from "../propose-batch.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
-import { IncrementalJob } from "./incremental-job.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
 import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
 import { expireUploads } from "./upload-expiry.ts";
@@ -59,28 +60,13 @@ interface Scan {
 
 export class LifecycleScanner {
   readonly #options: LifecycleScannerOptions;
-  readonly #job: IncrementalJob;
+  readonly step: ScanStep;
   readonly #rules = new RulesCache();
   readonly #lastScans = new Map<ClientId, Scan>();
 
   constructor(options: LifecycleScannerOptions) {
     this.#options = options;
-    this.#job = new IncrementalJob(options.clock, ruleCheckIntervalMs, () => this.#runPass());
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#job.reset();
-    this.#rules.clear();
-    this.#lastScans.clear();
-  }
-
-  /**
-   * Processes one page, and returns true if more remain.
-   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
-   */
-  step(): Promise<boolean> {
-    return this.#job.step();
+    this.step = inSteps({ pass: () => this.#runPass(), pause: { clock: options.clock, ms: ruleCheckIntervalMs } });
   }
 
   async *#runPass(): AsyncGenerator<void, void> {

@@ -9,6 +9,7 @@
  * The job persists no state: the next leader skips what is already migrated. Current files keep their format, and are
  * read only if their replica counts may have been capped.
  */
+
 import type { ClientId } from "../../base/ids.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { isMigrated } from "../../catalog/apply/migrate.ts";
@@ -29,6 +30,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { clientOfRow } from "../../catalog/tables/read-rows.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import type { Replication } from "../../consensus/types.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
 import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "propose">;
@@ -46,27 +48,14 @@ const stepsPerReport = 1000;
 
 export class Migration {
   readonly #options: MigrationOptions;
-  #walk: AsyncGenerator<void, void> | undefined;
+  readonly step: ScanStep;
 
   constructor(options: MigrationOptions) {
     this.#options = options;
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#walk = undefined;
-  }
-
-  /**
-   * Processes one page, and returns true if more remain.
-   * @throws {DepositoError} from `propose` or the catalog; the scan then restarts
-   */
-  async step(): Promise<boolean> {
-    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return false;
-    const walk = (this.#walk ??= this.#migrateAll());
-    const { done = false } = await walk.next();
-    if (done) this.reset();
-    return true;
+    this.step = inSteps({
+      pass: () => this.#migrateAll(),
+      isWanted: () => options.cluster.catalog.get(migrationKey) !== undefined,
+    });
   }
 
   async *#migrateAll(): AsyncGenerator<void, void> {

@@ -86,7 +86,7 @@ interface PageResult {
 export class PlacementScanner {
   readonly #options: PlacementScannerOptions;
   readonly #moves: InFlightMoves;
-  #passes = newPasses();
+  readonly #passes = newPasses();
   #isRebalancing = false;
   /** The latest rebalancing pass, as long as it has found nothing to move. */
   #noOpPass: RebalancePass | undefined;
@@ -104,15 +104,6 @@ export class PlacementScanner {
   /** Whether a pass is in progress. */
   get isScanning(): boolean {
     return urgencies.some((urgency) => this.#passes[urgency].from !== undefined);
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#passes = newPasses();
-    this.#moves.clear();
-    this.#isRebalancing = false;
-    this.#noOpPass = undefined;
-    this.#separatedOver = undefined;
   }
 
   /**

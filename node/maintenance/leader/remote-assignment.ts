@@ -5,7 +5,7 @@
  * The catalog records that a scan is due, so the job reads no file otherwise, and the next leader finds the same work.
  * It scans by blob id, because a file that is moved or replaced during the scan keeps its place in that order.
  */
-import type { Clock } from "../../base/clock.ts";
+
 import type { LogIndex } from "../../base/ids.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { replicaByRule, rulesOfVersion } from "../../catalog/remotes/follow-rule.ts";
@@ -14,12 +14,11 @@ import { blobRange } from "../../catalog/tables/keys.ts";
 import { blobOfRow, readFile } from "../../catalog/tables/read-rows.ts";
 import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { IncrementalJob } from "./incremental-job.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
 import { rangePages } from "./range-pages.ts";
 
 export interface RemoteAssignmentOptions {
   readonly cluster: Pick<Replication, "catalog" | "propose">;
-  readonly clock: Pick<Clock, "monotonicMs">;
 }
 
 /** Kept small: every node applies a command in one step, and clients wait meanwhile. */
@@ -27,27 +26,14 @@ const pageRows = 128;
 
 export class RemoteAssignment {
   readonly #cluster: RemoteAssignmentOptions["cluster"];
-  readonly #job: IncrementalJob;
+  readonly step: ScanStep;
 
-  constructor({ cluster, clock }: RemoteAssignmentOptions) {
+  constructor({ cluster }: RemoteAssignmentOptions) {
     this.#cluster = cluster;
-    this.#job = new IncrementalJob(clock, 0, () => this.#runPass());
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#job.reset();
-  }
-
-  /**
-   * Processes one page, and returns true if more may remain.
-   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
-   */
-  async step(): Promise<boolean> {
-    const { catalog } = this.#cluster;
-    if (readRemoteScanDue(catalog) !== undefined || readRemotes(catalog).some(isLost)) return await this.#job.step();
-    this.reset();
-    return false;
+    this.step = inSteps({
+      pass: () => this.#runPass(),
+      isWanted: () => readRemoteScanDue(cluster.catalog) !== undefined || readRemotes(cluster.catalog).some(isLost),
+    });
   }
 
   async *#runPass(): AsyncGenerator<void, void> {

@@ -21,10 +21,6 @@ export interface ClientRules {
 export class RulesCache {
   readonly #cached = new Map<ClientId, ClientRules & { readonly changedBy: LogIndex }>();
 
-  clear(): void {
-    this.#cached.clear();
-  }
-
   /** @throws {DepositoError} if the catalog cannot be read */
   async of(catalog: CatalogReader, client: ClientRecord): Promise<ClientRules> {
     const { clientId, folders } = client;

@@ -15,9 +15,9 @@
  * Every action is idempotent and can be interrupted, because the catalog always shows what remains to be done.
  */
 
-import { alignedDelay, type Clock } from "../../base/clock.ts";
-import { DepositoError } from "../../base/errors.ts";
+import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/flow/abort.ts";
+import type { Job, Jobs } from "../../base/flow/job.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { Limits } from "../../base/settings.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -30,7 +30,7 @@ import type { DesiredMembers, MembershipRefusal } from "../../raft/types.ts";
 import { AwayDetector } from "./away-detector.ts";
 import { LevelWatch } from "./cluster-level.ts";
 import { CountGrowth, markCappedCounts } from "./count-growth.ts";
-import type { IncrementalJob } from "./incremental-job.ts";
+import type { ScanStep } from "./in-steps.ts";
 import { LifecycleScanner } from "./lifecycle-scanner.ts";
 import { MemberRemoval } from "./member-removal.ts";
 import { planMembershipChange } from "./membership-planner.ts";
@@ -58,8 +58,7 @@ export interface SupervisorOptions {
   readonly limits: Pick<Limits, "minFreeBytes">;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called on a bug; the process must exit. */
-  readonly onFatal: (error: unknown) => void;
+  readonly jobs: Jobs;
 }
 
 /** The poll interval while the leader waits for silent nodes, catching-up learners or replica transfers. */
@@ -67,63 +66,76 @@ const pollIntervalMs = 250;
 /** The poll interval on a follower or an idle leader. */
 const idlePollIntervalMs = 1000;
 
+/** The scans of one period as the leader, by name and in order of priority. The next period starts afresh. */
+interface Scans {
+  readonly placement: PlacementScanner;
+  readonly steps: readonly (readonly [name: string, step: ScanStep])[];
+}
+
+function createScans(options: SupervisorOptions): Scans {
+  const withClusterClock = { ...options, clock: clusterClock(options) };
+  const placement = new PlacementScanner(options);
+  const migration = new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) });
+  return {
+    placement,
+    steps: [
+      ["placement", () => placement.step()],
+      ["count-growth", new CountGrowth(withClusterClock).step],
+      ["migration", migration.step],
+      ["version-expiry", new VersionExpiry(withClusterClock).step],
+      ["remote-assignment", new RemoteAssignment(options).step],
+      ["lifecycle", new LifecycleScanner(withClusterClock).step],
+    ],
+  };
+}
+
 export class Supervisor {
   readonly #options: SupervisorOptions;
   readonly #awayDetector: AwayDetector;
   readonly #levelWatch: LevelWatch;
   readonly #memberRemoval: MemberRemoval;
-  readonly #placementScanner: PlacementScanner;
-  /** In order of priority. */
-  readonly #jobs: readonly Pick<IncrementalJob, "reset" | "step">[];
-  readonly #stopping = new AbortController();
+  /** Never waits for the log. It has the only timer, and wakes the other two. */
+  readonly #pollJob: Job;
+  /** Level and away updates are quick, and have their own job so that they do not wait for a scan. */
+  readonly #watchJob: Job;
+  readonly #scanJob: Job;
   #unsubscribe: (() => void) | undefined;
-  #cancelPoll: (() => void) | undefined;
   /** The applied index at the last poll. */
   #applied = 0;
-  #hasLed = false;
   #isAtCurrentLevel = false;
-  /** Level and away updates are quick, and run separately so that they do not wait for a scan. */
-  #statusUpdate: Promise<void> | undefined;
-  #jobRun: Promise<void> | undefined;
+  #scans: Scans | undefined;
+  /** The scan that is taking a step, or whose step has failed. */
+  #task: string | undefined;
 
   constructor(options: SupervisorOptions) {
+    const { jobs } = options;
     this.#options = options;
     this.#awayDetector = new AwayDetector(options);
     this.#levelWatch = new LevelWatch(options);
     this.#memberRemoval = new MemberRemoval(options);
-    const withClusterClock = { ...options, clock: clusterClock(options) };
-    this.#placementScanner = new PlacementScanner(options);
-    this.#jobs = [
-      this.#placementScanner,
-      new CountGrowth(withClusterClock),
-      new Migration({ ...options, markCappedCounts: () => markCappedCounts(withClusterClock) }),
-      new VersionExpiry(withClusterClock),
-      new RemoteAssignment(options),
-      new LifecycleScanner(withClusterClock),
-    ];
+    const details = () => ({ state: this.#isLeader ? "idle" : "standby" }) as const;
+    this.#pollJob = jobs.add({ name: "membership", step: async () => this.#poll(), details });
+    this.#watchJob = jobs.add({ name: "node-watch", step: (signal) => this.#updateLevelAndAway(signal), details });
+    this.#scanJob = jobs.add({
+      name: "leader-scans",
+      step: (signal) => this.#runScans(signal),
+      details: () => ({ ...details(), task: this.#task }),
+    });
   }
 
   start(): void {
-    this.#unsubscribe = this.#options.cluster.onClusterChange(() => this.#poll());
-    this.#schedulePoll(pollIntervalMs);
+    this.#unsubscribe = this.#options.cluster.onClusterChange(() => this.#pollJob.wake());
+    this.#pollJob.wake(pollIntervalMs);
   }
 
   /** Resolves when no proposal is in flight. The caller must make sure that pending `propose` calls settle. */
   async stop(): Promise<void> {
-    this.#stopping.abort();
     this.#unsubscribe?.();
-    this.#cancelPoll?.();
-    await Promise.all([this.#statusUpdate, this.#jobRun]);
+    await Promise.all([this.#pollJob, this.#watchJob, this.#scanJob].map((job) => job.close()));
   }
 
   get #isLeader(): boolean {
-    return !this.#stopping.signal.aborted && this.#options.cluster.raft().role === "leader";
-  }
-
-  #schedulePoll(delayMs: number): void {
-    const { clock } = this.#options;
-    this.#cancelPoll?.();
-    this.#cancelPoll = clock.after(alignedDelay(clock, delayMs), () => this.#poll());
+    return this.#options.cluster.raft().role === "leader";
   }
 
   /** Whether the log has grown since the last poll, a scan is in progress, or a node is down, joining or leaving. */
@@ -132,48 +144,23 @@ export class Supervisor {
     const members = cluster.members();
     return (
       applied !== this.#applied ||
-      this.#placementScanner.isScanning ||
+      this.#scans?.placement.isScanning === true ||
       members.some((member) => !isStaying(member) || gossipOf(member.id)?.alive !== true) ||
       nodesInTransition(members, cluster.configuration()).length > 0
     );
   }
 
-  #poll(): void {
-    if (this.#stopping.signal.aborted) return;
+  /** Returns the delay before the next poll. */
+  #poll(): number {
     const { role, applied } = this.#options.cluster.raft();
-    this.#schedulePoll(role === "leader" && this.#isBusy(applied) ? pollIntervalMs : idlePollIntervalMs);
+    const isBusy = role === "leader" && this.#isBusy(applied);
     this.#applied = applied;
-    if (role === "leader" || !this.#isAtCurrentLevel)
-      this.#statusUpdate ??= this.#runGuarded(this.#updateLevelAndAway(), () => {
-        this.#statusUpdate = undefined;
-      });
-    if (role !== "leader") return this.#resetLeaderState();
-    this.#hasLed = true;
-    this.#syncRaftMembership();
-    this.#jobRun ??= this.#runGuarded(this.#runJobs(), () => {
-      this.#jobRun = undefined;
-    });
-  }
-
-  #resetLeaderState(): void {
-    if (!this.#hasLed) return;
-    // A step that is still in flight may write job state after this reset, so reset again on the next poll.
-    this.#hasLed = this.#jobRun !== undefined;
-    this.#awayDetector.reset();
-    for (const job of this.#jobs) job.reset();
-  }
-
-  async #runGuarded(work: Promise<void>, onSettled: () => void): Promise<void> {
-    try {
-      await work;
-    } catch (error) {
-      // There is no majority, or this node is stopping. The next poll or the next leader continues the work.
-      if (error instanceof DepositoError)
-        this.#options.logger.debug({ err: error }, "leader maintenance was interrupted; retrying");
-      else this.#options.onFatal(error);
-    } finally {
-      onSettled();
-    }
+    if ((role === "leader" || !this.#isAtCurrentLevel) && !this.#watchJob.isStepping) this.#watchJob.wake();
+    if (role === "leader") {
+      this.#syncRaftMembership();
+      if (!this.#scanJob.isStepping) this.#scanJob.wake();
+    } else this.#scans = undefined;
+    return isBusy ? pollIntervalMs : idlePollIntervalMs;
   }
 
   /** Moves the Raft configuration one step towards the catalog's member list. */
@@ -194,12 +181,12 @@ export class Supervisor {
     else logger.debug({ ...wanted, refusal }, "the Raft membership cannot be changed yet");
   }
 
-  async #updateLevelAndAway(): Promise<void> {
+  async #updateLevelAndAway(signal: AbortSignal): Promise<undefined> {
     const { cluster, gossipOf, clock, logger, graceMs } = this.#options;
     const activeLevel = readLevel(cluster.catalog);
     this.#isAtCurrentLevel = activeLevel >= currentLevel;
     const level = activeLevel < currentLevel ? this.#levelWatch.check(cluster.members()) : undefined;
-    if (!this.#isLeader) return;
+    if (signal.aborted || !this.#isLeader) return;
     if (level !== undefined && activeLevel < level) {
       logger.info({ level }, "all nodes are up and support a higher level: raising the cluster's level");
       await cluster.propose({ type: "raise-level", level });
@@ -217,20 +204,26 @@ export class Supervisor {
     }
   }
 
-  /** Runs one step of the most urgent job that has work. */
-  async #stepJobs(): Promise<boolean> {
-    for (const job of this.#jobs) if (await job.step()) return true;
+  /** Runs one step of the most urgent scan that has work. */
+  async #stepScans(): Promise<boolean> {
+    this.#scans ??= createScans(this.#options);
+    for (const [name, step] of this.#scans.steps) {
+      this.#task = name;
+      if (await step()) return true;
+    }
     return false;
   }
 
-  async #runJobs(): Promise<void> {
+  async #runScans(signal: AbortSignal): Promise<undefined> {
     const { clock } = this.#options;
-    await this.#memberRemoval.step();
-    while (this.#isLeader) {
+    this.#task = "member-removal";
+    if (this.#isLeader) await this.#memberRemoval.step();
+    while (!signal.aborted && this.#isLeader) {
       const startedMs = clock.monotonicMs();
-      if (!(await this.#stepJobs())) break;
-      // Clients wait while the nodes apply a job's commands, so leave half of the time to clients.
-      await sleep(clock, Math.min(clock.monotonicMs() - startedMs, pollIntervalMs), this.#stopping.signal);
+      if (!(await this.#stepScans())) break;
+      // Clients wait while the nodes apply a scan's commands, so leave half of the time to clients.
+      await sleep(clock, Math.min(clock.monotonicMs() - startedMs, pollIntervalMs), signal);
     }
+    this.#task = undefined;
   }
 }

@@ -7,6 +7,7 @@
  * The job persists no state. It pauses during the migration to level 4, because the counters and delete markers are
  * incomplete until that finishes.
  */
+
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
@@ -34,7 +35,7 @@ import { proposeBatch } from "../propose-batch.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
 import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
-import { IncrementalJob } from "./incremental-job.ts";
+import { inSteps, type ScanStep } from "./in-steps.ts";
 import { forgetUnusedPeriods } from "./kept-period-cleanup.ts";
 import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
@@ -68,32 +69,18 @@ interface ScanSummary {
 
 export class VersionExpiry {
   readonly #options: VersionExpiryOptions;
-  readonly #job: IncrementalJob;
+  readonly step: ScanStep;
   readonly #rules = new RulesCache();
   readonly #lastScans = new Map<ClientId, ScanSummary>();
   #cleanupDueMs = 0;
 
   constructor(options: VersionExpiryOptions) {
     this.#options = options;
-    this.#job = new IncrementalJob(options.clock, passIntervalMs, () => this.#runPass());
-  }
-
-  /** Discards all progress. Called when leadership changes. */
-  reset(): void {
-    this.#job.reset();
-    this.#rules.clear();
-    this.#lastScans.clear();
-    this.#cleanupDueMs = 0;
-  }
-
-  /**
-   * Runs one step, and returns true if more remain.
-   * @throws {DepositoError} from `propose` or the catalog; the pass then restarts
-   */
-  async step(): Promise<boolean> {
-    if (this.#options.cluster.catalog.get(migrationKey) === undefined) return await this.#job.step();
-    this.reset();
-    return false;
+    this.step = inSteps({
+      pass: () => this.#runPass(),
+      isWanted: () => options.cluster.catalog.get(migrationKey) === undefined,
+      pause: { clock: options.clock, ms: passIntervalMs },
+    });
   }
 
   async *#runPass(): AsyncGenerator<void, void> {

@@ -1,5 +1,5 @@
 /**
- * The leader's jobs for one remote. Each has its own loop, so a request that hangs holds up nothing else:
+ * The leader's jobs for one remote. They run side by side, so a request that hangs holds up nothing else:
  *
  *   replica "missing" ──► pack or multipart upload ──► begin-object, finish-object
  *   replica "leaving" ──► a node's proof           ──► release-remote
@@ -12,6 +12,10 @@
  */
 
 import { setMaxListeners } from "node:events";
+import type { DepositoError } from "../../base/errors.ts";
+import { waitForAbort } from "../../base/flow/abort.ts";
+import { steadyBackoff } from "../../base/flow/backoff.ts";
+import type { JobDefinition } from "../../base/flow/job.ts";
 import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import type { BackupOptions } from "../remote-backup/back-up.ts";
@@ -20,7 +24,6 @@ import { readFromNodes } from "./blob-source.ts";
 import { type LeaderContext, type LocalReplicas, RemoteContext } from "./context.ts";
 import { Drain } from "./drain.ts";
 import { inventoryJob } from "./inventory.ts";
-import { JobRunner } from "./job-runner.ts";
 import { MultipartUploader } from "./multipart-uploader.ts";
 import { ObjectCollector } from "./object-collector.ts";
 import { releaseLeaving } from "./release.ts";
@@ -34,36 +37,40 @@ export type RemoteJobOptions = MaintenanceOptions & BackupOptions & LocalReplica
 /** Resolves once `signal` has aborted and all jobs have ended. */
 export async function runJobs(options: RemoteJobOptions, record: RemoteRecord, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
-  // Every loop and every request in flight listens to it.
+  // Every job and every request in flight listens to it.
   setMaxListeners(0, signal);
   const { proofs, reportLost } = options;
   const context = Object.assign(new RemoteContext(options, record, signal), { proofs, reportLost });
-  const { clock, logger, tuning } = context;
-  const runner = new JobRunner({ clock, logger, tuning, signal, random: options.random });
   const collector = new ObjectCollector(context);
   const scrub = new RemoteScrub(context);
   const backups = new BackupSchedule(options, record.id);
-  const jobs: readonly Job[] = [
-    ["own", ownerJob(context, new Drain(context, collector, options))],
+  const definitions: readonly JobDefinition[] = [
+    { name: "owner-check", step: ownerStep(context, new Drain(context, collector, options)) },
     ...uploadJobs(context),
-    ["release", () => releaseLeaving(context)],
-    ["collect", () => collector.collect()],
-    ["inventory", inventoryJob(context)],
-    ["scrub", () => scrub.step()],
-    ["repack", () => repack(context)],
-    ["back up", () => backups.step(signal)],
+    { name: "release", step: () => releaseLeaving(context) },
+    { name: "garbage-collection", step: () => collector.collect() },
+    { name: "inventory", step: inventoryJob(context) },
+    { name: "scrub", step: (_, job) => scrub.step(job) },
+    { name: "repack", step: () => repack(context) },
+    { name: "backup", step: () => backups.step(signal) },
   ];
-  await Promise.all(jobs.map(([name, step]) => runner.run(name, step).catch(options.onFatal)));
+  const { retryMs, maxRetryMs } = context.tuning;
+  const growing = { firstMs: retryMs, maxMs: maxRetryMs, random: options.random.random };
+  // Any other error is the cluster's, and an early retry costs the remote nothing.
+  const backoff = ({ code }: DepositoError) => (code.startsWith("remote-") ? growing : steadyBackoff(retryMs));
+  const jobs = definitions.map((job) => options.jobs.add({ ...job, remote: record.name, backoff, until: signal }));
+  for (const job of jobs) job.wake();
+  await waitForAbort(signal);
+  await Promise.all(jobs.map((job) => job.close()));
 }
 
-/** A step resolves to the delay before the next. */
-type Job = readonly [name: string, step: () => Promise<number>];
+type Step = JobDefinition["step"];
 
 /**
- * Checks the owner regularly, which also advances the mark and keeps the remote's reported state fresh, and finishes a drain. One loop does
+ * Checks the owner regularly, which also advances the mark and keeps the remote's reported state fresh, and finishes a drain. One job does
  * both, because a check claims a remote that has no owner.
  */
-function ownerJob(context: RemoteContext, drain: Drain): Job[1] {
+function ownerStep(context: RemoteContext, drain: Drain): Step {
   const { clock, tuning } = context;
   let checkedMs = Number.NEGATIVE_INFINITY;
   return async () => {
@@ -76,12 +83,12 @@ function ownerJob(context: RemoteContext, drain: Drain): Job[1] {
   };
 }
 
-function uploadJobs(context: LeaderContext): readonly Job[] {
+function uploadJobs(context: LeaderContext): readonly JobDefinition[] {
   const { partBytes, hugeBytes, packBlobs } = context.tuning;
   const multipart = new MultipartUploader(context);
   const packs = new UploadQueue(context, { minBytes: 0, maxBytes: partBytes, maxBlobs: packBlobs });
-  const sendPack = async () => {
-    await packs.sendNext((blobs) =>
+  const sendPack: Step = async (_, job) => {
+    await packs.sendNext(job, (blobs) =>
       writePack(
         context,
         blobs.map(({ blobId, sizeBytes }) => ({
@@ -93,10 +100,10 @@ function uploadJobs(context: LeaderContext): readonly Job[] {
     );
     return 0;
   };
-  const senderOf = (aboveBytes: number, maxBytes: number) => {
+  const senderOf = (aboveBytes: number, maxBytes: number): Step => {
     const queue = new UploadQueue(context, { minBytes: aboveBytes + 1, maxBytes, maxBlobs: 1 });
-    return async () => {
-      await queue.sendNext(async (blobs) => {
+    return async (_, job) => {
+      await queue.sendNext(job, async (blobs) => {
         for (const blob of blobs) await multipart.upload(blob);
         return [];
       });
@@ -104,12 +111,12 @@ function uploadJobs(context: LeaderContext): readonly Job[] {
     };
   };
   const sendLarge = senderOf(partBytes, hugeBytes);
-  // With two loops for a class, one object is sent while another is read back.
+  // With two jobs for a class, one object is sent while another is read back.
   return [
-    ["upload packs", sendPack],
-    ["upload packs", sendPack],
-    ["upload large", sendLarge],
-    ["upload large", sendLarge],
-    ["upload huge", senderOf(Math.max(partBytes, hugeBytes), Number.POSITIVE_INFINITY)],
+    { name: "upload-packs-1", step: sendPack },
+    { name: "upload-packs-2", step: sendPack },
+    { name: "upload-large-1", step: sendLarge },
+    { name: "upload-large-2", step: sendLarge },
+    { name: "upload-huge", step: senderOf(Math.max(partBytes, hugeBytes), Number.POSITIVE_INFINITY) },
   ];
 }

@@ -1,15 +1,17 @@
 /** Reads the objects of a remote again, the least recently verified first, within the operator's budget. */
 
+import { sleep } from "../../base/flow/abort.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { ObjectId, RemoteObject } from "../../catalog/model/remote-types.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
 import { liveBlobsOf, reportCheck, slicesOf } from "./check-object.ts";
 import type { RemoteContext } from "./context.ts";
 import { storesEvidence } from "./ownership.ts";
 import { confirmDamage, type Slice, transferBytes } from "./read-object.ts";
-import { earn, timeToEarnMs } from "./scrub-budget.ts";
 
 /** How many objects one scan of the rows selects. */
 const queueLength = 1024;
+const dayMs = 86_400_000;
 
 export class RemoteScrub {
   readonly #context: RemoteContext;
@@ -28,7 +30,7 @@ export class RemoteScrub {
   }
 
   /** Checks one object, and returns the delay before the next. */
-  async step(): Promise<number> {
+  async step(job: Job): Promise<number> {
     const context = this.#context;
     if (this.#progress === undefined) {
       if (this.#queue.length === 0) this.#queue = await this.#selectDue();
@@ -40,7 +42,7 @@ export class RemoteScrub {
     const slicesBefore = progress.slices;
     const object = context.object(progress.objectId);
     try {
-      if (object !== undefined && this.#isDue(object)) await this.#check(object, progress);
+      if (object !== undefined && this.#isDue(object)) await this.#check(object, progress, job);
       this.#progress = undefined;
     } finally {
       this.#savingSince = undefined;
@@ -50,13 +52,13 @@ export class RemoteScrub {
     return 0;
   }
 
-  async #check(object: RemoteObject, progress: { slices: number }): Promise<void> {
+  async #check(object: RemoteObject, progress: { slices: number }, job: Job): Promise<void> {
     const context = this.#context;
     const blobs = await liveBlobsOf(context, object);
     let damaged: readonly PackedBlob[] = [];
     for (const slice of slicesOf(context, object, blobs).slice(progress.slices)) {
       // The second read of a damaged slice is free, so that no restart can come between the two for ever.
-      await this.#pay(slice, progress.slices);
+      await job.idleUntil(this.#pay(slice, progress.slices));
       damaged = await confirmDamage(context, slice);
       if (damaged.length > 0) break;
       progress.slices += 1;
@@ -68,16 +70,37 @@ export class RemoteScrub {
   async #pay(slice: Slice, slices: number): Promise<void> {
     const context = this.#context;
     const { clock, tuning, options, id: remoteId } = context;
-    const cost = { requests: 1, bytes: transferBytes(slice) };
     const since = this.#savingSince;
     this.#savingSince = undefined;
-    const waitMs = timeToEarnMs(context, cost);
+    const waitMs = this.#budgetMs(slice);
     const isWorthStoring = slices > 0 || (waitMs >= tuning.scanEveryMs && Number.isFinite(waitMs));
     if (since === undefined && isWorthStoring && storesEvidence(options)) {
       const position = { objectId: slice.objectId, slices, since: clock.wallMs() };
       await context.propose({ type: "note-scrub", remoteId, position });
     }
-    await earn(context, cost, since === undefined ? 0 : Math.max(0, clock.wallMs() - since));
+    await this.#waitForBudget(slice, since === undefined ? 0 : Math.max(0, clock.wallMs() - since));
+  }
+
+  /** How long the daily budget takes to cover the read of `slice`. A budget of 0 covers nothing. */
+  #budgetMs(slice: Slice): number {
+    const { scrubRequestsPerDay, scrubBytesPerDay } = this.#context.record().settings;
+    return dayMs * Math.max(1 / scrubRequestsPerDay, transferBytes(slice) / scrubBytesPerDay);
+  }
+
+  /**
+   * Spreads the reads evenly over the day. The wait comes before the read, so neither an idle period nor a change of
+   * leader allows a burst. `waitedMs` of it have passed already. @throws the signal's reason
+   */
+  async #waitForBudget(slice: Slice, waitedMs: number): Promise<void> {
+    const { clock, tuning, signal } = this.#context;
+    const startedMs = clock.monotonicMs() - waitedMs;
+    for (;;) {
+      signal.throwIfAborted();
+      // The operator may change the budget meanwhile.
+      const remainingMs = startedMs + this.#budgetMs(slice) - clock.monotonicMs();
+      if (remainingMs <= 0) return;
+      await sleep(clock, Math.min(Math.ceil(remainingMs), tuning.probeEveryMs), signal);
+    }
   }
 
   async #selectDue(): Promise<ObjectId[]> {

@@ -1,11 +1,13 @@
 /**
- * Turns a remote's upload tasks into packs and single blobs, for the loops that send them. Each size class has its own
+ * Turns a remote's upload tasks into packs and single blobs, for the jobs that send them. Each size class has its own
  * pass over the tasks, so that no class waits for another, and a pass goes on after a failure, so that no blob is tried
  * twice before the others have had their turn.
  */
 
 import { hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
+import { backoffMs } from "../../base/flow/backoff.ts";
+import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import type { BlobIdentity } from "../../remote/format/sealed-blob.ts";
 import type { RemoteContext } from "./context.ts";
@@ -29,7 +31,7 @@ export class UploadQueue {
   readonly #context: RemoteContext;
   readonly #sizeClass: SizeClass;
   readonly #inFlight = new Set<BlobId>();
-  readonly #postponed = new Map<BlobId, { readonly untilMs: number; readonly delayMs: number }>();
+  readonly #postponed = new Map<BlobId, { readonly untilMs: number; readonly failures: number }>();
   #batches: AsyncGenerator<Batch, void> | undefined;
 
   constructor(context: RemoteContext, sizeClass: SizeClass) {
@@ -38,9 +40,9 @@ export class UploadQueue {
   }
 
   /** Waits for the next batch and passes it to `send`, which returns the blobs that no node could read. */
-  async sendNext(send: (blobs: Batch) => Promise<readonly BlobId[]>): Promise<void> {
-    const batch = await this.#next();
-    // A batch may have waited for a free loop.
+  async sendNext(job: Job, send: (blobs: Batch) => Promise<readonly BlobId[]>): Promise<void> {
+    const batch = await job.idleUntil(this.#next());
+    // A batch may have waited for a free job.
     const blobs = batch.filter(({ blobId }) => this.#context.needsUpload(blobId));
     const { clock } = this.#context;
     const startedMs = clock.monotonicMs();
@@ -118,9 +120,10 @@ export class UploadQueue {
   #postpone(blobId: BlobId, minDelayMs = 0): void {
     const { clock, tuning, logger } = this.#context;
     logger.debug({ blobId }, "a blob cannot be uploaded at the moment; retrying later");
-    const delayMs = Math.min(2 * (this.#postponed.get(blobId)?.delayMs ?? tuning.retryMs / 2), tuning.maxRetryMs);
+    const failures = (this.#postponed.get(blobId)?.failures ?? 0) + 1;
+    const delayMs = backoffMs({ firstMs: tuning.retryMs, maxMs: tuning.maxRetryMs }, failures);
     // Bound the map. Most entries probably belong to blobs that have been uploaded or deleted since.
     if (this.#postponed.size >= maxPostponed) this.#postponed.clear();
-    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + Math.max(delayMs, minDelayMs), delayMs });
+    this.#postponed.set(blobId, { untilMs: clock.monotonicMs() + Math.max(delayMs, minDelayMs), failures });
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import { DepositoError, hasCode } from "../../base/errors.ts";
+import { DepositoError, hasCode, isFatalError } from "../../base/errors.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -97,7 +97,7 @@ export function serveCalls(
       // Responses without bytes overtake bulk data, because the caller needs them to continue.
       exchange.end(response.args, response.bytes, response.bytes === undefined ? "urgent" : "bulk");
     } catch (error) {
-      if (isFatal(error)) {
+      if (error instanceof InvariantError || isFatalError(error)) {
         options.fatal(error);
         return closeAll("this node is stopping after a fatal error");
       }
@@ -127,11 +127,6 @@ export function serveCalls(
     },
     closed: closeAll,
   });
-}
-
-/** Whether an error means that this node cannot go on: a bug, a failed disk or a damaged catalog. */
-function isFatal(error: unknown): boolean {
-  return error instanceof InvariantError || hasCode(error, "storage-failed") || hasCode(error, "catalog-damaged");
 }
 
 /** Reports a local replica as lost if `error` shows that it is damaged or missing. */

@@ -59,7 +59,7 @@ export class Exchange implements Disposable {
     for (let offset = 0; offset < body.length; offset += writeBytes) {
       const early = await unlessAnswered((done) => request.write(body.subarray(offset, offset + writeBytes), done));
       if (early) return early;
-      this.#earn(writeBytes);
+      this.#addCredit(writeBytes);
     }
     request.end();
     return await this.#wait(this.#response);
@@ -78,7 +78,7 @@ export class Exchange implements Disposable {
     while (!this.#isFinished) {
       const chunk = await next();
       if (chunk === undefined) return;
-      this.#earn(chunk.length);
+      this.#addCredit(chunk.length);
       leftBytes -= chunk.length;
       // A reader stops after the last byte that it needs, and the connection is reused only if the end was read.
       if (leftBytes === 0) await next();
@@ -104,7 +104,7 @@ export class Exchange implements Disposable {
     if (!this.#isFinished || !this.#request.writableEnded) this.#request.destroy();
   }
 
-  #earn(sizeBytes: number): void {
+  #addCredit(sizeBytes: number): void {
     this.#creditMs = Math.min(this.#maxCreditMs, this.#creditMs + sizeBytes / minBytesPerMs);
   }
 

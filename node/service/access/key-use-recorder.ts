@@ -4,7 +4,8 @@
  */
 
 import type { Clock } from "../../base/clock.ts";
-import type { Logger } from "../../base/telemetry/logger.ts";
+import { steadyBackoff } from "../../base/flow/backoff.ts";
+import type { Job, Jobs } from "../../base/flow/job.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import type { Command } from "../../catalog/commands/command-types.ts";
 import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
@@ -16,7 +17,7 @@ import type { Grant } from "../request/grant.ts";
 export interface KeyUseRecorderOptions {
   readonly replication: Pick<Replication, "catalog" | "propose">;
   readonly clock: Clock;
-  readonly logger: Logger;
+  readonly jobs: Jobs;
   /** Aborts when recording must stop. */
   readonly closing: AbortSignal;
 }
@@ -28,11 +29,17 @@ const maxUsesPerCommand = 1000;
 export class KeyUseRecorder {
   readonly #options: KeyUseRecorderOptions;
   readonly #pending = new Map<KeyId, WallMs>();
-  #cancel: (() => void) | undefined;
+  readonly #job: Job;
 
   constructor(options: KeyUseRecorderOptions) {
     this.#options = options;
-    options.closing.addEventListener("abort", () => this.#cancel?.(), { once: true });
+    this.#job = options.jobs.add({
+      name: "key-use-recording",
+      step: () => this.#flush(),
+      backoff: () => steadyBackoff(flushIntervalMs),
+      details: () => ({ remaining: this.#pending.size }),
+      until: options.closing,
+    });
   }
 
   /** Called for each request. A use of a key also counts as a use of its client. */
@@ -46,19 +53,11 @@ export class KeyUseRecorder {
   #record(id: KeyId, recordedAt: WallMs | undefined, at: WallMs): void {
     if (recordedAt !== undefined && recordedAt >= at) return;
     this.#pending.set(id, at);
-    const { clock, closing } = this.#options;
-    if (!closing.aborted) this.#cancel ??= clock.after(flushIntervalMs, () => void this.#flush());
+    this.#job.wake(flushIntervalMs);
   }
 
   /** Uses that fail to commit or do not fit into one command stay pending for the next flush. */
-  async #flush(): Promise<void> {
-    this.#cancel = undefined;
-    await this.#propose().catch((error: unknown) => {
-      this.#options.logger.debug({ err: error }, "could not record key uses; they stay pending");
-    });
-  }
-
-  async #propose(): Promise<void> {
+  async #flush(): Promise<undefined> {
     const { replication } = this.#options;
     const { catalog } = replication;
     // Other nodes may have recorded these uses in the meantime.

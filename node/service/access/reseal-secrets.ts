@@ -1,10 +1,10 @@
 /**
- * A background task for rotating the cluster secret. It re-encrypts (reseals) the stored secrets of all clients,
+ * A background job for rotating the cluster secret. It re-encrypts (reseals) the stored secrets of all clients,
  * access keys and remotes under the new cluster secret, so that the operator can remove the old one.
  */
 
-import { asExpectedError, DepositoError } from "../../base/errors.ts";
-import { sleep, unlessAborted } from "../../base/flow/abort.ts";
+import { asExpectedError } from "../../base/errors.ts";
+import { unlessAborted } from "../../base/flow/abort.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readRemotes } from "../../catalog/remotes/read-remotes.ts";
@@ -15,25 +15,18 @@ import type { ServiceOptions } from "../options.ts";
 import { listClients } from "./client-admin.ts";
 import type { SealedRow } from "./sealed-secrets.ts";
 
-type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "remotes" | "clock" | "logger" | "onFatal">;
+type Options = Pick<ServiceOptions, "replication" | "sealedSecrets" | "remotes" | "logger" | "jobs">;
 
-/** Does nothing unless a rotation is in progress. Resolves when all secrets are resealed or `signal` aborts. */
-export async function resealSecrets(options: Options, signal: AbortSignal): Promise<void> {
-  const { remotes, replication, clock, logger, onFatal } = options;
-  if (!remotes.isRotating) return;
-  while (!signal.aborted) {
-    try {
-      await unlessAborted(signal, replication.barrier());
-      const sealed = await unlessAborted(signal, resealAll(options, signal));
-      logger.info({ sealed }, "every client's secret is sealed under the cluster's own secret");
-      return;
-    } catch (error) {
-      if (signal.aborted) return;
-      if (!(error instanceof DepositoError)) return onFatal(error);
-      logger.debug({ err: error }, "could not reseal client secrets; will retry");
-      await sleep(clock, retryMs, signal);
-    }
-  }
+/** Does nothing unless a rotation is in progress. Works until all secrets are resealed or `until` aborts. */
+export function startResealing(options: Options, until: AbortSignal): void {
+  const { remotes, replication, logger, jobs } = options;
+  if (!remotes.isRotating || until.aborted) return;
+  const step = async (signal: AbortSignal): Promise<undefined> => {
+    await unlessAborted(signal, replication.barrier());
+    const sealed = await unlessAborted(signal, resealAll(options, signal));
+    logger.info({ sealed }, "every client's secret is sealed under the cluster's own secret");
+  };
+  jobs.add({ name: "resealing", step, until }).wake();
 }
 
 async function resealAll(options: Options, signal: AbortSignal): Promise<number> {
@@ -99,4 +92,3 @@ async function resealOne({ replication, sealedSecrets }: Options, client: Sealed
 }
 
 const pageSize = 100;
-const retryMs = 1_000;

@@ -8,7 +8,10 @@
  * The last byte is never stored with the upload, so the offset reaches the full size only when the file is deposited. A
  * client that missed the response sends that byte again to get it.
  */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
+import { steadyBackoff } from "../../base/flow/backoff.ts";
+import type { Job } from "../../base/flow/job.ts";
 import { newUploadId, type UploadId } from "../../base/ids.ts";
 import { meterOf } from "../../base/telemetry/metrics.ts";
 import type { SecretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
@@ -26,7 +29,7 @@ import { type IsAborted, type UploadLease, UploadLocks } from "./upload-locks.ts
 
 export interface LocalUploadsOptions
   extends DepositUploadOptions,
-    Pick<ServiceOptions, "self" | "logger" | "metrics" | "onFatal"> {
+    Pick<ServiceOptions, "self" | "logger" | "metrics" | "jobs" | "onFatal"> {
   readonly files: UploadStore;
   /**
    * An unfinished upload expires after this long without new bytes. The result of a finished one is kept equally long.
@@ -52,11 +55,19 @@ export class LocalUploads implements UploadHolder {
   readonly #receiving = new Set<UploadId>();
   readonly #loaded: Promise<void>;
   readonly #closing = new AbortController();
-  #cancelRemoval: (() => void) | undefined;
+  readonly #expiryJob: Job;
+  readonly #expiryCheckMs: number;
 
   constructor(options: LocalUploadsOptions) {
     this.#options = options;
     this.#locks = new UploadLocks(options.clock);
+    this.#expiryCheckMs = Math.min(Math.max(options.expiryMs / 10, 100), 600_000);
+    this.#expiryJob = options.jobs.add({
+      name: "upload-expiry",
+      step: () => this.#removeExpired(),
+      backoff: () => steadyBackoff(this.#expiryCheckMs),
+      until: this.#closing.signal,
+    });
     this.#loaded = this.#load();
     this.#loaded.catch(options.onFatal);
     const { gauge } = meterOf(options.metrics);
@@ -144,7 +155,6 @@ export class LocalUploads implements UploadHolder {
   /** Stops all receiving. The log still decides any deposit that is in flight. */
   async close(): Promise<void> {
     this.#closing.abort(new DepositoError("no-quorum", "this node is stopping"));
-    this.#cancelRemoval?.();
     await this.#locks.stopAll();
   }
 
@@ -249,7 +259,7 @@ export class LocalUploads implements UploadHolder {
 
   #track(uploadId: UploadId, record: UploadRecord): void {
     this.#index.set(uploadId, record, this.#options.clock.monotonicMs());
-    this.#removeExpiredLater();
+    this.#expiryJob.wake(this.#expiryCheckMs);
   }
 
   async #delete(key: UploadKey): Promise<void> {
@@ -257,17 +267,8 @@ export class LocalUploads implements UploadHolder {
     this.#index.remove(key);
   }
 
-  #removeExpiredLater(): void {
-    if (this.#closing.signal.aborted || this.#cancelRemoval !== undefined || this.#index.isEmpty) return;
-    const { clock, expiryMs, onFatal } = this.#options;
-    this.#cancelRemoval = clock.after(Math.min(Math.max(expiryMs / 10, 100), 600_000), () => {
-      this.#cancelRemoval = undefined;
-      this.#removeExpired().catch(onFatal);
-    });
-  }
-
   /** Deletes uploads that have been idle for `expiryMs`, and those of removed keys and clients. */
-  async #removeExpired(): Promise<void> {
+  async #removeExpired(): Promise<number | undefined> {
     const { clock, expiryMs, logger } = this.#options;
     const remove = async (uploads: Iterable<UploadKey>) => {
       for (const key of uploads) {
@@ -276,15 +277,10 @@ export class LocalUploads implements UploadHolder {
         logger.debug({ upload: key.uploadId }, "removed an abandoned upload");
       }
     };
-    try {
-      await remove(this.#index.idleSince(clock.monotonicMs() - expiryMs));
-      for (const key of this.#index.withUnrecordedIdle(clock.monotonicMs(), expiryMs / 10)) await this.#recordIdle(key);
-      await remove(await this.#ofRemovedKeys(this.#index.all));
-    } catch (error) {
-      if (!(error instanceof DepositoError) || hasCode(error, "storage-failed")) throw error;
-      logger.info({ err: error }, "abandoned uploads could not be removed yet");
-    }
-    this.#removeExpiredLater();
+    await remove(this.#index.idleSince(clock.monotonicMs() - expiryMs));
+    for (const key of this.#index.withUnrecordedIdle(clock.monotonicMs(), expiryMs / 10)) await this.#recordIdle(key);
+    await remove(await this.#ofRemovedKeys(this.#index.all));
+    return this.#index.isEmpty ? undefined : this.#expiryCheckMs;
   }
 
   /** Records the idle time on disk, so that uploads expire even on a node that restarts often. */

@@ -3,8 +3,8 @@
  * only after this count, but a node does not wait for it to start.
  */
 
-import type { Clock } from "../../base/clock.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
+import type { Job, Jobs } from "../../base/flow/job.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { SegmentStore } from "./segments/segment-store.ts";
 import type { ShardStore } from "./shards/shard-store.ts";
@@ -14,8 +14,7 @@ export interface BlobCounterOptions {
   readonly shards: Pick<ShardStore, "count" | "hasUnknownBlobs">;
   readonly logger: Logger;
   readonly throttle: Throttle;
-  /** Schedules a retry for blobs that could not be read. Without a clock, there is no retry. */
-  readonly clock: Clock | undefined;
+  readonly jobs: Jobs;
 }
 
 const recountMs = 60_000;
@@ -24,54 +23,39 @@ const recountMs = 60_000;
 export class BlobCounter {
   readonly #options: BlobCounterOptions;
   #isComplete = false;
-  readonly #closing = new AbortController();
-  #cancel: (() => void) | undefined;
-  #running: Promise<void>;
+  readonly #job: Job;
 
   constructor(options: BlobCounterOptions) {
     this.#options = options;
-    this.#running = this.#countAll();
+    this.#job = options.jobs.add({ name: "blob-count", step: (signal) => this.#countAll(signal) });
+    this.#job.wake();
   }
 
   /** Resolves when the current pass has counted every blob that is readable. */
   get finished(): Promise<void> {
-    return this.#running;
+    return this.#job.stepEnded;
   }
 
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  get #isClosed(): boolean {
-    return this.#closing.signal.aborted;
+  close(): Promise<void> {
+    return this.#job.close();
   }
 
-  async close(): Promise<void> {
-    this.#closing.abort();
-    this.#cancel?.();
-    await this.#running;
-  }
-
-  /** Runs one pass, and schedules another if some blobs could not be counted. */
-  async #countAll(): Promise<void> {
-    const { segments, shards, throttle, clock } = this.#options;
-    await this.#attempt(async () => {
-      await segments.count(throttle, this.#closing.signal);
-      await shards.count(() => this.#isClosed);
-      this.#isComplete = !this.#isClosed;
-    });
-    if (this.#isClosed || (this.#isComplete && !shards.hasUnknownBlobs)) return;
-    this.#cancel = clock?.after(recountMs, () => {
-      this.#running = this.#countAll();
-    });
-  }
-
-  async #attempt(count: () => Promise<void>): Promise<void> {
+  /** Runs one pass, and asks for another if some blobs could not be counted. */
+  async #countAll(signal: AbortSignal): Promise<number | undefined> {
+    const { segments, shards, throttle, logger } = this.#options;
     try {
-      await count();
+      await segments.count(throttle, signal);
+      await shards.count(() => signal.aborted);
+      this.#isComplete = !signal.aborted;
     } catch (error) {
-      if (!this.#isClosed)
-        this.#options.logger.error({ error: String(error) }, "the blobs on disk could not be counted");
+      signal.throwIfAborted();
+      this.#job.noteError(error);
+      logger.error({ error: String(error) }, "the blobs on disk could not be counted");
     }
+    return this.#isComplete && !shards.hasUnknownBlobs ? undefined : recountMs;
   }
 }

@@ -5,11 +5,12 @@
  */
 
 import { join } from "node:path";
-import type { Clock } from "../../base/clock.ts";
+import { type Clock, systemClock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Throttle, unthrottled } from "../../base/flow/background-throttle.ts";
 import { Coalescer } from "../../base/flow/coalescer.ts";
 import { FairSharePool } from "../../base/flow/fair-share-pool.ts";
+import { Jobs } from "../../base/flow/job.ts";
 import type { BlobId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type RandomSource, systemRandom } from "../../base/random-source.ts";
@@ -64,11 +65,10 @@ export interface BlobStoreOptions {
   readonly onFatal: (error: unknown) => void;
   readonly random?: RandomSource | undefined;
   readonly segments?: Partial<SegmentTuning> | undefined;
-  /**
-   * Times the coalescing of small writes, so that more of them share a sync, and the recount of unreadable blobs.
-   * Without a clock, neither happens.
-   */
+  /** Times the coalescing of small writes, so that more of them share a sync. Without a clock, there is none. */
   readonly clock?: Clock | undefined;
+  /** The node's jobs, which the initial count and compaction join. */
+  readonly jobs?: Jobs | undefined;
   /** Throttles the initial count and compaction. By default they run at full speed. */
   readonly throttle?: Throttle | undefined;
   /** The memory budget for read and write buffers. */
@@ -95,6 +95,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
   const { dataDir, boots, disk, logger, clock, random = systemRandom, throttle = unthrottled } = options;
   const memory = options.memory ?? new FairSharePool(defaultMemoryBytes);
   const [writeBuffers, buffers] = [new WriteBufferPool(memory), new ReadBufferPool(memory)];
+  const jobs = options.jobs ?? new Jobs({ clock: clock ?? systemClock, logger, onFatal: options.onFatal });
   const failStop = new FailStop();
   const metrics = createBlobMetrics(options.metrics);
   const tuning: SegmentTuning = { ...segmentTuningFor(defaultMinFreeBytes), ...options.segments };
@@ -114,6 +115,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     newSalt: () => random.secret(saltBytes),
     nextWriteSequence: () => sequence.next(),
     throttle,
+    jobs,
   });
   const maxSegmentBlobBytes = tuning.limitBytes;
   const parts = {
@@ -136,7 +138,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     throw error;
   }
   failStop.watch(options.onFatal);
-  const store = new BlobStoreOnDisk(parts, new BlobCounter({ segments, shards, logger, throttle, clock }));
+  const store = new BlobStoreOnDisk(parts, new BlobCounter({ segments, shards, logger, throttle, jobs }));
   registerUsageGauges(options.metrics, () => store.usage());
   return store;
 }

@@ -79,7 +79,7 @@ class Growing extends TestCatalog {
         totals: () => this.meta.totals,
         propose: async (command) => this.apply(command),
       },
-      clock: { monotonicMs: () => 0, wallMs: () => 9000 },
+      clock: { wallMs: () => 9000 },
       gossipOf: () => undefined,
       limits: { minFreeBytes: 0 },
       defaultReplicas: 3,

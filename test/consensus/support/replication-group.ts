@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
+import { Jobs } from "../../../node/base/flow/job.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import type { RaftSettings } from "../../../node/base/settings.ts";
@@ -242,7 +243,7 @@ export class ReplicationGroup {
       limits: { minFreeBytes: 0 },
       clock: this.clock,
       logger: silentLogger,
-      onFatal,
+      jobs: new Jobs({ clock: this.clock, logger: silentLogger, onFatal }),
     });
     const run = { id, directory, stores, replicated, supervisor, metrics, fatal, died: died.promise };
     const node = previous === undefined ? run : Object.assign(previous, run);

@@ -8,6 +8,7 @@ import type { CatalogSnapshot } from "../../../node/storage/types.ts";
 import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
 import { InProcessLog, InProcessReplication } from "../../support/in-process-log.ts";
+import { testJobs } from "../../support/jobs.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 
 const all = ["n1", "n2", "n3", "n4"] as NodeId[];
@@ -37,7 +38,7 @@ async function setUp() {
     remotes: () => [],
     clock: new ManualClock(),
     throttle: unthrottled,
-    onFatal: (error) => assert.fail(String(error)),
+    jobs: testJobs(),
   });
   return {
     log,

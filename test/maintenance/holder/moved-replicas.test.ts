@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { Jobs } from "../../../node/base/flow/job.ts";
 import { systemRandom } from "../../../node/base/random-source.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
@@ -69,7 +70,7 @@ function yearlyCollector(at: number): GarbageCollector {
     logger,
     gc: { collectEveryMs: 365 * 24 * 3_600_000 },
     metrics: undefined,
-    onFatal: (error) => cluster.fatal.push(error),
+    jobs: new Jobs({ clock, logger, onFatal: (error) => cluster.fatal.push(error) }),
     reportGone: async () => undefined,
   });
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { Jobs } from "../../../node/base/flow/job.ts";
 import type { BlobId } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
@@ -74,7 +75,7 @@ function scrubbing(positions: readonly number[], disk: Disk, changes: Partial<Sc
       return true;
     },
     onCompared: undefined,
-    onFatal: (error) => fatal.push(error),
+    jobs: new Jobs({ clock: changes.clock ?? clock, logger: silentLogger, onFatal: (error) => fatal.push(error) }),
     ...changes,
   };
   const scrub = new Scrub(options);

@@ -14,6 +14,7 @@ import { GarbageCollector, type GarbageCollectorOptions } from "../../../node/ma
 import { TaskScanner, type TaskScannerOptions } from "../../../node/maintenance/holder/task-scanner.ts";
 import type { ScanProgressStore } from "../../../node/storage/scrub-progress-file.ts";
 import { count, deposit, id, n1, n2, n3, TestCatalog } from "../../catalog/support/fixture.ts";
+import { testJobs } from "../../support/jobs.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
 
@@ -103,8 +104,7 @@ describe("Scans of all of a node's files", () => {
       replication: { catalog, totals: () => founded.meta.totals },
       throttle,
       clock,
-      logger: silentLogger,
-      onFatal: (error) => assert.fail(String(error)),
+      jobs: testJobs(clock),
     };
     return { scan: new TaskScanner(options, (row) => accepts(row) && noted.push(row) > 0), clock };
   }
@@ -173,7 +173,7 @@ describe("Scans of all of a node's files", () => {
       logger: silentLogger,
       gc: { collectEveryMs: 1000 },
       metrics: undefined,
-      onFatal: (error) => assert.fail(String(error)),
+      jobs: testJobs(),
       reportGone: async () => undefined,
     });
     collection.start();
@@ -219,7 +219,7 @@ describe("Scans of all of a node's files", () => {
       logger: silentLogger,
       gc: { collectEveryMs: 1000 },
       metrics: undefined,
-      onFatal: (error) => assert.fail(String(error)),
+      jobs: testJobs(clock),
       reportGone: async () => assert.fail("no blob is missing"),
     });
     collection.start();

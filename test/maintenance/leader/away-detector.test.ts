@@ -64,8 +64,6 @@ test("Away detector: a new leader, or the same leader in a new term, waits for t
   harness.pass(graceMs - 250);
   harness.term += 1;
   assert.deepEqual(harness.pass(graceMs), []);
-  harness.watch.reset();
-  assert.deepEqual(harness.pass(graceMs), []);
   assert.deepEqual(harness.pass(250), ["n3 away"]);
 });
 

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
+import { Jobs } from "../../../node/base/flow/job.ts";
 import { type BlobId, logIndex, type NodeId, type ReplicaCount, writeSequence } from "../../../node/base/ids.ts";
 import type { Limits } from "../../../node/base/settings.ts";
+import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
 import { reassignReplica } from "../../../node/maintenance/holder/reassign-replica.ts";
@@ -29,7 +31,8 @@ class PlacementHarness {
   readonly clock = new ManualClock();
   readonly replication: InProcessReplication;
   readonly fatal: unknown[] = [];
-  readonly scanner: PlacementScanner;
+  scanner: PlacementScanner;
+  readonly changeLeader: () => void;
   readonly riskCounter: RiskCounter;
   /** The used bytes that each node reports, of a capacity of 1000. */
   readonly usedBytes = new Map<NodeId, number>();
@@ -52,6 +55,7 @@ class PlacementHarness {
     const isSilent = (node: NodeId) => !gossipOf(node).alive;
     const options = { cluster: this.replication, gossipOf, isSilent, limits: { minFreeBytes: 0 }, clock: this.clock };
     this.scanner = new PlacementScanner(options);
+    this.changeLeader = () => (this.scanner = new PlacementScanner(options));
     const snapshotCatalog = async () => this.replication.catalog.snapshot();
     const onFatal = (error: unknown) => this.fatal.push(error);
     this.riskCounter = new RiskCounter({
@@ -59,7 +63,7 @@ class PlacementHarness {
       snapshotCatalog,
       remotes: () => [],
       throttle: unthrottled,
-      onFatal,
+      jobs: new Jobs({ clock: this.clock, logger: silentLogger, onFatal }),
     });
   }
 
@@ -261,7 +265,7 @@ test("Placement scan: a leader that missed a node's return still finds surplus a
   await cluster.passAll();
   await cluster.note(n2, false);
   await cluster.drain(n3, true);
-  cluster.scanner.reset();
+  cluster.changeLeader();
   await cluster.passAll();
   assert.equal(files.holders("few"), "n1 n2 n3 n4");
   assert.equal(cluster.replication.totals().surplus + cluster.replication.totals().unplaced, 0);
@@ -404,7 +408,7 @@ test("Rebalancing: moves that a previous leader started continue, even while a f
   await cluster.passAll();
   const moving = files.holders("f");
   assert.match(moving, /^n1 n\d\?$/);
-  cluster.scanner.reset();
+  cluster.changeLeader();
   for (let minute = 0; minute < 3; minute++) {
     cluster.clock.advance(60_000);
     assert.deepEqual(await cluster.passAll(), []);
@@ -515,7 +519,7 @@ test("Machines: replicas that share a machine are moved apart as a repair, with 
   const pulls = names.flatMap((name) => files.record(name).holders.filter((holder) => holder.state === "missing"));
   assert.ok(pulls.length > 256 && pulls.length <= 512, `${pulls.length} moves`);
   assert.ok(pulls.every(({ node, lane }) => node === n4 && lane === "repair"));
-  cluster.scanner.reset();
+  cluster.changeLeader();
   assert.ok(!(await cluster.passAll()).includes("reassign-replicas"), "a new leader cancels no move");
   cluster.serveAllTasks(files);
   await cluster.scanFor(10);
@@ -629,7 +633,7 @@ test("Risk: if the catalog is unavailable, the next read retries the count; any 
     remotes: () => [],
     clock,
     throttle: unthrottled,
-    onFatal: (error) => fatal.push(error),
+    jobs: new Jobs({ clock: cluster.clock, logger: silentLogger, onFatal: (error) => fatal.push(error) }),
   });
   const read = async () => {
     const { isExact } = riskCounter.read();

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { Jobs } from "../../../node/base/flow/job.ts";
 import {
   type BlobId,
   logIndex,
@@ -50,6 +51,7 @@ function restoredFounding(founding: Founding): ReturnType<typeof foundingWrites>
 class SupervisorHarness {
   readonly clock = new ManualClock();
   readonly fatal: unknown[] = [];
+  readonly jobs = new Jobs({ clock: this.clock, logger: silentLogger, onFatal: (error) => this.fatal.push(error) });
   readonly logged: unknown[] = [];
   readonly wanted: DesiredMembers[] = [];
   readonly #log: InProcessLog;
@@ -76,7 +78,7 @@ class SupervisorHarness {
       limits: { minFreeBytes: 0 },
       clock: this.clock,
       logger: Object.assign(Object.create(silentLogger), { info: (fields: unknown) => this.logged.push(fields) }),
-      onFatal: (error) => this.fatal.push(error),
+      jobs: this.jobs,
     });
     // The in-process log tracks no follower progress, so no node would count as active.
     const raft = this.replication.raft.bind(this.replication);

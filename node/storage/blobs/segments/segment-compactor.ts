@@ -6,6 +6,7 @@
 import { hash } from "node:crypto";
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import type { Throttle } from "../../../base/flow/background-throttle.ts";
+import type { Job, Jobs } from "../../../base/flow/job.ts";
 import type { BlobId } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
@@ -30,6 +31,7 @@ export interface SegmentCompactorOptions {
   /** The segment folder, whose free space is measured. It may be a separate volume. */
   readonly folder: string;
   readonly throttle: Throttle;
+  readonly jobs: Jobs;
   readonly tuning: SegmentTuning;
   readonly logger: Logger;
   readonly metrics: BlobMetrics;
@@ -83,15 +85,14 @@ export class SegmentCompactor {
   /** Segments whose check or compaction failed and will be retried. */
   readonly #deferred = new Set<number>();
   readonly #tiny = new Set<number>();
-  #running: Promise<void> | undefined;
-  /** Whether another pass was requested since the current pass started. */
-  #isRequested = false;
+  readonly #job: Job;
   /** The free disk space that `reclaimSpace` requested; 0 if there is no request. */
   #targetFreeBytes = 0;
   readonly #stopping = new AbortController();
 
   constructor(options: SegmentCompactorOptions) {
     this.#options = options;
+    this.#job = options.jobs.add({ name: "compaction", step: () => this.#run(), until: this.#stopping.signal });
   }
 
   /** Schedules a check of segments that gained dead records or were sealed. */
@@ -113,29 +114,21 @@ export class SegmentCompactor {
   }
 
   #start(): void {
-    if (this.#isStopped || !this.#options.usage.isCounted) return;
-    this.#isRequested = true;
-    if (this.#running !== undefined) return;
-    this.#running = this.#run().finally(() => {
-      this.#running = undefined;
-      // The finished pass may have missed a request that arrived while it ran, and no further request may come.
-      if (this.#isRequested) this.#start();
-    });
+    if (this.#options.usage.isCounted) this.#job.wake();
   }
 
   /** Resolves when compaction has stopped. */
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#running;
+    await this.#job.close();
   }
 
   get #isStopped(): boolean {
     return this.#stopping.signal.aborted;
   }
 
-  async #run(): Promise<void> {
+  async #run(): Promise<undefined> {
     const { appender } = this.#options;
-    this.#isRequested = false;
     if (this.#needsReconciling && !(await this.#try(undefined, () => this.#reconcileIndex()))) return;
     for (const segment of this.#options.index.compacting.all)
       if (!(await this.#try(segment, () => this.#compact(segment)))) return;
@@ -147,7 +140,7 @@ export class SegmentCompactor {
     }
     const targetFreeBytes = this.#targetFreeBytes;
     this.#targetFreeBytes = 0;
-    // No caller awaits this pass, so errors must be caught here. The next free-space check repeats the request.
+    // If this fails, the next free-space check repeats the request.
     if (targetFreeBytes > 0) await this.#try(undefined, () => this.#reclaimSpace(targetFreeBytes));
   }
 
@@ -159,6 +152,7 @@ export class SegmentCompactor {
     } catch (error) {
       if (this.#isStopped || hasCode(error, "storage-failed")) return false;
       if (segment !== undefined) this.#deferred.add(segment);
+      this.#job.noteError(error);
       this.#options.logger.info({ segment, err: error }, "segment compaction failed and will be retried");
     }
     return !this.#isStopped;

@@ -7,6 +7,7 @@ import { hash } from "node:crypto";
 import { DepositoError } from "../../../base/errors.ts";
 import { type Throttle, throttlePages } from "../../../base/flow/background-throttle.ts";
 import type { Coalescer } from "../../../base/flow/coalescer.ts";
+import type { Jobs } from "../../../base/flow/job.ts";
 import { type BlobId, type WriteSequence, writeSequence } from "../../../base/ids.ts";
 import type { Logger } from "../../../base/telemetry/logger.ts";
 import { readFailure } from "../../disk/disk-errors.ts";
@@ -46,6 +47,7 @@ export interface SegmentStoreOptions {
   readonly nextWriteSequence: () => WriteSequence;
   /** Throttles background work. */
   readonly throttle: Throttle;
+  readonly jobs: Jobs;
 }
 
 /** The result of a removal, plus the ids that were not found in any segment. */
