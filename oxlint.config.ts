@@ -51,6 +51,18 @@ const protocols = [
   { files: ["node/api/s3/**"], regex: "^(\\.\\./)+http/", of: "S3" },
 ];
 
+/** The only files of node/ that cli/ may import: the server's module, and helpers that load no node. */
+const sharedWithCli = [
+  "server/{server,flags}",
+  "process/{exit-codes,exit-signals,force-exit}",
+  "base/{addresses,encode-secret,errors,ids,media-type,version}",
+  "config/{config,port-settings,settings-file}",
+  "catalog/model/key-names",
+  "consensus/membership/member-list",
+  "peers/invitations/token",
+  "storage/{disk/layout,system/atomic-file}",
+];
+
 interface Restriction {
   readonly regex?: string;
   readonly group?: string[];
@@ -76,7 +88,8 @@ function restrictionsOf(layer: Layer): Restriction[] {
       message: `${layer} imports only from the layers below it: ${layers.slice(0, layers.indexOf(layer)).join(", ")}.`,
     },
     {
-      regex: "^(\\.\\./)+((node|main)\\.ts$|(startup|process|config)/)",
+      // api has a server/ folder of its own.
+      regex: `^(\\.\\./)+((node|main)\\.ts$|(startup|process|config${layer === "api" ? "" : "|server"})/)`,
       message: "The composition root imports the layers, never the other way round.",
     },
     ...foreign.map(([name, owners]) => ({
@@ -167,6 +180,31 @@ export default defineConfig({
               {
                 regex: "^(\\.\\./)+(node|cli|console|scripts|test|bench)/",
                 message: "The library imports from itself alone.",
+              },
+            ],
+          },
+        ] as ["error", object],
+      },
+    },
+    {
+      files: ["node/node.ts", "node/{config,process,server,startup}/**"],
+      rules: {
+        "no-restricted-imports": [
+          "error",
+          { patterns: [{ regex: "^(\\.\\./)+cli/", message: "In node/, only main.ts imports the command line." }] },
+        ] as ["error", object],
+      },
+    },
+    {
+      files: ["cli/**"],
+      rules: {
+        "no-restricted-imports": [
+          "error",
+          {
+            patterns: [
+              {
+                group: ["**/../node/**/*.ts", ...sharedWithCli.map((file) => `!**/node/${file}.ts`)],
+                message: "The command line reaches the server through node/server/server.ts.",
               },
             ],
           },

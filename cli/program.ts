@@ -5,12 +5,12 @@
 
 import { styleText } from "node:util";
 import { Command } from "commander";
-import type { CheckOptions } from "../node/server/check-config.ts";
-import type { NodeSelection } from "./node/commands.ts";
+import type { LendFlags, ServerFlags } from "../node/server/flags.ts";
+import type { CheckOptions, NodeSelection } from "../node/server/server.ts";
 import { exitWithError } from "./node/exit-with-error.ts";
-import { declareLendCommand, type LendFlags } from "./node/lend-command.ts";
+import { declareLendCommand } from "./node/lend-command.ts";
 import { addRecoveryCommands, secretsOption } from "./node/recovery-commands.ts";
-import { declareServerCommand, type ServerFlags } from "./node/server-command.ts";
+import { declareServerCommand } from "./node/server-command.ts";
 import { withOptionRules } from "./options/option-rules.ts";
 
 /** The commands that run on a node's machine and need none of the client's code. */
@@ -39,10 +39,10 @@ const nodeSelectionRules = { "--config": "always", "--node": "always", "--secret
 function addNodeCommands(program: Command): void {
   program.commandsGroup("Node:");
   declareServerCommand(program.command("server")).action((directories: readonly string[], flags: ServerFlags) =>
-    runOrExit(async () => (await import("../node/server/server.ts")).server(directories, flags)),
+    runOrExit(async () => (await import("./node/commands.ts")).server(directories, flags)),
   );
   declareLendCommand(program.command("lend")).action((directory: string, flags: LendFlags) =>
-    runOrExit(async () => (await import("../node/server/lend/lend.ts")).lend(directory, flags)),
+    runOrExit(async () => (await import("./node/commands.ts")).lend(directory, flags)),
   );
   program
     .command("healthcheck [dir]")
@@ -52,10 +52,7 @@ function addNodeCommands(program: Command): void {
         "Without dir, checks every server that this user runs on this machine or in this container (Linux only).",
     )
     .action((directory: string | undefined) =>
-      runOrExit(async () => {
-        const lines = await (await import("../node/server/healthcheck.ts")).healthcheck(directory);
-        process.stdout.write(`${lines.join("\n")}\n`);
-      }),
+      runOrExit(async () => (await import("./node/commands.ts")).healthcheck(directory)),
     );
   withOptionRules(
     program

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The entry point of the `deposito` executable. Checks the Node version, tunes the process, and starts the command line
- * in `cli/`; its `serve` and `server` commands run a node (`node.ts`).
+ * in `cli/`; its `serve` and `server` commands run nodes through `server/server.ts`.
  */
 
 import { isNodeTooOld, reexecOnBundledNode } from "./process/reexec.ts";
@@ -11,13 +11,17 @@ import { setV8Flags } from "./process/v8-flags.ts";
 if (isNodeTooOld()) reexecOnBundledNode();
 else {
   let args: readonly string[] = process.argv.slice(2);
-  if (args[0]?.startsWith("-")) args = (await import("../cli/node/leading-flags.ts")).withServerFirst(args);
+  if (args[0]?.startsWith("-")) args = (await import("../cli/node/server-command.ts")).withServerFirst(args);
   const [command] = args;
-  if (command === "serve" || command === "server" || command === "lend") setV8Flags();
+  if (command === "serve" || command === "server" || command === "lend") {
+    setV8Flags();
+    (await import("./process/exit-signals.ts")).stopWithSupervisor();
+  }
   // The pool size limits how many files are synced in parallel. It cannot be changed after the first file operation.
   if (command === "get" || command === "sync") process.env["UV_THREADPOOL_SIZE"] ??= "16";
-  const { useCompileCache } = await import("../cli/process/compile-cache.ts");
-  useCompileCache();
+  // The compile cache halves the CPU time of later starts. In the user's own cache folder, no other user can plant code.
+  const { cacheFolder } = await import("../cli/profile/app-folders.ts");
+  process.getBuiltinModule("node:module").enableCompileCache(cacheFolder(process.env));
 
   if (command === undefined && process.stdin.isTTY && process.stdout.isTTY) {
     const { openMenu } = await import("../cli/menu/menu.ts");

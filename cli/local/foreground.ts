@@ -7,9 +7,9 @@
 import { createInterface } from "node:readline";
 import { DepositoError } from "../../node/base/errors.ts";
 import { onExitSignal } from "../../node/process/exit-signals.ts";
+import { exitText, type NodeProcess } from "../../node/server/server.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterPlan } from "./cluster-file.ts";
-import { exitText, type NodeProcess } from "./cluster-process.ts";
 import { RunningCluster, StartError } from "./running-cluster.ts";
 import { nodeExitedText, nodesText, nonMemberText, type StartedCluster, serveCommand } from "./startup-text.ts";
 

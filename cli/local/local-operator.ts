@@ -5,8 +5,8 @@ import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { buffer } from "node:stream/consumers";
 import { OperatorClient } from "../../client/index.ts";
-import type { LocalServer } from "../../node/server/directory/server-directory.ts";
-import { refusal } from "../../node/server/refusal.ts";
+import type { LocalServer } from "../../node/server/server.ts";
+import { refusal } from "../../node/server/server.ts";
 
 /** @throws {DepositoError} `config-invalid` if the admin token is neither stored nor in the environment */
 export function localOperator(

@@ -9,11 +9,11 @@ import { setTimeout as delay } from "node:timers/promises";
 import { DepositoClient, DepositoProblem } from "../../client/index.ts";
 import { readJsonFile } from "../../node/config/settings-file.ts";
 import { removedError } from "../../node/consensus/membership/member-list.ts";
+import { NodeProcess } from "../../node/server/server.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import { writePrivateFile } from "../profile/private-file.ts";
 import { type Credentials, clusterStatus, readiness, registerClient } from "./cluster-api.ts";
 import { type ClusterNode, type ClusterPlan, loadOrCreateSecrets, portsInUse, type Secrets } from "./cluster-file.ts";
-import { NodeProcess } from "./cluster-process.ts";
 
 /** How long the start may go without any sign of progress. */
 const startTimeoutMs = 60_000;
@@ -37,15 +37,13 @@ export class RunningCluster {
     this.#members = plan.file.nodes;
     this.secretsFile = join(plan.dataDir, "secrets.env");
     this.secrets = loadOrCreateSecrets(this.secretsFile);
-    this.processes = plan.file.nodes.map(
-      ({ id }) =>
-        new NodeProcess({
-          id,
-          configFile: plan.configFile,
-          logFile: join(plan.dataDir, `${id}.log`),
-          environment: { ...this.secrets },
-          preload: [],
-        }),
+    this.processes = plan.file.nodes.map(({ id }) =>
+      NodeProcess.serve({
+        id,
+        configFile: plan.configFile,
+        logFile: join(plan.dataDir, `${id}.log`),
+        environment: { ...this.secrets },
+      }),
     );
   }
 

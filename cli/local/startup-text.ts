@@ -7,12 +7,12 @@ import { relative } from "node:path";
 import { styleText } from "node:util";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { baseUrlOf, formatAddress } from "../../node/base/addresses.ts";
+import { mainFile } from "../../node/server/server.ts";
 import { tableLines } from "../output/table.ts";
 import { escapeControls } from "../output/terminal-text.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import type { Credentials } from "./cluster-api.ts";
 import type { ClusterNode } from "./cluster-file.ts";
-import { mainFile } from "./cluster-process.ts";
 
 const bold = (text: string) => styleText("bold", text, { stream: process.stdout });
 const dim = (text: string) => styleText("dim", text, { stream: process.stdout });

@@ -1,47 +1,34 @@
 /** The menu's way to lend disk space: prompts for the settings, and runs `deposito lend` until the user stops it. */
 
 import { join } from "node:path";
+import { parseSize } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { DepositoError } from "../../node/base/errors.ts";
-import { findServerDirectory } from "../../node/server/directory/server-directory.ts";
-import { operatorLine, readLoan } from "../../node/server/lend/loan.ts";
-import { parseBindAddress } from "../../node/server/settings/addresses.ts";
+import { lendAddresses } from "../../node/server/flags.ts";
+import { findServerDirectory, operatorLine, parseBindAddress, readLoan } from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
-import { defaultAddresses } from "../node/lend-command.ts";
-import { parseSize } from "../output/format.ts";
 import { dataFolder } from "../profile/app-folders.ts";
 import type { Session } from "../session.ts";
 import { parseTypedPath } from "./actions.ts";
-import { ServerProcess } from "./server-process.ts";
+import { withServer } from "./server-process.ts";
 
 export async function runLendMenu(session: Session): Promise<void> {
-  const { output, signal } = session;
-  const { menu, lending, joining, prompts } = output.texts;
+  const { output } = session;
+  const { menu, lending, prompts } = output.texts;
   const args = await promptArguments(session).catch((error: unknown) => {
     throw error instanceof DepositoError ? new CommandError("failed", error.message) : error;
   });
-  output.note(menu.starting);
-  const server = new ServerProcess(["lend", ...args], undefined);
-  const ended = AbortSignal.any([signal, server.exited]);
-  try {
-    const isReady = (await server.untilReady(signal, () => undefined)) !== undefined;
-    if (isReady) {
-      output.note(lending.send);
-      output.result({}, operatorLine(readLoan(args[0])));
-      output.note(lending.keepRunning(["deposito", "lend", ...args].map(shellQuote).join(" ")));
-      const { select } = await prompts();
-      await select({ message: menu.action, choices: [{ name: lending.stop, value: true }] }, { signal: ended }).catch(
-        (error: unknown) => {
-          if (!ended.aborted) throw error;
-        },
-      );
-    }
-    if (!signal.aborted && (!isReady || server.exited.aborted))
-      throw new CommandError("failed", joining.menu.serverExited);
-    output.note(menu.stopping);
-  } finally {
-    await server.stop();
-  }
+  await withServer(session, { args: ["lend", ...args] }, async (_urls, ended) => {
+    output.note(lending.send);
+    output.result({}, operatorLine(readLoan(args[0])));
+    output.note(lending.keepRunning(["deposito", "lend", ...args].map(shellQuote).join(" ")));
+    const { select } = await prompts();
+    await select({ message: menu.action, choices: [{ name: lending.stop, value: true }] }, { signal: ended }).catch(
+      (error: unknown) => {
+        if (!ended.aborted) throw error;
+      },
+    );
+  });
 }
 
 /** Returns the arguments of `deposito lend`, the directory first. */
@@ -53,12 +40,12 @@ async function promptArguments({ output }: Session): Promise<readonly [string, .
   );
   const quota = await input({
     message: lending.quota,
-    default: String(findServerDirectory(folder)?.facts.lent?.quotaBytes ?? "100GiB"),
+    default: String(findServerDirectory(folder)?.manifest.lent?.quotaBytes ?? "100GiB"),
     validate: (text) => (parseSize(text.trim()) ?? 0) >= 1 || lending.invalidQuota,
   });
   const address = await input({
     message: lending.address,
-    default: defaultAddresses.address,
+    default: lendAddresses.address,
     validate: (text) => (portOf(text) ?? 65_535) < 65_535 || lending.invalidAddress,
   });
   const healthAddress = `127.0.0.1:${(portOf(address) ?? 0) + 1}`;

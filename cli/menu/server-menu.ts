@@ -2,19 +2,19 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { timeText } from "../../client/display/format.ts";
 import { isLoopback } from "../../node/base/addresses.ts";
 import { parseToken } from "../../node/peers/invitations/token.ts";
-import { findServerDirectory, readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { findServerDirectory, readServerDirectory } from "../../node/server/server.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { isPortFree, planCluster } from "../local/cluster-file.ts";
 import { isExpectedError } from "../local/foreground.ts";
 import { localOperator } from "../local/local-operator.ts";
 import { RunningCluster } from "../local/running-cluster.ts";
-import { timeText } from "../output/format.ts";
 import { apiUrl } from "../profile/api-url.ts";
 import { dataFolder } from "../profile/app-folders.ts";
 import type { Session } from "../session.ts";
-import { ServerProcess } from "./server-process.ts";
+import { withServer } from "./server-process.ts";
 
 const defaultPort = 4001;
 const maxPort = 65_300;
@@ -78,34 +78,20 @@ async function promptStart({ output }: Session): Promise<Start> {
 }
 
 async function runServer(session: Session, folder: string, port: number): Promise<void> {
-  const { output, signal } = session;
+  const { output } = session;
   const { menu, joining } = output.texts;
   const stored = findServerDirectory(folder);
   // The directory remembers `--advertise`, and with it the answer of the first start.
   const { isLocalOnly, token }: Start =
-    stored === undefined ? await promptStart(session) : { isLocalOnly: stored.facts.advertise === loopback };
+    stored === undefined ? await promptStart(session) : { isLocalOnly: stored.manifest.advertise === loopback };
   const host = isLocalOnly ? loopback : "";
   const addresses = Object.entries(portOffsets).flatMap(([flag, offset]) => [flag, `${host}:${port + offset}`]);
-  output.note(menu.starting);
-  const server = new ServerProcess(
-    ["server", folder, ...addresses, ...(isLocalOnly ? ["--advertise", loopback] : [])],
-    token,
-  );
-  try {
-    const urls = await server.untilReady(signal, (...key) =>
-      output.result({}, joining.menu.rootKey(...key).split("\n")),
-    );
-    if (urls !== undefined) {
-      output.result({ urls, folder }, menu.serving(urls.join(", ")));
-      output.note(joining.menu.dataLocation(folder));
-      await offerInvitations(session, folder, AbortSignal.any([signal, server.exited]));
-    }
-    if (!signal.aborted && (urls === undefined || server.exited.aborted))
-      throw new CommandError("failed", joining.menu.serverExited);
-    output.note(menu.stopping);
-  } finally {
-    await server.stop();
-  }
+  const args = ["server", folder, ...addresses, ...(isLocalOnly ? ["--advertise", loopback] : [])];
+  await withServer(session, { args, token }, async (urls, ended) => {
+    output.result({ urls, folder }, menu.serving(urls.join(", ")));
+    output.note(joining.menu.dataLocation(folder));
+    await offerInvitations(session, folder, ended);
+  });
 }
 
 /** Returns when the user stops the server, or `signal` aborts. */

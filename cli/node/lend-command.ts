@@ -1,23 +1,12 @@
 /** Declares `deposito lend`. The code that runs it is loaded on demand. */
 
 import type { Command } from "commander";
+import { lendAddresses } from "../../node/server/flags.ts";
 import { withOptionRules } from "../options/option-rules.ts";
-import type { ServerFlags } from "./server-command.ts";
-
-/** These differ from the defaults of `deposito server`, so that one machine can run both. */
-export const defaultAddresses = { address: ":9700", consoleAddress: "127.0.0.1:9701" } as const;
-
-/** The flags as typed. */
-export interface LendFlags
-  extends Pick<ServerFlags, "address" | "consoleAddress" | "peerAddress" | "advertise" | "certsDir" | "json"> {
-  readonly quota?: string | undefined;
-  readonly newKey?: boolean | undefined;
-  readonly show?: boolean | undefined;
-}
 
 /** Adds the arguments and options of `deposito lend` to `command`. */
 export function declareLendCommand(command: Command): Command {
-  const { address, consoleAddress } = defaultAddresses;
+  const { address, consoleAddress } = lendAddresses;
   command
     .summary("lend disk space to a cluster, without joining it")
     .description(

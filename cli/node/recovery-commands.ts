@@ -2,8 +2,9 @@
 
 import { type Command, Option } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
+import type { RecoveryTarget } from "../../node/server/server.ts";
 import { type OptionRules, type OptionScope, withOptionRules } from "../options/option-rules.ts";
-import type { BackupOptions, RecoveryTarget, RestoreOptions } from "./commands.ts";
+import type { BackupOptions, RestoreOptions } from "./commands.ts";
 import { exitWithError } from "./exit-with-error.ts";
 
 export const secretsOption = [

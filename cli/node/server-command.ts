@@ -1,26 +1,9 @@
 /** Declares `deposito server`, with MinIO's spelling of the flags. The code that runs it is loaded on demand. */
 
-import { type Command, Option } from "commander";
+import { Command, Option } from "commander";
+import { DepositoError } from "../../node/base/errors.ts";
+import type { ServerFlags } from "../../node/server/flags.ts";
 import { withOptionRules } from "../options/option-rules.ts";
-
-/** The flags as typed. */
-export interface ServerFlags {
-  readonly address?: string | undefined;
-  readonly consoleAddress?: string | undefined;
-  readonly peerAddress?: string | undefined;
-  readonly advertise?: string | undefined;
-  readonly machine?: string | undefined;
-  readonly zone?: string | undefined;
-  readonly join?: string | undefined;
-  readonly existing?: boolean | undefined;
-  readonly separate?: boolean | undefined;
-  readonly certsDir?: string | undefined;
-  readonly config?: string | undefined;
-  readonly quiet?: boolean | undefined;
-  readonly json?: boolean | undefined;
-  readonly anonymous?: boolean | undefined;
-  readonly configDir?: string | undefined;
-}
 
 /** Adds the arguments and options of `deposito server` to `command`. */
 export function declareServerCommand(command: Command): Command {
@@ -68,4 +51,29 @@ export function declareServerCommand(command: Command): Command {
     "--compat": "always",
     "--no-compat": "always",
   });
+}
+
+/** Adds the flags among the words of `MINIO_OPTS`. Flags that were typed take precedence. */
+export function withMinioOptions(words: readonly string[], typed: ServerFlags): ServerFlags {
+  const refusal = (message: string) => new DepositoError("config-invalid", message);
+  const command = declareServerCommand(new Command()).configureOutput({ writeErr: () => undefined });
+  command.exitOverride((error) => {
+    throw refusal(`MINIO_OPTS: ${error.message.replace(/^error: /, "")}`);
+  });
+  const { operands, unknown } = command.parseOptions([...words]);
+  const [extra] = [...unknown, ...operands];
+  if (extra !== undefined)
+    throw refusal(`MINIO_OPTS has ${extra.split("=")[0]}, which is not a flag of deposito server: remove it`);
+  return { ...command.opts(), ...typed };
+}
+
+// MinIO also accepts some flags before the command, as in `minio --certs-dir /certs server /data`.
+const withValue = /^(?:-S|-C|--certs-dir|--config-dir)$/;
+const complete = /^--(?:quiet|json|anonymous|compat|no-compat|(?:certs|config)-dir=.*)$/s;
+
+/** Moves `server` to the front if only such flags precede it. Returns any other arguments unchanged. */
+export function withServerFirst(args: readonly string[]): readonly string[] {
+  let at = 0;
+  while (withValue.test(args[at] ?? "") || complete.test(args[at] ?? "")) at += withValue.test(args[at] ?? "") ? 2 : 1;
+  return args[at] === "server" ? ["server", ...args.toSpliced(at, 1)] : args;
 }

@@ -1,8 +1,8 @@
 /** The command-line options and value parsers that several commands share. */
 
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { parseSize } from "../../client/display/format.ts";
 import type { ByteRange } from "../../client/index.ts";
-import { parseSize } from "../output/format.ts";
 import { type OptionRules, withOptionRules } from "./option-rules.ts";
 
 /** The `--help` heading for the options that all cluster commands share. */

@@ -5,12 +5,12 @@
 
 import { failingWritesText } from "../../client/display/failing-writes.ts";
 import { failureCostText } from "../../client/display/failure-cost.ts";
+import { timeText } from "../../client/display/format.ts";
 import { outdatedNodes } from "../../client/display/outdated-nodes.ts";
 import { backlogFiles, isFailing, remoteStateText, unknownContentLines } from "../../client/display/remote-status.ts";
 import { statusSizeText, usedText } from "../../client/display/sizes.ts";
 import type { ClusterNodeJson, ClusterStatusJson } from "../../client/index.ts";
 import { formatAddress } from "../../node/base/addresses.ts";
-import { timeText } from "./format.ts";
 import type { Output } from "./output.ts";
 
 /** Returns the lines of the status: the most important facts first, then one row for each node. */

@@ -3,7 +3,7 @@
  */
 
 import { MultiBar, Presets, type SingleBar } from "cli-progress";
-import { truncateStart } from "./format.ts";
+import { truncateStart } from "../../client/display/format.ts";
 import { type ProgressDisplay, type ProgressOptions, ProgressTracker, type TransferProgress } from "./progress.ts";
 import { sanitize } from "./terminal-text.ts";
 

@@ -3,9 +3,9 @@
  * terminal. `progress-bar.ts` draws the same data on a terminal.
  */
 
+import { durationText } from "../../client/display/format.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import type { Texts } from "../texts/texts.ts";
-import { durationText } from "./format.ts";
 import { sanitize } from "./terminal-text.ts";
 import { TransferMeter } from "./transfer-meter.ts";
 

@@ -5,12 +5,13 @@
 
 import { version } from "../../node/base/version.ts";
 import { type ClusterFile, keepVersionsDays, newSecrets } from "../local/cluster-file.ts";
-import { composeFile } from "./compose-file.ts";
 import type { ServiceManager } from "./service-managers.ts";
 import { systemdUnit, unitName } from "./systemd-unit.ts";
 
 /** The ports of every node: for the HTTP API, for S3 and for its peers. */
 export const ports = { api: 4001, s3: 4201, peer: 4101 } as const;
+
+const serveCommand = "deposito serve --config /etc/deposito/cluster.json --node %i";
 
 export interface Setup {
   readonly cluster: string;
@@ -47,7 +48,7 @@ export function machineFiles({ cluster, hosts, serviceManager }: Setup): readonl
   return [
     { name: "cluster.json", text: jsonText(file), mode: 0o644 },
     { name: "secrets.env", text: secrets.join(""), mode: 0o600 },
-    ...(serviceManager === "systemd" ? [{ name: unitName, text: systemdUnit, mode: 0o644 }] : []),
+    ...(serviceManager === "systemd" ? [{ name: unitName, text: systemdUnit(serveCommand), mode: 0o644 }] : []),
     ...(serviceManager === "compose" ? [{ name: "compose.yaml", text: composeFile(version), mode: 0o644 }] : []),
   ];
 }
@@ -60,4 +61,32 @@ export function nodeId(index: number): string {
 function jsonText(value: unknown): string {
   const text = JSON.stringify(value, null, 2);
   return `${text.replaceAll(/\{\s+("host": .+,)\s+("port": \d+)\s+\}/g, "{ $1 $2 }")}\n`;
+}
+
+/**
+ * Every machine uses the same file. The container uses the host network, because the nodes listen on the addresses in
+ * `cluster.json`.
+ */
+export function composeFile(version: string): string {
+  return `# Run on each machine, with the id of its node: DEPOSITO_NODE=n1 docker compose up -d
+name: deposito
+services:
+  node:
+    image: deposito:${version}
+    command: ["serve", "--config", "/etc/deposito/cluster.json", "--node", "\${DEPOSITO_NODE:?set it to the id of this node, such as n1}"]
+    env_file: secrets.env
+    network_mode: host
+    restart: unless-stopped
+    stop_grace_period: 15s
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    ulimits:
+      nofile: 65536
+    volumes:
+      - ./cluster.json:/etc/deposito/cluster.json:ro
+      - data:/data
+volumes:
+  data:
+`;
 }

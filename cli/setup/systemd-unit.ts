@@ -1,27 +1,29 @@
-/** The systemd unit that `deposito init` generates to run a node as a sandboxed service. */
+/** The systemd unit that runs a node as a sandboxed service, for `deposito init` and cluster-config/deposito.service. */
 
-/** A template unit for all nodes: `deposito@n1` runs node n1. */
+/** The file that `deposito init` writes: a template unit for all nodes: `deposito@n1` runs node n1. */
 export const unitName = "deposito@.service";
 
 /**
  * `MemoryDenyWriteExecute` is not set, because the JavaScript JIT needs memory that is both writable and executable.
  * The account is permanent rather than a `DynamicUser`, because it owns the data.
  */
-export const systemdUnit = `[Unit]
-Description=deposito, node %i
+export function systemdUnit(command: string): string {
+  return `[Unit]
+Description=deposito file store (%N)
 Wants=network-online.target
 After=network-online.target
 
 [Service]
 User=deposito
 EnvironmentFile=/etc/deposito/secrets.env
-ExecStart=deposito serve --config /etc/deposito/cluster.json --node %i
+ExecStart=${command}
 Restart=always
 RestartSec=5
 # Exit code 9: the node was removed from its cluster.
 RestartPreventExitStatus=9
 LimitNOFILE=65536
 
+# Only /var/lib/deposito and /var/log/deposito are writable. Name other disks in ReadWritePaths=.
 StateDirectory=deposito
 StateDirectoryMode=0700
 LogsDirectory=deposito
@@ -54,3 +56,4 @@ SystemCallErrorNumber=EPERM
 [Install]
 WantedBy=multi-user.target
 `;
+}

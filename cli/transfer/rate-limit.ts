@@ -5,8 +5,8 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
 import { openSource } from "../../client/base/source.ts";
+import { parseSize } from "../../client/display/format.ts";
 import type { Source } from "../../client/index.ts";
-import { parseSize } from "../output/format.ts";
 
 export interface RateOptions {
   /** Bytes per second. */

@@ -1,4 +1,4 @@
-/** Subscribes to the signals that ask the process to exit: SIGINT, SIGTERM and SIGHUP. */
+/** What asks the process to exit: SIGINT, SIGTERM, SIGHUP, and the end of its supervisor. */
 
 import { isatty } from "node:tty";
 
@@ -17,4 +17,18 @@ export function onExitSignal(handler: (signal: NodeJS.Signals) => void): () => v
   return () => {
     for (const [signal, listener] of listeners) process.off(signal, listener);
   };
+}
+
+/** Set by `NodeProcess` for its child: `disk` for one of several disks, and otherwise `node`. */
+export const supervisedVariable = "DEPOSITO_SUPERVISED";
+
+/**
+ * In the child of a `NodeProcess`, raises SIGTERM when the IPC channel closes. It closes however the supervisor exits,
+ * even by SIGKILL, and also while this program is still loading.
+ */
+export function stopWithSupervisor(): void {
+  if (process.env[supervisedVariable] === undefined || process.send === undefined) return;
+  const stop = () => void process.kill(process.pid, "SIGTERM");
+  if (process.connected) process.once("disconnect", stop);
+  else stop();
 }

@@ -9,22 +9,22 @@ import { expandDirectories } from "./disks/ellipsis.ts";
 import { refusal } from "./refusal.ts";
 import type { ServerSettings } from "./settings/server-settings.ts";
 
-type Directory = Pick<ServerDirectory, "layout" | "facts">;
+type Directory = Pick<ServerDirectory, "layout" | "manifest">;
 type Settings = Pick<ServerSettings, "directories">;
 
 const invitedLine = "the line that `deposito invite` prints on a running machine";
 const manual = 'See "A machine comes back changed" in docs/recovery.md';
 
 /** Replaces the advice for a node with a configuration file. */
-export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }: Directory): DepositoError {
+export function explainOutdated(error: OutdatedDirectoryError, { layout, manifest }: Directory): DepositoError {
   const root = shellQuote(layout.root);
   const reset = `\`deposito reset ${root}\``;
   const join =
-    facts.disks.length === 0 ? `then ${invitedLine}` : `if no other disk of this machine runs, ${invitedLine}`;
+    manifest.disks.length === 0 ? `then ${invitedLine}` : `if no other disk of this machine runs, ${invitedLine}`;
   // The removal comes first, because it does not finish while a file is only on this disk.
-  const rejoin = `run \`deposito node remove ${facts.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
+  const rejoin = `run \`deposito node remove ${manifest.nodeId} --wait\` as an operator. When that has finished, run ${reset} here, and ${join}`;
   const restore =
-    `stop every server. With each directory of the cluster, ${restoreSteps(root, facts.nodeId, " --with all")}, and start the ` +
+    `stop every server. With each directory of the cluster, ${restoreSteps(root, manifest.nodeId, " --with all")}, and start the ` +
     "servers. If a directory is gone, name the others with --with ID=HOST:PORT instead";
   const advice = {
     clone: `To add this machine to the cluster, run ${reset}, and ${join}. To move the node here, stop it and copy it again`,
@@ -36,11 +36,11 @@ export function explainOutdated(error: OutdatedDirectoryError, { layout, facts }
 }
 
 /** The refusal of a store that was founded in the place of a member; undefined for any other. */
-export function formerMemberRefusal({ layout, facts }: Directory, settings: Settings): DepositoError | undefined {
-  if (facts.formerMember === undefined) return undefined;
-  const { cluster, node, hasMajority } = facts.formerMember;
+export function formerMemberRefusal({ layout, manifest }: Directory, settings: Settings): DepositoError | undefined {
+  if (manifest.formerMember === undefined) return undefined;
+  const { cluster, node, hasMajority } = manifest.formerMember;
   // The name protects a directory on which the member's own disk has been mounted meanwhile.
-  const reset = `\`deposito reset ${rootsOf(settings)} --cluster ${shellQuote(facts.cluster)}\``;
+  const reset = `\`deposito reset ${rootsOf(settings)} --cluster ${shellQuote(manifest.cluster)}\``;
   const rejoin = hasMajority
     ? `run ${reset}, then ${invitedLine}, and then \`deposito node remove ${node} --wait\` as an operator`
     : `the cluster has no majority. Stop its other machine. With each directory there, ${restoreSteps("DIR", "NAME")}, and ` +
@@ -52,9 +52,9 @@ export function formerMemberRefusal({ layout, facts }: Directory, settings: Sett
   );
 }
 
-export function unusedInvitationRefusal({ layout, facts }: Directory, settings: Settings): DepositoError {
+export function unusedInvitationRefusal({ layout, manifest }: Directory, settings: Settings): DepositoError {
   return refusal(
-    `the token invites a new machine, but ${layout.root} already holds the node ${facts.nodeId} of that cluster. If this ` +
+    `the token invites a new machine, but ${layout.root} already holds the node ${manifest.nodeId} of that cluster. If this ` +
       `machine is a clone, run \`deposito reset ${rootsOf(settings)}\`, and then this command again. If it is the ` +
       "original, omit --join and DEPOSITO_JOIN",
   );

@@ -5,7 +5,7 @@
 
 import { existsSync, statSync } from "node:fs";
 import { dirname } from "node:path";
-import { durationText } from "../../cli/output/format.ts";
+import { durationText } from "../../client/display/format.ts";
 import { shellQuote } from "../../client/display/shell-quote.ts";
 import { sizeText } from "../../client/display/sizes.ts";
 import { formatAddress, isLoopback } from "../base/addresses.ts";

@@ -56,8 +56,8 @@ async function targetsOf(nodes: readonly RunningNode[]): Promise<readonly Target
 
 async function targetOf(running: RunningNode): Promise<Target> {
   if (running.type === "directory") {
-    const { apiUrl, s3Url, facts } = readServerDirectory(running.directory);
-    return { apiUrl, s3Url, nodeIds: [facts, ...facts.disks].map(({ nodeId }) => nodeId) };
+    const { apiUrl, s3Url, manifest } = readServerDirectory(running.directory);
+    return { apiUrl, s3Url, nodeIds: [manifest, ...manifest.disks].map(({ nodeId }) => nodeId) };
   }
   const { loadConfig } = await import("../config/config.ts");
   const secrets = running.secrets === undefined ? {} : readEnvironmentFile(running.secrets);

@@ -1,53 +1,159 @@
-/** Sets up a process that runs a node, for `deposito serve` and `deposito server`: memory, signals and exit. */
+/**
+ * Starts, watches and stops `deposito serve`, `server` or `lend` as a child process: for a local cluster, for the menu,
+ * and for each of several disks. The child has an IPC channel to this process, and stops when that closes
+ * (`stopWithSupervisor`).
+ */
 
-import { flushCompileCache } from "node:module";
-import { exitWithError } from "../../cli/node/exit-with-error.ts";
-import { systemClock } from "../base/clock.ts";
-import { DepositoError } from "../base/errors.ts";
-import type { Logger } from "../base/telemetry/logger.ts";
-import { countBuffersInHeapLimit, startBufferGcMonitor } from "../process/buffer-gc.ts";
-import { exitCodes } from "../process/exit-codes.ts";
-import { onExitSignal } from "../process/exit-signals.ts";
-import { forceExit } from "../process/force-exit.ts";
-import type { NodeOptions } from "../startup/node-context.ts";
-import { privateUmask } from "../storage/system/private-folder.ts";
+import { type ChildProcess, type Serializable, spawn } from "node:child_process";
+import { closeSync, mkdirSync, openSync } from "node:fs";
+import type { Socket } from "node:net";
+import { dirname } from "node:path";
+import type { Readable } from "node:stream";
+import { fileURLToPath } from "node:url";
+import { supervisedVariable } from "../process/exit-signals.ts";
 
-/** A signal counts as a second one only this long after the first. */
-const secondSignalMs = 1000;
-
-/** Calls `run`, whose `stop` aborts at an exit signal, and exits the process when it returns. */
-export async function runNodeProcess(
-  logger: Logger,
-  run: (control: Pick<NodeOptions, "stop" | "die">) => Promise<void>,
-): Promise<void> {
-  const stop = new AbortController();
-  onStopSignal(1, (signal) => {
-    logger.info({ signal }, "stopping");
-    stop.abort(new DepositoError("no-quorum", "this node is stopping"));
-  });
-  // Node.js saves the compile cache only on exit, and a node may be killed.
-  flushCompileCache();
-  process.umask(privateUmask);
-  countBuffersInHeapLimit();
-  startBufferGcMonitor(systemClock);
-  const die = (error: unknown) => {
-    logger.fatal({ err: error }, "exiting immediately, so that no further write is acknowledged");
-    exitWithError(error); // also prints to standard error, because the log may be on the failed disk
-  };
-  process.on("uncaughtException", die);
-  await run({ stop: stop.signal, die });
-  logger.info("stopped");
-  forceExit(exitCodes.done.code);
+/** How a process exited: with an exit code, or by a signal. */
+export interface Exit {
+  readonly code: number | null;
+  readonly signal: NodeJS.Signals | null;
 }
 
-/** Calls `stop` for each exit signal. A second signal exits the process immediately. */
-export function onStopSignal(exitCode: number, stop: (signal: NodeJS.Signals) => void): void {
-  let firstMs: number | undefined;
-  onExitSignal((signal) => {
-    const nowMs = systemClock.monotonicMs();
-    firstMs ??= nowMs;
-    stop(signal);
-    // A signal right after the first is the same Ctrl-C, delivered by both the terminal and the parent process.
-    if (nowMs - firstMs >= secondSignalMs) forceExit(exitCode);
-  });
+export interface NodeProcessOptions {
+  /** What the supervisor calls this process. */
+  readonly id: string;
+  /** The command and its arguments. */
+  readonly args: readonly string[];
+  /** With a log file, standard error is kept in `stderr`. Otherwise it is that of this process. */
+  readonly stdout: "inherit" | "pipe" | { readonly logFile: string };
+  /** Added to the environment of this process. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** The `deposito` command, after any options for Node.js. Default: this build. */
+  readonly program?: readonly string[];
+  readonly onMessage?: (message: unknown) => void;
+}
+
+export interface ServeProcessOptions extends Pick<NodeProcessOptions, "id" | "environment" | "program"> {
+  readonly configFile: string;
+  /** The file that the node's JSON log lines are appended to. */
+  readonly logFile: string;
+}
+
+/** The `deposito` command: TypeScript in the repository, JavaScript in the published package. */
+export const mainFile = fileURLToPath(
+  new URL(`../main.${import.meta.url.endsWith(".ts") ? "ts" : "js"}`, import.meta.url),
+);
+const maxStderrLength = 8192;
+
+/** A child process that can be started, signalled and restarted. It stops when this process exits. */
+export class NodeProcess {
+  readonly id: string;
+  readonly #options: NodeProcessOptions;
+  #child: ChildProcess | undefined;
+  #stderr = "";
+  #exit: Promise<Exit> = Promise.resolve({ code: null, signal: null });
+
+  constructor(options: NodeProcessOptions) {
+    this.id = options.id;
+    this.#options = options;
+  }
+
+  /** `deposito serve` for the node `id` of a configuration file. */
+  static serve({ configFile, logFile, ...options }: ServeProcessOptions): NodeProcess {
+    const args = ["serve", "--config", configFile, "--node", options.id];
+    return new NodeProcess({ ...options, args, stdout: { logFile } });
+  }
+
+  /** @throws if the node is already running */
+  start(): void {
+    if (this.isRunning) throw new Error(`${this.id} is already running as process ${this.pid}`);
+    const { args, stdout, environment, program = [mainFile], onMessage } = this.#options;
+    const output = typeof stdout === "string" ? stdout : openLog(stdout.logFile);
+    const child = spawn(process.execPath, [...program, ...args], {
+      // A separate process group, so that Ctrl-C reaches only the supervisor, which stops its nodes in order.
+      detached: true,
+      stdio: ["ignore", output, typeof output === "number" ? "pipe" : "inherit", "ipc"],
+      env: { ...process.env, [supervisedVariable]: "node", ...environment },
+    });
+    if (typeof output === "number") closeSync(output);
+    this.#child = child;
+    this.#stderr = "";
+    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-maxStderrLength);
+    });
+    if (onMessage !== undefined) child.on("message", onMessage);
+    this.#exit = new Promise((resolve) => {
+      child.on("error", ({ message }) => {
+        if (child.pid !== undefined) return; // a signal has failed, and the process still runs
+        this.#stderr += message;
+        resolve({ code: 1, signal: null });
+      });
+      child.on("close", (code, signal) => resolve({ code, signal }));
+    });
+  }
+
+  /** Undefined if the process could not be started. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  get isRunning(): boolean {
+    const child = this.#child;
+    return child?.pid !== undefined && child.exitCode === null && child.signalCode === null;
+  }
+
+  get isConnected(): boolean {
+    return this.#child?.connected === true;
+  }
+
+  /** Resolves when the most recently started process exits. */
+  get exited(): Promise<Exit> {
+    return this.#exit;
+  }
+
+  /** Defined if the option `stdout` is `pipe`. */
+  get stdout(): Readable | undefined {
+    return this.#child?.stdout ?? undefined;
+  }
+
+  /** The tail of the node's standard error, or why its process could not be started. */
+  get stderr(): string {
+    return this.#stderr.trim();
+  }
+
+  /** `socket` stays open in this process too. */
+  send(message: Serializable, socket?: Socket): void {
+    // A message fails only if the process is gone, which `exited` reports.
+    if (this.isConnected) this.#child?.send(message, socket, { keepOpen: true }, () => undefined);
+  }
+
+  /** Sends a signal if the node is running. */
+  signal(signal: NodeJS.Signals): void {
+    if (this.isRunning) this.#child?.kill(signal);
+  }
+
+  /** Stops the node gracefully. After `timeoutMs`, if given, it kills the node and returns `forced: true`. */
+  async stop(timeoutMs?: number): Promise<Exit & { readonly forced: boolean }> {
+    this.stdout?.resume(); // the process counts as exited only when its output has been read
+    this.signal("SIGTERM");
+    this.signal("SIGCONT"); // a paused process would not handle SIGTERM
+    let forced = false;
+    const kill = () => {
+      forced = true;
+      this.signal("SIGKILL");
+    };
+    const timer = timeoutMs === undefined ? undefined : setTimeout(kill, timeoutMs);
+    const exit = await this.#exit;
+    clearTimeout(timer);
+    return { ...exit, forced };
+  }
+}
+
+function openLog(path: string): number {
+  mkdirSync(dirname(path), { recursive: true });
+  return openSync(path, "a", 0o600);
+}
+
+/** Describes an exit by its code or signal. */
+export function exitText({ code, signal }: Exit): string {
+  return signal === null ? `exit code ${code}` : signal;
 }

@@ -1,11 +1,11 @@
-/** Takes a directory of `deposito server` from inspected to ready to run: locked, with its facts and secrets stored. */
+/** Takes a directory of `deposito server` from inspected to ready to run: locked, with its manifest and secrets stored. */
 
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../base/errors.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
 import { blankDirectoryRefusal, formerMemberRefusal } from "./changed-machine.ts";
-import { newServerDirectory, updatedServerDirectory } from "./choose-facts.ts";
+import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
 import { findServerDirectory, type LastStart, type ServerDirectory } from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
@@ -27,7 +27,7 @@ export interface OpenServer extends ServerConfig {
 }
 
 /**
- * Changes the facts and secrets before they are stored, for a server that joins a cluster or has further disks.
+ * Changes the manifest and secrets before they are stored, for a server that joins a cluster or has further disks.
  * `planned` is what the directory holds, or for a blank one what a founding server would store.
  */
 export type AdjustDirectory = (planned: ServerDirectory, network: MachineNetwork) => Promise<ServerDirectory>;
@@ -50,11 +50,11 @@ export async function openServer(
   // Validated before an invitation is spent.
   const start = { ...serverConfig(settings, planned, network), settings, planned, isBlank: stored === undefined };
   const directory = await adjust(await joinWithToken(start), network);
-  if (settings.isExisting && stored === undefined && directory.facts.needsRootKey)
+  if (settings.isExisting && stored === undefined && directory.manifest.needsRootKey)
     throw blankDirectoryRefusal(directory);
   const formerMember = formerMemberRefusal(directory, settings);
   if (formerMember !== undefined) throw formerMember;
-  if (directory.facts.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
+  if (directory.manifest.needsRootKey && settings.rootKey === undefined && settings.isAnonymous)
     throw refusal(hiddenKeyAdvice);
   const config = serverConfig(settings, directory, network);
   const before = previousStart(layout);

@@ -2,19 +2,22 @@
 
 import { hasCode } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
+import { readUsedInvitations } from "../catalog/tables/invitations.ts";
+import { readMeta } from "../catalog/tables/meta.ts";
 import { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
 import { runUntilStopped } from "../node.ts";
+import { parseToken } from "../peers/invitations/token.ts";
 import { newSecret } from "../service/access/authentication.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import { FormerMemberError } from "../startup/former-member.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
 import { generatedKeyLines, readyLines } from "./announce.ts";
-import { explainOutdated, formerMemberRefusal } from "./changed-machine.ts";
+import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
-import { updateFacts, writeLastStart } from "./directory/write-directory.ts";
-import { nodeChecks } from "./node-checks.ts";
+import { updateManifest, writeLastStart } from "./directory/write-directory.ts";
+import { isMovedToken } from "./join/moved-token.ts";
 import type { OpenServer } from "./open-server.ts";
 import { refusal } from "./refusal.ts";
 import type { RootKey } from "./settings/root-key.ts";
@@ -53,7 +56,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
     if (error instanceof OutdatedDirectoryError) throw explainOutdated(error, directory);
     if (!(error instanceof FormerMemberError)) throw error;
     // Stored, because the server would otherwise answer clients for a moment at each restart.
-    await updateFacts(directory.layout.root, (facts) => ({ ...facts, formerMember: error.notice }));
+    await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, formerMember: error.notice }));
     throw formerMemberRefusal(findServerDirectory(directory.layout.root) ?? directory, settings) ?? error;
   } finally {
     await start.announced;
@@ -64,7 +67,7 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
 /** A node that joined leaves the cluster's root key alone, unless it is told otherwise. */
 function hasPreparation({ settings, inspection, directory }: OpenServer): boolean {
   const hasBuckets = settings.buckets.length + inspection.bucketFolders.length > 0;
-  return directory.facts.joined === undefined || settings.rootKey !== undefined || hasBuckets;
+  return directory.manifest.joined === undefined || settings.rootKey !== undefined || hasBuckets;
 }
 
 /** What happens once per process, although the node may restart within it. */
@@ -133,10 +136,36 @@ class ServerStart {
   }
 
   #needsRootKey(): boolean {
-    return findServerDirectory(this.#server.directory.layout.root)?.facts.needsRootKey === true;
+    return findServerDirectory(this.#server.directory.layout.root)?.manifest.needsRootKey === true;
   }
 
   async #markRootKeyKnown(): Promise<void> {
-    await updateFacts(this.#server.directory.layout.root, (facts) => ({ ...facts, needsRootKey: false }));
+    await updateManifest(this.#server.directory.layout.root, (manifest) => ({ ...manifest, needsRootKey: false }));
   }
+}
+
+/** After this long, a store has its own users, and an old machine that is switched on again must not stop it. */
+const newlyFoundedMs = 7 * 86_400_000;
+
+/** The options with which the node finds out that its machine has come back changed. */
+function nodeChecks(
+  { settings, directory, lastStart }: OpenServer,
+  nowMs: number,
+): Pick<NodeOptions, "formerAddress" | "contacts" | "newlyFounded" | "checkCatalog"> {
+  const token = parseToken(settings.join?.trim() ?? "");
+  const { foundedAtMs, refusedInvitation } = directory.manifest;
+  const isNew = foundedAtMs !== undefined && nowMs - foundedAtMs < newlyFoundedMs;
+  return {
+    formerAddress: lastStart.formerPeer,
+    contacts: token && isMovedToken(token) ? token.addresses : undefined,
+    newlyFounded: isNew ? { rootSecret: settings.rootKey?.secret } : undefined,
+    checkCatalog: async (catalog) => {
+      if (token === undefined || token.clusterId !== readMeta(catalog).clusterId) return;
+      // A token that was used or has expired may stay in a unit file.
+      const isUsed = readUsedInvitations(catalog).used.some(({ invitation }) => invitation === token.id);
+      if (token.id !== refusedInvitation && (isUsed || token.expiresAtMs <= nowMs)) return;
+      await updateManifest(directory.layout.root, (manifest) => ({ ...manifest, refusedInvitation: token.id }));
+      throw unusedInvitationRefusal(directory, settings);
+    },
+  };
 }

@@ -1,4 +1,4 @@
-/** Derives an ordinary node configuration from the settings of `deposito server` and the facts in its directory. */
+/** Derives an ordinary node configuration from the settings of `deposito server` and the manifest in its directory. */
 
 import { dirname } from "node:path";
 import { isLoopback, isWildcardAddress } from "../base/addresses.ts";
@@ -6,7 +6,7 @@ import { parseNodeId } from "../base/ids.ts";
 import type { Address } from "../catalog/model/types.ts";
 import { type Config, type NodeConfig, validateConfig } from "../config/config.ts";
 import { advertisedAddress, listenAddress, type PortSettings } from "../config/port-settings.ts";
-import { advertisedHost, peerBindHost } from "./choose-facts.ts";
+import { advertisedHost, peerBindHost } from "./choose-manifest.ts";
 import type { LastStart, ServerDirectory } from "./directory/server-directory.ts";
 import type { MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
@@ -32,42 +32,42 @@ export function serverConfig(
   directory: ServerDirectory,
   network: MachineNetwork,
 ): ServerConfig {
-  const { layout, facts, secrets } = directory;
-  const host = advertisedHost(settings, network, facts);
+  const { layout, manifest, secrets } = directory;
+  const host = advertisedHost(settings, network, manifest);
   const clientPort = ({ host: bound = network.wildcard, port }: BindAddress): PortSettings => {
-    const isReachedAtHost = isWildcardAddress(bound) || (facts.advertise !== undefined && !isLoopback(bound));
+    const isReachedAtHost = isWildcardAddress(bound) || (manifest.advertise !== undefined && !isLoopback(bound));
     const reached = isWildcardAddress(bound) && isLoopback(host) ? network.ownHost : host;
     return { host: isReachedAtHost ? reached : bound, port, listen: { host: bound } };
   };
   const s3 = clientPort(settings.s3);
   const node = {
-    id: facts.nodeId,
+    id: manifest.nodeId,
     role: "auto",
-    machine: (facts.restoredAs ?? facts).machine,
-    zone: (facts.restoredAs ?? facts).zone,
+    machine: (manifest.restoredAs ?? manifest).machine,
+    zone: (manifest.restoredAs ?? manifest).zone,
     dataDir: layout.data,
     api: clientPort(settings.api),
     s3,
-    peer: { host, port: facts.peerPort, listen: { host: peerBindHost(settings, network) } },
+    peer: { host, port: manifest.peerPort, listen: { host: peerBindHost(settings, network) } },
   };
   refuseSharedPort({ "--address": s3, "--console-address": node.api, "--peer-address": node.peer });
   const { values, file } = settings.node;
   const derived = {
-    cluster: facts.cluster,
+    cluster: manifest.cluster,
     tls: settings.tls,
     nodes: [node],
-    join: facts.joined?.map(({ peer }) => peer),
+    join: manifest.joined?.map(({ peer }) => peer),
   };
-  const all = { ...mergeSettings(mergeSettings(defaults, facts.inherited ?? {}), values), ...derived };
+  const all = { ...mergeSettings(mergeSettings(defaults, manifest.inherited ?? {}), values), ...derived };
   const read = validateConfig(all, dirname(file ?? layout.state), { ...secrets, ...settings.secrets });
   if ("problems" in read) throw refusal(`${file === undefined ? "" : `${file}: `}${read.problems.join("; ")}`);
   const self = { ...(read.config.nodes[0] as NodeConfig), s3 };
-  const disks = facts.disks.map(({ nodeId, peerPort }) => ({ id: nodeId, peer: { host, port: peerPort } }));
+  const disks = manifest.disks.map(({ nodeId, peerPort }) => ({ id: nodeId, peer: { host, port: peerPort } }));
   // Of another node, a node reads only the id and the peer address.
-  const others = new Map([...(facts.joined ?? []), ...disks].map(({ id, peer }) => [id, peer]));
+  const others = new Map([...(manifest.joined ?? []), ...disks].map(({ id, peer }) => [id, peer]));
   const nodes = [...others].flatMap(([text, peer]) => {
     const id = parseNodeId(text);
-    if (id === undefined) throw refusal(`${layout.facts} is damaged: ${text} is not a node id`);
+    if (id === undefined) throw refusal(`${layout.manifest} is damaged: ${text} is not a node id`);
     return id === self.id ? [] : [{ ...self, id, peer }];
   });
   return { config: { ...read.config, nodes: [self, ...nodes] }, self };

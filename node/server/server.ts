@@ -1,39 +1,56 @@
 /**
- * `deposito server DIR`: a front end to the ordinary node, which needs no configuration file.
- *
- *   flags, environment ─► settings ─► inspect DIR ─► facts, Config, lock ─► run: root key, buckets, ports
- *                         settings/   directory/     open-server.ts         run-server.ts
- *
- * Everything that can be refused is refused before the first write. With several directories, `disks/` runs these steps
- * once for each, in a process of its own.
+ * Everything that the command line may use of the server. What is exported directly only reads files or starts a child
+ * process. The rest is loaded on demand, so that a command loads the node and LevelDB only if it runs or opens one.
  */
 
-import type { ServerFlags } from "../../cli/node/server-command.ts";
-import { releaseMemoryWhenIdle } from "../process/release-memory.ts";
-import { loadUnoptimized } from "../process/v8-flags.ts";
-import { inspectDirectory } from "./directory/inspect-directory.ts";
-import { expandDirectories } from "./disks/ellipsis.ts";
-import { isDiskProcess } from "./disks/messages.ts";
-import { runNodeProcess } from "./node-process.ts";
-import { printLines, serverLogger } from "./output.ts";
-import { readServerSettings } from "./settings/server-settings.ts";
+import type { CheckOptions, ConfigReport } from "./check-config.ts";
+import type { ServerDirectory } from "./directory/server-directory.ts";
+import type { LendFlags, ReadFlags } from "./flags.ts";
+import type { SavedBackup } from "./recovery/backup.ts";
+import type { BackupRequest, RecoveryTarget, Restored, RestoreRequest } from "./recovery/recover.ts";
+import type { Terminal } from "./run-process.ts";
+import type { NodeSelection } from "./serve.ts";
 
-/** Runs until an exit signal arrives, and then exits the process. */
-export async function server(operands: readonly string[], flags: ServerFlags): Promise<void> {
-  if (isDiskProcess()) return await (await import("./disks/disk-node.ts")).runDiskNode(operands[0] as string);
-  const settings = readServerSettings(operands, flags, process.env);
-  const directories = expandDirectories(settings.directories);
-  if (directories.length > 1) return await (await import("./disks/supervisor.ts")).runDisks(settings, directories);
-  const directory = directories[0] as string;
-  // Loaded here, because the supervisor of several disks runs no node.
-  const [{ systemEnvironment }, { openServer }, { runServer }] = await loadUnoptimized(() =>
-    Promise.all([import("../startup/environment.ts"), import("./open-server.ts"), import("./run-server.ts")]),
-  );
-  const logger = serverLogger(settings);
-  await runNodeProcess(logger, async (control) => {
-    releaseMemoryWhenIdle(systemEnvironment.clock);
-    const opened = await openServer(settings, await inspectDirectory(directory, settings));
-    const options = { ...control, logger: logger.child({ node: opened.self.id }), print: printLines };
-    await runServer(opened, { ...options, environment: systemEnvironment });
-  });
+export { findServerDirectory, type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
+export { movedToken } from "./join/moved-token.ts";
+export { operatorLine, readLoan } from "./lend/loan.ts";
+export { exitText, mainFile, NodeProcess } from "./node-process.ts";
+export type { RemoteBackup, RemoteSource } from "./recovery/remote-restore.ts";
+export { refusal } from "./refusal.ts";
+export { findRunningNodes } from "./running-nodes.ts";
+export { parseBindAddress } from "./settings/addresses.ts";
+export { readRootKey } from "./settings/root-key.ts";
+export { readVariables } from "./settings/variables.ts";
+export type { CheckOptions, NodeSelection, RecoveryTarget, Restored, Terminal };
+
+export async function server(directories: readonly string[], readFlags: ReadFlags, terminal: Terminal): Promise<void> {
+  await (await import("./start-server.ts")).startServer(directories, readFlags, terminal);
+}
+
+export async function lend(directory: string, flags: LendFlags, terminal: Terminal): Promise<void> {
+  await (await import("./lend/lend.ts")).lend(directory, flags, terminal);
+}
+
+export async function serve(selection: NodeSelection, terminal: Terminal): Promise<void> {
+  await (await import("./serve.ts")).serve(selection, terminal);
+}
+
+export async function healthcheck(directory: string | undefined): Promise<readonly string[]> {
+  return await (await import("./healthcheck.ts")).healthcheck(directory);
+}
+
+export async function checkConfig(options: CheckOptions): Promise<ConfigReport> {
+  return (await import("./check-config.ts")).checkConfig(options, process.env);
+}
+
+export async function backup(request: RecoveryTarget & BackupRequest): Promise<SavedBackup> {
+  return await (await import("./recovery/recover.ts")).backup(request);
+}
+
+export async function restore(request: RecoveryTarget & RestoreRequest): Promise<Restored> {
+  return await (await import("./recovery/recover.ts")).restore(request);
+}
+
+export async function resetDirectory(directory: ServerDirectory): Promise<void> {
+  await (await import("./directory/write-directory.ts")).resetDirectory(directory);
 }

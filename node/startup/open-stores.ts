@@ -3,6 +3,7 @@
  * it fetches one from a peer.
  */
 
+import { hasCode } from "../base/errors.ts";
 import { invariant } from "../base/invariant.ts";
 import { catalogReachesLog } from "../consensus/log/start-state.ts";
 import { blankHello } from "../consensus/membership/founding.ts";
@@ -12,10 +13,10 @@ import { installIfNewer } from "../consensus/snapshot/catalog-fetch.ts";
 import { InitialCatalogPull } from "../consensus/snapshot/initial-catalog-pull.ts";
 import { lastCommittedCommand } from "../consensus/snapshot/last-command.ts";
 import type { PeerClient } from "../peers/types.ts";
-import type { DataDirectory, LogStore } from "../storage/types.ts";
+import { migrateCatalogFormat } from "../storage/catalog/format-migration.ts";
+import type { CatalogStore, DataDirectory, LogStore, OpenedStores } from "../storage/types.ts";
 import { describeSelf, identityOf } from "./bootstrap.ts";
-import { migrateCatalog } from "./migrate.ts";
-import type { NodeContext, StoresWithCatalog } from "./node-context.ts";
+import type { LateBindings, NodeContext, StoresWithCatalog } from "./node-context.ts";
 
 /** Returns the opened stores, or undefined if a catalog had to be fetched. The node must then restart to use it. */
 export async function openStores(
@@ -84,4 +85,32 @@ function watchForRemoval(
     clock: environment.clock,
     logger,
   });
+}
+
+/**
+ * Migrates the catalog if the first release wrote it, and returns the catalog to use. `/readyz` shows the progress.
+ * @throws the abort reason if the node is stopped during the migration; the next start repeats the migration.
+ */
+export async function migrateCatalog(
+  { logger, late, stop }: Pick<NodeContext, "logger" | "stop"> & { readonly late: Pick<LateBindings, "waitReason"> },
+  stores: OpenedStores,
+  catalog: CatalogStore,
+): Promise<CatalogStore> {
+  try {
+    return await migrateCatalogFormat({
+      catalog,
+      installCatalog: () => stores.installCatalog({ isRewrite: true }),
+      logger,
+      onProgress: (percent) => {
+        stop.throwIfAborted();
+        late.waitReason = `migrating the data to the format of this release: ${percent} % done`;
+      },
+    });
+  } catch (error) {
+    // The next run of the node then fetches a catalog from a peer.
+    if (hasCode(error, "catalog-damaged")) await stores.markCatalogDamaged();
+    throw error;
+  } finally {
+    late.waitReason = undefined;
+  }
 }

@@ -1,6 +1,6 @@
 /** Measures how long deposits are unavailable when the leader is killed or stopped. */
 
-import type { Exit } from "../../cli/local/cluster-process.ts";
+import type { Exit } from "../../node/server/node-process.ts";
 import { Cluster } from "../support/cluster.ts";
 import { DepositLoad } from "../support/deposit-load.ts";
 

@@ -1,14 +1,13 @@
 /** Browser test of signing in to the console with the root key. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { NodeProcess } from "../../node/server/node-process.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { bundledNode } from "../support/node-bundle.ts";
+import { bundled } from "../support/node-bundle.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
 
 const root = { id: "minioadmin", secret: "root password" };
@@ -18,18 +17,22 @@ async function startServer(t: TestContext): Promise<string> {
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const addresses = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
   const folder = await mkdtemp(join(tmpdir(), "deposito-console-"));
-  const args = ["--import", bundledNode.leash, bundledNode.main, "server", folder, ...addresses];
-  const env = { ...process.env, DEPOSITO_ROOT_USER: root.id, DEPOSITO_ROOT_PASSWORD: root.secret };
-  const server = spawn(process.execPath, args, { env, stdio: ["pipe", "pipe", "inherit"] });
-  const exited = once(server, "exit");
+  const server = new NodeProcess({
+    id: "server",
+    program: [bundled("main")],
+    args: ["server", folder, ...addresses],
+    stdout: "pipe",
+    environment: { DEPOSITO_ROOT_USER: root.id, DEPOSITO_ROOT_PASSWORD: root.secret },
+  });
+  server.start();
   t.after(async () => {
-    server.kill("SIGKILL");
-    await exited;
+    server.signal("SIGKILL");
+    await server.exited;
     await rm(folder, { recursive: true, force: true });
   });
   await new Promise((resolve, reject) => {
-    server.stdout.on("data", (text: Buffer) => text.includes("is ready") && resolve(undefined));
-    server.once("exit", (code) => reject(new Error(`the server exited with code ${code}`)));
+    server.stdout?.on("data", (text: Buffer) => text.includes("is ready") && resolve(undefined));
+    void server.exited.then(({ code }) => reject(new Error(`the server exited with code ${code}`)));
   });
   return `http://${api}`;
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { composeFile } from "../../cli/setup/compose-file.ts";
+import { composeFile } from "../../cli/setup/machine-files.ts";
 import { lacksOpenssl, TestAuthority } from "../support/certificates.ts";
 import { send } from "./support/application.ts";
 import { startContainer } from "./support/container.ts";

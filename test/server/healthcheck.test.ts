@@ -37,7 +37,7 @@ async function serverDirectory(
   const layout = serverLayout(temporaryFolder(t));
   const disks = [{ nodeId: "n2", path: "/another/disk", peerPort: 2 }];
   mkdirSync(layout.state);
-  writeFileSync(layout.facts, JSON.stringify({ cluster: "c", nodeId: "n1", machine: "m", peerPort: 1, disks }));
+  writeFileSync(layout.manifest, JSON.stringify({ cluster: "c", nodeId: "n1", machine: "m", peerPort: 1, disks }));
   writeFileSync(layout.lastStart, JSON.stringify({ api: address, s3: address }));
   return { directory: layout.root, server };
 }

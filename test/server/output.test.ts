@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { closeSync, openSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { serverLogger } from "../../node/server/output.ts";
+import { serverLogger } from "../../node/server/run-process.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer } from "./in-process-server.ts";
 

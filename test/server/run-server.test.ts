@@ -164,7 +164,7 @@ test("Server: the loss of server.json costs neither the secrets nor the root key
   await server.start({});
   const key = server.printedKey ?? assert.fail("no key was printed");
   await server.stop();
-  rmSync(readServerDirectory(server.directory).layout.facts);
+  rmSync(readServerDirectory(server.directory).layout.manifest);
 
   await server.start({});
 

@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { test } from "node:test";
-import type { ServerFlags } from "../../cli/node/server-command.ts";
 import { startupWarnings } from "../../node/config/config.ts";
 import { readyLines } from "../../node/server/announce.ts";
-import { choosePeerPort, updatedServerDirectory } from "../../node/server/choose-facts.ts";
+import { choosePeerPort, updatedServerDirectory } from "../../node/server/choose-manifest.ts";
 import { type ServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
+import type { ServerFlags } from "../../node/server/flags.ts";
 import { lastStartOf, serverConfig } from "../../node/server/server-config.ts";
 import { readServerSettings } from "../../node/server/settings/server-settings.ts";
 import { freePorts } from "../support/free-ports.ts";
@@ -17,7 +17,7 @@ import { InProcessServer, mapApiPort, root, rootVariables } from "./in-process-s
 const container = { ownHost: "172.17.0.2", wildcard: "::" };
 const stored: ServerDirectory = {
   layout: serverLayout("/data"),
-  facts: { cluster: "c", nodeId: "n1", machine: "172.17.0.9", peerPort: 19_000, needsRootKey: false, disks: [] },
+  manifest: { cluster: "c", nodeId: "n1", machine: "172.17.0.9", peerPort: 19_000, needsRootKey: false, disks: [] },
   secrets: { DEPOSITO_SECRET: "s".repeat(16), DEPOSITO_ADMIN_TOKEN: "t".repeat(16) },
 };
 

@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { type ClusterNode } from "../../cli/local/cluster-file.ts";
-import { type Exit, exitText, type NodeProcess } from "../../cli/local/cluster-process.ts";
 import { apiUrl } from "../../cli/profile/api-url.ts";
+import { type Exit, exitText, type NodeProcess } from "../../node/server/node-process.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 
 /** One node of a test cluster: a real process with a real data directory. */

@@ -13,15 +13,15 @@ import {
   newSecrets,
   type Secrets,
 } from "../../cli/local/cluster-file.ts";
-import { exitText, NodeProcess } from "../../cli/local/cluster-process.ts";
 import { bearer } from "../../client/base/headers.ts";
 import type { ClusterStatusJson } from "../../client/index.ts";
+import { exitText, NodeProcess } from "../../node/server/node-process.ts";
 import { ApiClient, type TimedOutRequest } from "./api-client.ts";
 import { ClusterMember } from "./cluster-member.ts";
 import { type ClusterOptions, hangTimeoutMs, testTimings } from "./cluster-options.ts";
 import { cancelCleanup, cleanUpOnExit } from "./exit-cleanup.ts";
 import { freePorts } from "./free-ports.ts";
-import { bundled, bundledNode, mapToSource } from "./node-bundle.ts";
+import { bundled, mapToSource } from "./node-bundle.ts";
 import { PeerNetwork } from "./peer-network.ts";
 import { type ReplicaOnDisk, replicasIn } from "./replicas-on-disk.ts";
 
@@ -106,8 +106,8 @@ export class Cluster {
     const dial = this.#network === undefined ? {} : { DEPOSITO_TEST_DIAL: JSON.stringify(this.#network.dialMap(id)) };
     const logFile = join(this.folder, "logs", `${id}.log`);
     const environment = { ...this.secrets, ...dial, ...this.#environment };
-    const preload = this.isProxied ? [bundled("dial-through-proxies")] : [];
-    const process = new NodeProcess({ id, configFile, logFile, environment, preload, code: bundledNode });
+    const preload = this.isProxied ? ["--import", bundled("dial-through-proxies")] : [];
+    const process = NodeProcess.serve({ id, configFile, logFile, environment, program: [...preload, bundled("main")] });
     return new ClusterMember(node, process, logFile);
   }
 

@@ -8,7 +8,7 @@ interface Resource {
 
 const resources = new Set<Resource>();
 
-/** Cleans up `resource` on any exit except SIGKILL. After SIGKILL, its nodes exit through their leashes. */
+/** Cleans up `resource` on any exit except SIGKILL. After SIGKILL, its nodes notice that their supervisor is gone. */
 export function cleanUpOnExit(resource: Resource): void {
   resources.add(resource);
 }

@@ -9,12 +9,10 @@ import { SourceMap } from "node:module";
 import { dirname, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Plugin } from "rolldown";
-import type { NodeCode } from "../../cli/local/cluster-process.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 const entries = {
   main: "node/main.ts",
-  leash: "cli/local/leash.ts",
   "dial-through-proxies": "test/support/dial-through-proxies.ts",
   "quick-collection": "test/support/quick-collection.ts",
   "short-log": "test/support/short-log.ts",
@@ -32,9 +30,6 @@ const folder = join(bundles, digestOfSource());
 export function bundled(entry: keyof typeof entries): string {
   return join(folder, `${entry}.js`);
 }
-
-/** What `NodeProcess` starts. */
-export const bundledNode: NodeCode = { main: bundled("main"), leash: bundled("leash") };
 
 const maps = new Map<string, SourceMap>();
 

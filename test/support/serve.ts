@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterNode, Secrets } from "../../cli/local/cluster-file.ts";
-import { type Exit, NodeProcess } from "../../cli/local/cluster-process.ts";
+import { type Exit, NodeProcess } from "../../node/server/node-process.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
-import { bundledNode } from "./node-bundle.ts";
+import { bundled } from "./node-bundle.ts";
 
 interface Scope {
   after(cleanup: () => Promise<void> | void): void;
@@ -44,7 +44,7 @@ function atEnd(scope: Scope, cleanup: () => Promise<void> | void): void {
 export function serve(scope: Scope, options: ServeOptions): NodeProcess & { readonly logFile: string } {
   const folder = temporaryFolder(scope);
   const logFile = join(folder, "node.log");
-  const node = new NodeProcess({ ...options, logFile, preload: [], code: bundledNode });
+  const node = NodeProcess.serve({ ...options, logFile, program: [bundled("main")] });
   atEnd(scope, async () => {
     node.signal("SIGKILL");
     await node.exited;

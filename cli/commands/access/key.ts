@@ -2,13 +2,17 @@
  * `deposito key add|ls|remove`: manages a client's access keys, which can be limited by folder, permission and time.
  */
 
+import { addAbortSignal } from "node:stream";
+import { text } from "node:stream/consumers";
 import { type Command, Option } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import type { NewKey } from "../../../client/index.ts";
+import { readTextFile } from "../../../node/config/settings-file.ts";
+import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import { timeText } from "../../output/format.ts";
+import type { Session } from "../../session.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
-import { readChosenSecret } from "./chosen-secret.ts";
 
 interface AddOptions extends CommonOptions {
   readonly can: NewKey["can"];
@@ -105,4 +109,23 @@ export function addKey(program: Command): void {
       session.output.result({ keyId: id, removed: true }, id);
     }),
   );
+}
+
+/**
+ * Reads the secret from a file or, for `-`, from standard input, with a prompt if that is a terminal. The line break and
+ * spaces around it are dropped.
+ * @throws {CommandError} `usage` if the file cannot be read
+ */
+async function readChosenSecret({ output, signal }: Session, file: string): Promise<string> {
+  const { texts } = output;
+  if (file === "-" && process.stdin.isTTY) {
+    const { password } = await texts.prompts();
+    return (await password({ message: texts.questions.keySecret, mask: true }, { signal })).trim();
+  }
+  if (file === "-") return (await text(addAbortSignal(signal, process.stdin))).trim();
+  try {
+    return readTextFile(file).trim();
+  } catch (error) {
+    throw new CommandError("usage", (error as Error).message);
+  }
 }

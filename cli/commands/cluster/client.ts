@@ -1,12 +1,12 @@
 /** `deposito client ls|new-secret|set|remove`: lets an operator manage the cluster's clients (accounts). */
 
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { ClientEdit, ClientEntry, ClientRemoval } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { parseByteSize, withCommonOptions } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { timeText } from "../../output/format.ts";
 import type { Output } from "../../output/output.ts";
 import { recoveryCommand } from "../../profile/recovery-command.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

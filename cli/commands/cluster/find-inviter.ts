@@ -3,11 +3,14 @@
 import { basename, dirname } from "node:path";
 import { OperatorClient } from "../../../client/index.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { type LocalServer, readServerDirectory } from "../../../node/server/directory/server-directory.ts";
-import { movedToken } from "../../../node/server/join/moved-token.ts";
-import { findRunningNodes } from "../../../node/server/running-nodes.ts";
-import { readRootKey } from "../../../node/server/settings/root-key.ts";
-import { readVariables } from "../../../node/server/settings/variables.ts";
+import {
+  findRunningNodes,
+  type LocalServer,
+  movedToken,
+  readRootKey,
+  readServerDirectory,
+  readVariables,
+} from "../../../node/server/server.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { localOperator } from "../../local/local-operator.ts";
 import type { CommonOptions, Session } from "../../session.ts";
@@ -72,8 +75,8 @@ function asUsage<T>(work: () => T): T {
 function findRunningServer({ output }: Session): LocalServer | undefined {
   const servers = findRunningNodes()
     .flatMap((node) => (node.type === "directory" ? [readServerDirectory(node.directory)] : []))
-    .filter(({ facts }) => facts.lent === undefined);
-  if (new Set(servers.map(({ facts }) => facts.cluster)).size <= 1) return servers[0];
+    .filter(({ manifest }) => manifest.lent === undefined);
+  if (new Set(servers.map(({ manifest }) => manifest.cluster)).size <= 1) return servers[0];
   const { severalServers, severalServersHint } = output.texts.joining;
   const directories = servers.map(({ layout }) => layout.root).join(", ");
   throw new CommandError("usage", severalServers(directories), severalServersHint);

@@ -1,13 +1,13 @@
 /** `deposito invite`: prints the command with which one more machine joins the cluster. */
 
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { joinCommand } from "../../../client/display/join-command.ts";
 import { DepositoProblem } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import { timeText } from "../../output/format.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import type { Inviter } from "./find-inviter.ts";
 

@@ -1,12 +1,12 @@
 /** `deposito remote prune`: deletes the backups and objects on a remote that the cluster does not know. */
 
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { RemotePruning } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { timeText } from "../../output/format.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
 interface PruneOptions extends CommonOptions {

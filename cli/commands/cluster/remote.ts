@@ -2,13 +2,13 @@
 
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../client/base/remote-address.ts";
+import { ageText, timeText } from "../../../client/display/format.ts";
 import { isFailing, remoteStateText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { DepositoProblem, type RemoteEdit, type RemoteJson, type RemoteStatusJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import { ageText, timeText } from "../../output/format.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";

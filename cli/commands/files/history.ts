@@ -1,10 +1,10 @@
 /** `deposito history`: lists the version history of a file, or of all files in a folder. */
 
 import type { Command } from "commander";
+import { timeWithSeconds } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileVersion, HistoryEvent } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
-import { timeWithSeconds } from "../../output/format.ts";
 import { lockText } from "../../output/lock-text.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import type { Texts } from "../../texts/texts.ts";

@@ -1,9 +1,9 @@
 /** `deposito ls`: lists stored files with their modification time, size and replica count. */
 
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
-import { timeText } from "../../output/format.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { presentReplicas } from "../../remote/replica-status.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError } from "commander";
 import { ruleFor } from "../../../client/display/folder-rules.ts";
+import { timeText } from "../../../client/display/format.ts";
 import { publicChangeOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
@@ -16,7 +17,6 @@ import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/
 import { durationParser } from "../../options/duration.ts";
 import { isFolderName, oneFile } from "../../options/option-rules.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { timeText } from "../../output/format.ts";
 import { emptyPrefixError, hasAny } from "../../remote/list-prefix.ts";
 import { readPublications, readRules, warnOfPublicChange } from "../../remote/move-effects.ts";
 import { unlessNotFound, withNameOfVersion } from "../../remote/resolve-name.ts";

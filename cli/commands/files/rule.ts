@@ -6,13 +6,13 @@
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { noRemote } from "../../../client/base/remote-address.ts";
 import { acceptedEdit, effectsOf, isRisky, type RuleEffect, removalOf } from "../../../client/display/folder-rules.ts";
+import { ageText } from "../../../client/display/format.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FolderRulesJson, RulesEdit, RulesPlanJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
 import { canPrompt, confirm } from "../../output/confirm.ts";
-import { ageText } from "../../output/format.ts";
 import type { Output } from "../../output/output.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 

@@ -1,11 +1,11 @@
 /** `deposito share`: prints a presigned S3 URL that lets anyone download one file until it expires. */
 
 import type { Command } from "commander";
+import { durationText } from "../../../client/display/format.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import { durationText } from "../../output/format.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
 

@@ -1,11 +1,11 @@
 /** `deposito stat`: shows a file's metadata, its health, and the node and state of each replica. */
 
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
 import type { FileRecordJson } from "../../../client/index.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
-import { timeText } from "../../output/format.ts";
 import { stateText } from "../../remote/replica-status.ts";
 import { withResolvedName } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";

@@ -40,20 +40,19 @@ async function reset(
 ): Promise<void> {
   const { output } = session;
   const texts = output.texts.joining;
-  const { findServerDirectory } = await import("../../../node/server/directory/server-directory.ts");
-  const { resetDirectory } = await import("../../../node/server/directory/reset-directory.ts");
+  const { findServerDirectory, resetDirectory } = await import("../../../node/server/server.ts");
   const found = directories.flatMap((directory) => {
     if (!existsSync(directory)) throw new CommandError("usage", texts.noDirectory(directory));
     const server = findServerDirectory(directory);
     if (server === undefined) output.note(texts.holdsNoServer(directory));
     return server ?? [];
   });
-  const describe = ({ layout, facts }: (typeof found)[number]) =>
-    texts.holdsNode(layout.root, facts.nodeId, facts.cluster);
-  const servers = found.filter(({ facts }) => facts.cluster === (cluster ?? facts.cluster));
+  const describe = ({ layout, manifest }: (typeof found)[number]) =>
+    texts.holdsNode(layout.root, manifest.nodeId, manifest.cluster);
+  const servers = found.filter(({ manifest }) => manifest.cluster === (cluster ?? manifest.cluster));
   const held = found.map(describe);
   if (servers.length === 0) throw new CommandError("usage", [...held, texts.nothingToReset]);
-  if (new Set(servers.map(({ facts }) => facts.cluster)).size > 1)
+  if (new Set(servers.map(({ manifest }) => manifest.cluster)).size > 1)
     throw new CommandError("usage", held, texts.severalClusters);
   for (const other of found.filter((server) => !servers.includes(server)))
     output.note(`${describe(other)} ${texts.isKept}`);

@@ -43,9 +43,9 @@ export async function inspectDirectory(
   const layout = serverLayout(directory);
   const { root } = layout;
   const stored = findServerDirectory(root);
-  if (stored?.facts.lent !== undefined && command === "server")
+  if (stored?.manifest.lent !== undefined && command === "server")
     throw refusal(`${root} is lent to a cluster: start it with deposito lend, or give the server another directory`);
-  if (stored !== undefined && stored.facts.lent === undefined && command === "lend")
+  if (stored !== undefined && stored.manifest.lent === undefined && command === "lend")
     throw refusal(`${root} holds a server's data: start it with deposito server, or lend another directory`);
   const ownFiles = [tls?.certificate, tls?.key, node?.file];
   const bucketFolders: string[] = [];

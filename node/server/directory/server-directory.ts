@@ -2,7 +2,7 @@
  * The layout of a directory of `deposito server`, and the reading of what is stored there. Commands that run beside a
  * server, such as `healthcheck`, import this file, so it loads none of the node's heavy modules.
  *
- *   DIR/.deposito/server.json      `ServerFacts`. Written last: without it, the directory is blank.
+ *   DIR/.deposito/server.json      `ServerManifest`. Written last: without it, the directory is blank.
  *   DIR/.deposito/secrets.env      DEPOSITO_SECRET and DEPOSITO_ADMIN_TOKEN, unless the environment gave them;
  *                                  in a lent directory, also the borrower's key
  *   DIR/.deposito/last-start.json  `LastStart`
@@ -24,7 +24,7 @@ import type { Variables } from "../settings/variables.ts";
 export const stateFolder = ".deposito";
 
 export type ServerLayout = Readonly<
-  Record<"root" | "state" | "facts" | "secrets" | "lastStart" | "lock" | "data", string>
+  Record<"root" | "state" | "manifest" | "secrets" | "lastStart" | "lock" | "data", string>
 >;
 
 /** Returns absolute paths. */
@@ -34,7 +34,7 @@ export function serverLayout(directory: string): ServerLayout {
   return {
     root,
     state,
-    facts: join(state, "server.json"),
+    manifest: join(state, "server.json"),
     secrets: join(state, "secrets.env"),
     lastStart: join(state, "last-start.json"),
     lock: join(state, "lock"),
@@ -45,7 +45,7 @@ export function serverLayout(directory: string): ServerLayout {
 const address = z.object({ host: z.string(), port: z.int() });
 
 // Loose, so that rewriting the file keeps the fields of a later release.
-const factsSchema = z.looseObject({
+const manifestSchema = z.looseObject({
   cluster: z.string(),
   nodeId: z.string(),
   machine: z.string(),
@@ -76,7 +76,7 @@ const factsSchema = z.looseObject({
 });
 
 /** What is chosen at the first start and remembered. */
-export type ServerFacts = z.infer<typeof factsSchema>;
+export type ServerManifest = z.infer<typeof manifestSchema>;
 
 const lastStartSchema = z.object({
   api: address,
@@ -96,7 +96,7 @@ export type LastStart = z.infer<typeof lastStartSchema>;
 
 export interface ServerDirectory {
   readonly layout: ServerLayout;
-  readonly facts: ServerFacts;
+  readonly manifest: ServerManifest;
   /** The contents of `secrets.env`. The environment takes precedence over them. */
   readonly secrets: Variables;
 }
@@ -104,8 +104,8 @@ export interface ServerDirectory {
 /** Returns undefined if the directory is blank or does not exist. @throws {DepositoError} `config-invalid` */
 export function findServerDirectory(directory: string): ServerDirectory | undefined {
   const layout = serverLayout(directory);
-  const facts = readStored(layout, layout.facts, factsSchema);
-  return facts && { layout, facts, secrets: readSecrets(layout) };
+  const manifest = readStored(layout, layout.manifest, manifestSchema);
+  return manifest && { layout, manifest, secrets: readSecrets(layout) };
 }
 
 /** A blank directory may have secrets too, after a restore or an interrupted first start. */

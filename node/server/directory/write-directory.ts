@@ -1,13 +1,14 @@
 /** Locks a directory of `deposito server`, and writes its small files atomically and durably. */
 
-import { access, constants, mkdir } from "node:fs/promises";
+import { access, constants, mkdir, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { silentLogger } from "../../base/telemetry/logger.ts";
 import { layoutOf } from "../../storage/disk/layout.ts";
 import { lockDirectory } from "../../storage/disk/lock-directory.ts";
 import type { DiskLock } from "../../storage/disk/storage-disk.ts";
 import { replaceFile, syncFolder } from "../../storage/system/atomic-file.ts";
-import { firstMissingAncestor } from "../../storage/system/directory-owner.ts";
+import { chownToDirectoryOwner, firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
 import { refusal } from "../refusal.ts";
 import type { Variables } from "../settings/variables.ts";
@@ -17,8 +18,8 @@ import {
   type LastStart,
   readSecrets,
   type ServerDirectory,
-  type ServerFacts,
   type ServerLayout,
+  type ServerManifest,
 } from "./server-directory.ts";
 
 /**
@@ -38,20 +39,20 @@ export async function lockServerDirectory(layout: ServerLayout): Promise<DiskLoc
   return await lockDirectory(systemDisk, layoutOf(layout.data), layout);
 }
 
-/** Writes the secrets and the facts, each only if it differs from what is stored. */
-export async function writeServerDirectory({ layout, facts, secrets }: ServerDirectory): Promise<void> {
+/** Writes the secrets and the manifest, each only if it differs from what is stored. */
+export async function writeServerDirectory({ layout, manifest, secrets }: ServerDirectory): Promise<void> {
   await writeSecrets(layout, secrets);
-  if (JSON.stringify(findServerDirectory(layout.root)?.facts) !== JSON.stringify(facts))
-    await writeJson(layout.facts, facts);
+  if (JSON.stringify(findServerDirectory(layout.root)?.manifest) !== JSON.stringify(manifest))
+    await writeJson(layout.manifest, manifest);
 }
 
 let latestUpdate: Promise<unknown> = Promise.resolve();
 
-/** Changes the facts of a running server. Updates wait for each other, so that none undoes another. */
-export function updateFacts(root: string, change: (facts: ServerFacts) => ServerFacts): Promise<void> {
+/** Changes the manifest of a running server. Updates wait for each other, so that none undoes another. */
+export function updateManifest(root: string, change: (manifest: ServerManifest) => ServerManifest): Promise<void> {
   const update = latestUpdate.then(async () => {
     const stored = findServerDirectory(root);
-    if (stored !== undefined) await writeServerDirectory({ ...stored, facts: change(stored.facts) });
+    if (stored !== undefined) await writeServerDirectory({ ...stored, manifest: change(stored.manifest) });
   });
   latestUpdate = update.catch(() => undefined);
   return update;
@@ -88,4 +89,23 @@ async function writePrivateFile(path: string, text: string): Promise<void> {
     (consume) => consume(bytes()),
     async () => undefined,
   );
+}
+
+/** Deletes the node with all its replicas. @throws {DepositoError} `data-directory-in-use`, `config-invalid` */
+export async function resetDirectory({ layout, manifest }: ServerDirectory): Promise<void> {
+  const discarded = `${layout.state}-discarded`;
+  const lock = await lockServerDirectory(layout);
+  try {
+    await rm(discarded, { recursive: true, force: true });
+    // In one step, because a start would take what an interruption has left for a restored node.
+    await rename(layout.state, discarded);
+    await syncFolder(layout.root);
+  } finally {
+    await lock.release();
+  }
+  await rm(discarded, { recursive: true });
+  // This marks one of several disks as new. A store that was founded by mistake may lie on a bare mount point.
+  if (manifest.disks.length === 0 || manifest.formerMember !== undefined) return;
+  await mkdir(layout.state, { mode: 0o700 });
+  await chownToDirectoryOwner(layout.root, silentLogger, layout.state);
 }

@@ -11,22 +11,20 @@ import { sleep } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
+import { supervisedVariable } from "../../process/exit-signals.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
-import type { NodeOptions } from "../../startup/node-context.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
-import { type ServerFacts, serverLayout } from "../directory/server-directory.ts";
-import { updateFacts } from "../directory/write-directory.ts";
-import { runNodeProcess } from "../node-process.ts";
+import { type ServerManifest, serverLayout } from "../directory/server-directory.ts";
+import { updateManifest } from "../directory/write-directory.ts";
 import { openServer } from "../open-server.ts";
-import { printLines, serverLogger } from "../output.ts";
 import { refusal } from "../refusal.ts";
+import { type ProcessControl, runNodeProcess, serverLogger, type Terminal } from "../run-process.ts";
 import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { inspectDisk } from "./inspect-disk.ts";
 import {
-  diskProcessVariable,
   type FromDisk,
   heartbeatMs,
   type KnownDisk,
@@ -36,22 +34,18 @@ import {
 } from "./messages.ts";
 import { SharedPorts } from "./shared-ports.ts";
 
-type Control = Pick<NodeOptions, "stop" | "die">;
-
 const drainMs = 10_000;
 /** A node that is not ready is asked this often, so that it gets connections soon after it is. */
 const readinessPollMs = 200;
 
 /** Runs until the supervisor stops this process or disappears. */
-export async function runDiskNode(path: string): Promise<void> {
-  // The channel closes however the supervisor exits, even by SIGKILL, and also while this program is still loading.
-  if (!process.connected) throw refusal(`${diskProcessVariable} is set, but no server supervises this process`);
-  process.once("disconnect", () => process.kill(process.pid, "SIGTERM"));
+export async function runDiskNode(path: string, terminal: Terminal): Promise<void> {
+  if (process.send === undefined) throw refusal(`${supervisedVariable} is set, but no server supervises this process`);
   const node = new DiskNode(path);
   process.on("message", (message: ToDisk, socket) => node.receive(message, socket as Socket | undefined));
   const settings = await node.settings;
   const logger = serverLogger(settings).child({ directory: path });
-  await runNodeProcess(logger, (control) => node.run(settings, logger, control).catch(reportAndExit));
+  await runNodeProcess(logger, terminal, (control) => node.run(settings, logger, control).catch(reportAndExit));
 }
 
 function send(message: FromDisk): Promise<unknown> {
@@ -98,7 +92,7 @@ class DiskNode {
       case "run":
         return this.#run.resolve(message);
       case "remember":
-        return void updateFacts(this.#path, (facts) => withDisks(facts, message.disks)).catch(reportAndExit);
+        return void updateManifest(this.#path, (manifest) => withDisks(manifest, message.disks)).catch(reportAndExit);
       case "connection": {
         const isTaken = socket !== undefined && this.#ports.openPorts.includes(message.port);
         // Sent before the first read: if this process dies without an answer, another node gets the connection.
@@ -118,16 +112,16 @@ class DiskNode {
     }
   }
 
-  async run(inspectSettings: ServerSettings, logger: Logger, control: Control): Promise<void> {
+  async run(inspectSettings: ServerSettings, logger: Logger, control: ProcessControl): Promise<void> {
     void send({ type: "started" });
     const run = await this.#inspectUntilRun(inspectSettings, control.stop);
     if (run === undefined) return;
     const inspection = await inspectDirectory(this.#path, run.settings);
     // Without this, a member that was unmounted just now would found a cluster of its own.
-    if (inspection.stored?.facts.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
+    if (inspection.stored?.manifest.nodeId !== run.nodeId) throw refusal("it changed while its node was starting");
     const opened = await openServer(run.settings, inspection, async (planned) => {
       const directory = { ...planned, ...run.initial };
-      return { ...directory, facts: withDisks(directory.facts, run.disks) };
+      return { ...directory, manifest: withDisks(directory.manifest, run.disks) };
     });
     void send({ type: "opened", directory: opened.directory });
     releaseMemoryWhenIdle(systemClock);
@@ -136,7 +130,6 @@ class DiskNode {
       ...control,
       logger: logger.child({ node: opened.self.id }),
       environment: { ...systemEnvironment, network: this.#ports.network },
-      print: printLines,
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },
@@ -161,11 +154,11 @@ class DiskNode {
    * hangs. Rejects if the directory is gone: the node's open files would hide that.
    */
   async #watch(stop: AbortSignal): Promise<void> {
-    const { facts } = serverLayout(this.#path);
+    const { manifest } = serverLayout(this.#path);
     /** The applied index at the previous heartbeat, if entries were waiting then. */
     let waitingAt: number | undefined;
     for (;;) {
-      await stat(facts);
+      await stat(manifest);
       void send({ type: "heartbeat" });
       const raft = this.#ports.replication?.raft();
       this.#isStalled = raft !== undefined && raft.applied === waitingAt;
@@ -189,6 +182,6 @@ class DiskNode {
   }
 }
 
-function withDisks(facts: ServerFacts, disks: readonly KnownDisk[]): ServerFacts {
-  return { ...facts, disks: disks.filter(({ nodeId }) => nodeId !== facts.nodeId) };
+function withDisks(manifest: ServerManifest, disks: readonly KnownDisk[]): ServerManifest {
+  return { ...manifest, disks: disks.filter(({ nodeId }) => nodeId !== manifest.nodeId) };
 }

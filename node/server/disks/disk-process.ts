@@ -1,11 +1,11 @@
-/** The supervisor's handle on the process of one disk: starts it, exchanges messages, and tracks how well it responds. */
+/** The supervisor's handle on the process of one disk: exchanges messages with it, and tracks how well it responds. */
 
-import { type ChildProcess, fork } from "node:child_process";
 import type { Socket } from "node:net";
-import { type Exit, exitText } from "../../../cli/local/cluster-process.ts";
+import { supervisedVariable } from "../../process/exit-signals.ts";
 import type { ClientPort } from "../../startup/listen.ts";
+import { type Exit, exitText, NodeProcess } from "../node-process.ts";
 import type { Receiver } from "./dispatcher.ts";
-import { diskProcessVariable, type FromDisk, type NodeStatus, type ToDisk } from "./messages.ts";
+import type { FromDisk, NodeStatus, ToDisk } from "./messages.ts";
 
 export interface DiskExit extends Exit {
   readonly reason: string;
@@ -21,42 +21,33 @@ export class DiskProcess implements Receiver {
   status: NodeStatus = { openPorts: [], isReady: false, isStalled: false };
   /** Counted instead of measured, so that a pause of the whole machine is not taken for silence. */
   silentTicks = 0;
-  readonly #child: ChildProcess;
+  readonly child: NodeProcess;
   #hasStarted = false;
   #isShedding = false;
   #failure: string | undefined;
   readonly #awaited = new Map<FromDisk["type"], PromiseWithResolvers<FromDisk | undefined>>();
 
-  /** Runs this program again, so that the node gets the same tuning as a single one. */
   constructor(path: string, onMessage: (message: FromDisk) => void) {
-    this.#child = fork(process.argv[1] as string, ["server", path], {
-      // A separate process group, so that Ctrl-C reaches only the supervisor, which stops the nodes in order.
-      detached: true,
-      stdio: ["pipe", "inherit", "inherit", "ipc"],
-      env: { ...process.env, [diskProcessVariable]: "1" },
+    this.child = new NodeProcess({
+      id: path,
+      // This program again, so that the node gets the same tuning as a single one.
+      program: [...process.execArgv, process.argv[1] as string],
+      args: ["server", path],
+      stdout: "inherit",
+      environment: { [supervisedVariable]: "disk" },
+      onMessage: (message) => {
+        this.#receive(message as FromDisk);
+        onMessage(message as FromDisk);
+      },
     });
-    this.#child.on("message", (message: FromDisk) => {
-      this.#receive(message);
-      onMessage(message);
-    });
-    const exited = Promise.withResolvers<DiskExit>();
-    const onExit = (exit: Exit): void => {
+    this.child.start();
+    this.exited = this.child.exited.then((exit) => {
       this.status = { openPorts: [], isReady: false, isStalled: false };
       for (const { resolve } of this.#awaited.values()) resolve(undefined);
+      if (this.child.pid === undefined) this.#failure = `its process cannot be started: ${this.child.stderr}`;
       this.exit = { ...exit, reason: this.#failure ?? `its node exited with ${exitText(exit)}` };
-      exited.resolve(this.exit);
-    };
-    this.#child.on("close", (code, signal) => onExit({ code, signal }));
-    this.#child.on("error", ({ message }) => {
-      if (this.#child.pid !== undefined) return;
-      this.#failure = `its process cannot be started: ${message}`;
-      onExit({ code: 1, signal: null });
+      return this.exit;
     });
-    this.exited = exited.promise;
-  }
-
-  get pid(): number | undefined {
-    return this.#child.pid;
   }
 
   get isResponsive(): boolean {
@@ -80,7 +71,7 @@ export class DiskProcess implements Receiver {
   /** A node that is not ready still ranks above none, because it tells clients why. */
   rank(port: ClientPort): number {
     const { openPorts, isReady } = this.status;
-    if (!openPorts.includes(port) || !this.#child.connected) return 0;
+    if (!openPorts.includes(port) || !this.child.isConnected) return 0;
     if (isReady) return this.isHealthy ? 5 : 4;
     if (!this.isResponsive) return 1;
     return this.isServing ? 3 : 2;
@@ -91,8 +82,7 @@ export class DiskProcess implements Receiver {
   }
 
   send(message: ToDisk, socket?: Socket): void {
-    // A message fails only if the process is gone, which `exited` reports.
-    if (this.#child.connected) this.#child.send(message, socket, { keepOpen: true }, () => undefined);
+    this.child.send(message, socket);
   }
 
   /** Resolves to the next message of the type `answer`, or to undefined if the process exits first. */
@@ -101,7 +91,7 @@ export class DiskProcess implements Receiver {
     answer: Type,
     socket?: Socket,
   ): Promise<Extract<FromDisk, { type: Type }> | undefined> {
-    if (!this.#child.connected) return undefined;
+    if (!this.child.isConnected) return undefined;
     const awaited = this.#awaited.get(answer) ?? Promise.withResolvers();
     this.#awaited.set(answer, awaited);
     this.send(message, socket);
@@ -114,13 +104,9 @@ export class DiskProcess implements Receiver {
     this.#isShedding = isShedding;
   }
 
-  signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal);
-  }
-
   kill(reason: string): void {
     this.#failure ??= reason;
-    this.signal("SIGKILL");
+    this.child.signal("SIGKILL");
   }
 
   #receive(message: FromDisk): void {

@@ -2,7 +2,7 @@
 
 import { basename, sep } from "node:path";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
-import { type ServerFacts, serverLayout } from "../directory/server-directory.ts";
+import { type ServerManifest, serverLayout } from "../directory/server-directory.ts";
 import type { DiskState } from "./inspect-disk.ts";
 import type { KnownDisk } from "./messages.ts";
 
@@ -42,7 +42,7 @@ function placeConflict(a: InspectedDisk, b: InspectedDisk): string | undefined {
 }
 
 function memberConflict(a: InspectedDisk, b: InspectedDisk): string | undefined {
-  const [first, second] = [factsOf(a), factsOf(b)];
+  const [first, second] = [manifestOf(a), manifestOf(b)];
   if (first === undefined || second === undefined) return undefined;
   const both = `${a.path} and ${b.path}`;
   if (first.cluster !== second.cluster)
@@ -50,7 +50,7 @@ function memberConflict(a: InspectedDisk, b: InspectedDisk): string | undefined 
   if (first.nodeId === second.nodeId)
     return `${both} both hold the node ${first.nodeId}, so one is a copy: leave out the older one. To add a disk, name an empty directory`;
   // Disks that have run together are of one machine, even if it was renamed between their first starts.
-  const knows = (one: ServerFacts, other: ServerFacts) => one.disks.some(({ nodeId }) => nodeId === other.nodeId);
+  const knows = (one: ServerManifest, other: ServerManifest) => one.disks.some(({ nodeId }) => nodeId === other.nodeId);
   if (first.machine !== second.machine && !knows(first, second) && !knows(second, first))
     return `${both} belong to different machines (${first.machine} and ${second.machine}): leave one out`;
   return undefined;
@@ -59,12 +59,12 @@ function memberConflict(a: InspectedDisk, b: InspectedDisk): string | undefined 
 /** The disks that the members name, and the members themselves. */
 export function knownFrom(disks: readonly InspectedDisk[]): readonly KnownDisk[] {
   const found = disks.flatMap((disk) => {
-    const facts = factsOf(disk);
-    return facts === undefined ? [] : [{ path: disk.path, facts }];
+    const manifest = manifestOf(disk);
+    return manifest === undefined ? [] : [{ path: disk.path, manifest }];
   });
   return mergeKnown(
-    found.flatMap(({ facts }) => facts.disks),
-    found.map(({ path, facts: { nodeId, peerPort } }) => ({ nodeId, path, peerPort })),
+    found.flatMap(({ manifest }) => manifest.disks),
+    found.map(({ path, manifest: { nodeId, peerPort } }) => ({ nodeId, path, peerPort })),
   );
 }
 
@@ -111,8 +111,8 @@ export function nodeIdFor(path: string, unique: string): string {
   return `${words?.join("-").slice(0, 20) ?? "disk"}-${unique}`;
 }
 
-export function factsOf({ state }: InspectedDisk): ServerFacts | undefined {
-  return state?.type === "member" ? state.directory.facts : undefined;
+export function manifestOf({ state }: InspectedDisk): ServerManifest | undefined {
+  return state?.type === "member" ? state.directory.manifest : undefined;
 }
 
 function locationOf({ state }: InspectedDisk) {

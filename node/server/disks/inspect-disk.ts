@@ -38,8 +38,8 @@ export async function inspectDisk(path: string, settings: Pick<ServerSettings, "
     const { existing, location } = await locate(layout.root);
     const names = existing === layout.root ? await readdir(layout.root) : [];
     const isMarked = names.includes(relative(layout.root, layout.state));
-    // Damaged facts are a failure of the disk, not a mistake in the command.
-    if (!isMarked || findServerDirectory(layout.root)?.facts.lent !== undefined) failure = "foreign";
+    // A damaged manifest is a failure of the disk, not a mistake in the command.
+    if (!isMarked || findServerDirectory(layout.root)?.manifest.lent !== undefined) failure = "foreign";
     const { stored } = await inspectDirectory(layout.root, settings);
     if (stored !== undefined) return { type: "member", location, directory: stored };
     failure = "unwritable";

@@ -10,16 +10,16 @@ import { randomBytes } from "node:crypto";
 import { isWildcardAddress } from "../../base/addresses.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { formerMemberRefusal } from "../changed-machine.ts";
-import { choosePeerPort, peerBindHost } from "../choose-facts.ts";
+import { choosePeerPort, peerBindHost } from "../choose-manifest.ts";
 import type { ServerDirectory } from "../directory/server-directory.ts";
 import type { MachineNetwork } from "../machine-network.ts";
 import { refusal } from "../refusal.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import {
-  factsOf,
   findConflict,
   findRefusal,
   knownFrom,
+  manifestOf,
   mergeKnown,
   nodeIdFor,
   sharedDeviceWarnings,
@@ -55,7 +55,7 @@ export class Machine {
     const disk = this.#options.disks.find(({ process }) => process.isHealthy);
     if (disk?.state?.type !== "member") return undefined;
     const { directory } = disk.state;
-    return { ...directory, facts: { ...directory.facts, ...disk.process.status.domains } };
+    return { ...directory, manifest: { ...directory.manifest, ...disk.process.status.domains } };
   }
 
   /** Whether every disk has a problem, or waits for a node that will not come. */
@@ -102,7 +102,7 @@ export class Machine {
     const reason = findRefusal(disks, known);
     if (reason !== undefined) throw refusal(reason);
     const ports = [...new Set(known.map(({ peerPort }) => peerPort))];
-    const isAllKnown = disks.every((disk) => factsOf(disk) !== undefined);
+    const isAllKnown = disks.every((disk) => manifestOf(disk) !== undefined);
     if (settings.peer !== undefined && isAllKnown && !ports.includes(settings.peer.port))
       throw refusal(
         `the disks of this machine keep their peer ports (${ports.join(", ")}): give --peer-address one of them, or omit it`,
@@ -137,10 +137,10 @@ export class Machine {
     const problem =
       findConflict(disk, accepted) ?? (state.type === "blank" ? whyNotInitialize(disk, this.#known) : undefined);
     if (problem !== undefined) return disk.report(problem);
-    const facts = factsOf(disk);
-    if (facts === undefined) return await this.#initialize(disk);
+    const manifest = manifestOf(disk);
+    if (manifest === undefined) return await this.#initialize(disk);
     this.#known = mergeKnown(this.#known, knownFrom([...accepted, disk]));
-    disk.run({ settings: this.#settingsWith(facts.peerPort), disks: this.#known });
+    disk.run({ settings: this.#settingsWith(manifest.peerPort), disks: this.#known });
   }
 
   async #initialize(disk: SupervisedDisk): Promise<void> {
@@ -155,10 +155,10 @@ export class Machine {
     const bound = peerBindHost(this.#settings, this.#options.network);
     const host = isWildcardAddress(bound) ? "127.0.0.1" : bound;
     const joined = this.#known.map((known) => ({ id: known.nodeId, peer: { host, port: known.peerPort } }));
-    const facts = { ...sibling.facts, nodeId, peerPort, needsRootKey: false, restoredAs: undefined, joined };
+    const manifest = { ...sibling.manifest, nodeId, peerPort, needsRootKey: false, restoredAs: undefined, joined };
     disk.run({
       settings: { ...this.#settingsWith(peerPort), join: undefined, rootKey: undefined, buckets: [] },
-      initial: { facts, secrets: sibling.secrets },
+      initial: { manifest, secrets: sibling.secrets },
       disks: this.#known,
     });
   }

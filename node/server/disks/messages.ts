@@ -8,22 +8,21 @@
  *   drain ────────────────────────► drained
  */
 
+import { supervisedVariable } from "../../process/exit-signals.ts";
 import type { ClientPort } from "../../startup/listen.ts";
-import type { ServerDirectory, ServerFacts } from "../directory/server-directory.ts";
+import type { ServerDirectory, ServerManifest } from "../directory/server-directory.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import type { DiskState } from "./inspect-disk.ts";
 
-/** Set in the environment of a disk's process. */
-export const diskProcessVariable = "DEPOSITO_DISK_PROCESS";
 export const heartbeatMs = 1000;
 
 /** Whether a supervisor started this process for one of its disks. */
 export function isDiskProcess(): boolean {
-  return process.env[diskProcessVariable] !== undefined;
+  return process.env[supervisedVariable] === "disk";
 }
 
 /** A disk of this machine, at a path where it has been seen. */
-export type KnownDisk = ServerFacts["disks"][number];
+export type KnownDisk = ServerManifest["disks"][number];
 
 export interface RunMessage {
   readonly type: "run";
@@ -51,7 +50,7 @@ export interface NodeStatus {
   /** Whether the node has log entries that it does not get applied, as when its disk hangs. */
   readonly isStalled: boolean;
   /** What the cluster has, which `deposito node set` may have changed. Undefined until the node has a catalog. */
-  readonly domains?: Pick<ServerFacts, "zone" | "machine"> | undefined;
+  readonly domains?: Pick<ServerManifest, "zone" | "machine"> | undefined;
 }
 
 export type FromDisk =

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/telemetry/logger.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { type DiskExit, DiskProcess } from "./disk-process.ts";
-import { factsOf, type InspectedDisk } from "./disk-rules.ts";
+import { type InspectedDisk, manifestOf } from "./disk-rules.ts";
 import type { DiskState } from "./inspect-disk.ts";
 import { type FromDisk, heartbeatMs, type RunMessage } from "./messages.ts";
 
@@ -54,13 +54,13 @@ export class SupervisedDisk implements InspectedDisk {
 
   /** Whether the directory holds a node that the cluster has removed. */
   get isRemoved(): boolean {
-    return this.#removedNodeId !== undefined && this.#removedNodeId === factsOf(this)?.nodeId;
+    return this.#removedNodeId !== undefined && this.#removedNodeId === manifestOf(this)?.nodeId;
   }
 
   run(message: Omit<RunMessage, "type" | "nodeId">): void {
     this.phase = "opening";
     this.isAccepted = true;
-    this.process.send({ type: "run", nodeId: factsOf(this)?.nodeId, ...message });
+    this.process.send({ type: "run", nodeId: manifestOf(this)?.nodeId, ...message });
   }
 
   /** Logs the problem unless it is the current one. */
@@ -96,7 +96,7 @@ export class SupervisedDisk implements InspectedDisk {
       this.#receive(message);
       onEvent(message);
     });
-    logger.info({ directory: this.path, pid: process.pid }, "started the process of a disk");
+    logger.info({ directory: this.path, pid: process.child.pid }, "started the process of a disk");
     this.phase = "inspecting";
     process.send({ type: "inspect", settings });
     void process.exited.then((exit) => {
@@ -110,9 +110,9 @@ export class SupervisedDisk implements InspectedDisk {
   #receive(message: FromDisk): void {
     // An inspection can cross the order to run.
     if (message.type === "inspected" && (this.phase === "inspecting" || this.phase === "idle")) {
-      const before = factsOf(this)?.nodeId;
+      const before = manifestOf(this)?.nodeId;
       this.state = message.state;
-      this.isAccepted &&= factsOf(this)?.nodeId === before;
+      this.isAccepted &&= manifestOf(this)?.nodeId === before;
       this.phase = "idle";
     }
     if (message.type === "opened" && this.state !== undefined && "location" in this.state) {
@@ -127,7 +127,7 @@ export class SupervisedDisk implements InspectedDisk {
 
   /** The process of a removed node is restarted too, but only to notice a new disk. */
   #restartAfter({ code, reason }: DiskExit): void {
-    if (code === exitCodes.removed.code) this.#removedNodeId = factsOf(this)?.nodeId;
+    if (code === exitCodes.removed.code) this.#removedNodeId = manifestOf(this)?.nodeId;
     this.state ??= { type: "unreadable", reason };
     this.report(
       this.isRemoved

@@ -15,13 +15,12 @@ import { exitCodes } from "../../process/exit-codes.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { readyLines } from "../announce.ts";
 import { type MachineNetwork, probeNetwork } from "../machine-network.ts";
-import { onStopSignal } from "../node-process.ts";
-import { printLines, serverLogger } from "../output.ts";
 import { refusal } from "../refusal.ts";
+import { onStopSignal, serverLogger, type Terminal } from "../run-process.ts";
 import { serverConfig } from "../server-config.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import type { DiskProcess } from "./disk-process.ts";
-import { factsOf, findRefusal } from "./disk-rules.ts";
+import { findRefusal, manifestOf } from "./disk-rules.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { Machine } from "./machine.ts";
 import { mergeMetrics } from "./merge-metrics.ts";
@@ -41,7 +40,11 @@ const exitTimeoutMs = 17_000;
  * Runs until an exit signal arrives or no disk is left, and then exits the process.
  * @throws {DepositoError} `not-a-member` if every disk was removed from the cluster; any other code if none can run.
  */
-export async function runDisks(settings: ServerSettings, directories: readonly string[]): Promise<void> {
+export async function runDisks(
+  settings: ServerSettings,
+  directories: readonly string[],
+  terminal: Terminal,
+): Promise<void> {
   const logger = serverLogger(settings);
   const stop = Promise.withResolvers<void>();
   onStopSignal(exitCodes.failed.code, (signal) => {
@@ -54,7 +57,7 @@ export async function runDisks(settings: ServerSettings, directories: readonly s
     [],
   );
   if (reason !== undefined) throw refusal(reason);
-  const supervisor = new Supervisor(settings, await probeNetwork(), logger);
+  const supervisor = new Supervisor(settings, await probeNetwork(), logger, terminal);
   let isClean: boolean;
   try {
     await supervisor.start(paths);
@@ -69,6 +72,7 @@ class Supervisor {
   readonly #settings: ServerSettings;
   readonly #network: MachineNetwork;
   readonly #logger: Logger;
+  readonly #terminal: Terminal;
   readonly #disks: SupervisedDisk[] = [];
   readonly #machine: Machine;
   readonly #dispatcher: Dispatcher;
@@ -79,7 +83,8 @@ class Supervisor {
   #isAnnounced = false;
   #isStopping = false;
 
-  constructor(settings: ServerSettings, network: MachineNetwork, logger: Logger) {
+  constructor(settings: ServerSettings, network: MachineNetwork, logger: Logger, terminal: Terminal) {
+    this.#terminal = terminal;
     this.#settings = settings;
     this.#network = network;
     this.#logger = logger;
@@ -134,9 +139,10 @@ class Supervisor {
     const responsive = this.#disks.map(({ process }) => process).filter(({ isResponsive }) => isResponsive);
     const draining = running.filter(({ process }) => responsive.includes(process));
     await within(drainTimeoutMs, Promise.all(draining.map(({ process }) => process.ask({ type: "drain" }, "drained"))));
-    for (const { process } of this.#disks) process.signal(responsive.includes(process) ? "SIGTERM" : "SIGKILL");
-    await within(exitTimeoutMs, Promise.all(responsive.map(({ exited }) => exited)));
-    for (const { process } of this.#disks) process.signal("SIGKILL");
+    for (const { process } of this.#disks) if (!responsive.includes(process)) process.child.signal("SIGKILL");
+    // Limited here, because a process whose disk hangs may outlast even SIGKILL.
+    await within(exitTimeoutMs, Promise.all(responsive.map(({ child }) => child.stop())));
+    for (const { process } of this.#disks) process.child.signal("SIGKILL");
     const unclean = running.filter(({ process }) => process.exit?.code !== exitCodes.done.code);
     for (const { path, process } of unclean)
       this.#logger.error(`${path} did not stop cleanly: ${process.exit?.reason ?? "it does not respond"}`);
@@ -198,7 +204,9 @@ class Supervisor {
     releaseMemoryWhenIdle(systemClock);
     const settings = this.#settings;
     const roots = this.#disks.filter(({ phase }) => phase === "running").map(({ path }) => path);
-    printLines(readyLines({ ...serverConfig(settings, directory, this.#network), settings, directory }, roots));
+    this.#terminal.print(
+      readyLines({ ...serverConfig(settings, directory, this.#network), settings, directory }, roots),
+    );
   }
 
   /** Scrapes that overlap share one collection. */
@@ -214,7 +222,7 @@ class Supervisor {
     const pages = await Promise.all(
       open.map(async (disk) => {
         const page = await within(metricsTimeoutMs, disk.process.ask({ type: "collect-metrics" }, "metrics"));
-        return { nodeId: factsOf(disk)?.nodeId ?? "", text: page?.text ?? "" };
+        return { nodeId: manifestOf(disk)?.nodeId ?? "", text: page?.text ?? "" };
       }),
     );
     return mergeMetrics(pages);

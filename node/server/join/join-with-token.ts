@@ -40,7 +40,7 @@ interface Start extends ServerConfig {
 }
 
 /**
- * Returns the facts and secrets to store. A token that is still given at a later start is not redeemed; the node checks
+ * Returns the manifest and secrets to store. A token that is still given at a later start is not redeemed; the node checks
  * it against its catalog (`node-checks.ts`).
  * @throws {DepositoError} `config-invalid`, `port-in-use`
  */
@@ -59,9 +59,9 @@ export async function joinWithToken(start: Start): Promise<ServerDirectory> {
     );
   if (isBlank) return directoryOf(start, token, await redeem(start, token));
   const isOwn = new InvitationKeys(config).find(presharedKeyOf(token).identity) !== undefined;
-  if (isOwn || planned.facts.joinedClusterId === token.clusterId) return planned;
+  if (isOwn || planned.manifest.joinedClusterId === token.clusterId) return planned;
   throw refusal(
-    `${planned.layout.root} already belongs to the cluster ${planned.facts.cluster}, and the token is for another one: ` +
+    `${planned.layout.root} already belongs to the cluster ${planned.manifest.cluster}, and the token is for another one: ` +
       "empty the directory with deposito reset, or omit --join and DEPOSITO_JOIN to start this one as it is",
   );
 }
@@ -134,11 +134,11 @@ function directoryOf({ settings, planned }: Start, token: InvitationToken, welco
   const differing = Object.keys(secrets).find((name) => (settings.secrets[name] ?? secrets[name]) !== secrets[name]);
   if (differing !== undefined)
     throw refusal(`${differing} is set to another value than the cluster has: unset it, and run this command again`);
-  const machine = settings.machine ?? welcome.machine ?? planned.facts.machine;
+  const machine = settings.machine ?? welcome.machine ?? planned.manifest.machine;
   const joined = { joined: members, joinedClusterId: token.clusterId, inherited: welcome.settings };
   return {
     layout: planned.layout,
-    facts: { ...planned.facts, ...joined, cluster, nodeId, machine, needsRootKey: false, foundedAtMs: undefined },
+    manifest: { ...planned.manifest, ...joined, cluster, nodeId, machine, needsRootKey: false, foundedAtMs: undefined },
     secrets: Object.fromEntries(Object.entries(secrets).filter(([name]) => settings.secrets[name] === undefined)),
   };
 }

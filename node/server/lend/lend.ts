@@ -1,30 +1,25 @@
 /** `deposito lend DIR`: a server whose only user is the cluster that borrows its space as a remote. */
 
-import type { LendFlags } from "../../../cli/node/lend-command.ts";
+import { bucketExists, prefixOf } from "../../api/s3/exchange.ts";
 import { invariant } from "../../base/invariant.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
+import type { Service } from "../../service/service.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
-import { runNodeProcess } from "../node-process.ts";
+import type { LendFlags } from "../flags.ts";
 import type { OpenServer } from "../open-server.ts";
-import { printLines, serverLogger } from "../output.ts";
+import { runNodeProcess, serverLogger, type Terminal } from "../run-process.ts";
 import { type RunOptions, runServer } from "../run-server.ts";
-import { loanLines, loanOf, readLoan } from "./loan.ts";
+import { type Loan, lentBucket, loanLines, loanOf, readLoan } from "./loan.ts";
 import { openLoan, readLendSettings } from "./open-loan.ts";
-import { prepareLoan } from "./prepare-loan.ts";
 
 /** Except with `--show`, runs until an exit signal arrives, and then exits the process. */
-export async function lend(directory: string, flags: LendFlags): Promise<void> {
-  if (flags.show === true) return printLines(loanLines(readLoan(directory), flags.json === true ? "json" : "text"));
+export async function lend(directory: string, flags: LendFlags, terminal: Terminal): Promise<void> {
+  if (flags.show === true) return terminal.print(loanLines(readLoan(directory), flags.json === true ? "json" : "text"));
   const settings = readLendSettings(directory, flags, process.env);
   const logger = serverLogger(settings);
-  await runNodeProcess(logger, async (control) => {
+  await runNodeProcess(logger, terminal, async (control) => {
     releaseMemoryWhenIdle(systemEnvironment.clock);
-    await runLoan(await openLoan(settings, flags), {
-      ...control,
-      logger,
-      print: printLines,
-      environment: systemEnvironment,
-    });
+    await runLoan(await openLoan(settings, flags), { ...control, logger, environment: systemEnvironment });
   });
 }
 
@@ -37,4 +32,26 @@ export function runLoan(server: OpenServer, options: Omit<RunOptions, "prepare" 
     prepare: (service) => prepareLoan(service, loan),
     onReady: () => options.print(loanLines(loan, server.settings.output === "json" ? "json" : "text")),
   });
+}
+
+/**
+ * Makes the catalog agree with the loan: one bucket, the quota, and one key. The key is limited to the bucket, so it
+ * cannot publish, lock, keep versions, set rules or make other keys. Idempotent. It runs before the ports open, so the
+ * borrower never sees an earlier quota or key.
+ */
+async function prepareLoan(service: Service, { quotaBytes, keyId, secret }: Loan): Promise<void> {
+  // The root key only creates the client. Nobody learns its secret.
+  const { grant } = await service.ensureRootKey(undefined);
+  if (grant.client.quotaBytes !== quotaBytes) await service.editClient(grant.clientId, { quotaBytes });
+  const folder = prefixOf(lentBucket);
+  if (!(await bucketExists({ service }, { grant, bucket: lentBucket })))
+    await service.buckets.create(grant, folder, {});
+  const keys = (await service.keys(grant)).filter(({ isRoot }) => isRoot !== true);
+  for (const key of keys) if (key.keyId !== keyId) await service.removeKey(grant, key.keyId);
+  if (keys.some((key) => key.keyId === keyId)) return;
+  await service.addKey(
+    grant,
+    { label: "borrower", can: "write", folder, endsAt: undefined },
+    { credentials: { clientId: keyId, secret } },
+  );
 }

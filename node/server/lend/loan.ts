@@ -23,11 +23,11 @@ export interface Loan {
 }
 
 /** Undefined if the directory is not lent, or its key was deleted from `secrets.env`. */
-export function loanOf({ layout, facts, secrets }: ServerDirectory): Loan | undefined {
+export function loanOf({ layout, manifest, secrets }: ServerDirectory): Loan | undefined {
   const { [keyVariables.id]: keyId, [keyVariables.secret]: secret } = secrets;
-  if (facts.lent === undefined || keyId === undefined || secret === undefined) return undefined;
-  const name = facts.cluster.replace(/^deposito/, "lent");
-  return { directory: layout.root, name, ...facts.lent, keyId, secret };
+  if (manifest.lent === undefined || keyId === undefined || secret === undefined) return undefined;
+  const name = manifest.cluster.replace(/^deposito/, "lent");
+  return { directory: layout.root, name, ...manifest.lent, keyId, secret };
 }
 
 /** @throws {DepositoError} `config-invalid` */

@@ -1,12 +1,12 @@
 /** Opens a directory for `deposito lend`: as for a server, and with the quota and the borrower's key stored in it. */
 
 import { randomBytes, randomUUID } from "node:crypto";
-import { defaultAddresses, type LendFlags } from "../../../cli/node/lend-command.ts";
-import { parseSize } from "../../../cli/output/format.ts";
+import { parseSize } from "../../../client/display/format.ts";
 import { baseUrlOf } from "../../base/addresses.ts";
-import { choosePeerPort } from "../choose-facts.ts";
+import { choosePeerPort } from "../choose-manifest.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
 import type { ServerDirectory } from "../directory/server-directory.ts";
+import { type LendFlags, lendAddresses } from "../flags.ts";
 import { probeNetwork } from "../machine-network.ts";
 import { type OpenServer, openServer } from "../open-server.ts";
 import { refusal } from "../refusal.ts";
@@ -22,7 +22,7 @@ const loopback = "127.0.0.1";
  * @throws {DepositoError} `config-invalid`
  */
 export function readLendSettings(directory: string, flags: LendFlags, environment: NodeJS.ProcessEnv): ServerSettings {
-  const { address = defaultAddresses.address, consoleAddress = defaultAddresses.consoleAddress } = flags;
+  const { address = lendAddresses.address, consoleAddress = lendAddresses.consoleAddress } = flags;
   const variables = { DEPOSITO_LOG_LEVEL: environment["DEPOSITO_LOG_LEVEL"] ?? "" };
   if (directory === "") throw refusal("name the directory to lend, as in: deposito lend /data --quota 100GiB");
   const settings = readServerSettings([directory], { ...flags, address, consoleAddress }, variables);
@@ -32,24 +32,24 @@ export function readLendSettings(directory: string, flags: LendFlags, environmen
 /** @throws {DepositoError} `config-invalid`, `data-directory-in-use` */
 export async function openLoan(settings: ServerSettings, flags: LendFlags): Promise<OpenServer> {
   const inspection = await inspectDirectory(settings.directories[0] as string, settings, "lend");
-  const facts = inspection.stored?.facts;
-  const quotaBytes = flags.quota === undefined ? facts?.lent?.quotaBytes : parseQuota(flags.quota);
+  const manifest = inspection.stored?.manifest;
+  const quotaBytes = flags.quota === undefined ? manifest?.lent?.quotaBytes : parseQuota(flags.quota);
   if (quotaBytes === undefined) throw refusal("say how much space to lend, as in: --quota 100GiB");
   // No other node ever calls this one.
   const peer = settings.peer ?? {
     host: loopback,
     port:
-      facts?.peerPort ??
+      manifest?.peerPort ??
       (await choosePeerPort({ ...settings, s3: { ...settings.s3, host: loopback } }, await probeNetwork())),
   };
   const withPeer = { ...settings, peer };
   return await openServer(withPeer, inspection, async (planned, network) => {
     const { self, config } = serverConfig(withPeer, planned, network);
-    const host = planned.facts.advertise ?? self.s3.host;
+    const host = planned.manifest.advertise ?? self.s3.host;
     const url = `${baseUrlOf({ host, port: self.s3.port }, { isSecure: config.tls !== undefined })}/${lentBucket}`;
     const lent: ServerDirectory = {
       ...planned,
-      facts: { ...planned.facts, needsRootKey: false, foundedAtMs: undefined, lent: { quotaBytes, url } },
+      manifest: { ...planned.manifest, needsRootKey: false, foundedAtMs: undefined, lent: { quotaBytes, url } },
     };
     return flags.newKey === true || loanOf(lent) === undefined ? withNewKey(lent) : lent;
   });

@@ -2,15 +2,16 @@
  * `deposito backup`: saves the cluster's metadata to a file, either through the API of a running node or from the data
  * directory of a stopped one. The file is read back and verified before it is renamed into place.
  */
+
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Agent, request } from "undici";
-import { apiUrl } from "../../../cli/profile/api-url.ts";
 import { isTlsError, networkError } from "../../../client/connection/classify-error.ts";
 import { type BackupHeader } from "../../backup/format.ts";
 import { withLogTail } from "../../backup/log-tail.ts";
 import { readBackup } from "../../backup/read.ts";
 import { writeBackup } from "../../backup/write.ts";
+import { baseUrlOf } from "../../base/addresses.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import { readMeta } from "../../catalog/apply/apply.ts";
@@ -70,7 +71,7 @@ export async function saveBackup(options: BackupOptions): Promise<SavedBackup> {
 
 async function* fromNode(options: BackupOptions): AsyncGenerator<Uint8Array> {
   const { self, adminToken, certificate, ca, isOnThisMachine, stop } = options;
-  const url = `${apiUrl(self, certificate !== undefined)}/v1/cluster/backup`;
+  const url = `${baseUrlOf(self.api, { isSecure: certificate !== undefined })}/v1/cluster/backup`;
   // Trust the node's certificate directly, because this machine may not know its issuer.
   const connect = certificate && {
     ca: ca ?? readPemFile(certificate),

@@ -10,14 +10,14 @@ import { secretVariables } from "../../config/config.ts";
 import { readMemberAddresses } from "../../storage/member-addresses-file.ts";
 import { chownToDirectoryOwner, firstMissingAncestor } from "../../storage/system/directory-owner.ts";
 import { systemDisk } from "../../storage/system/system-disk.ts";
-import { founderId } from "../choose-facts.ts";
+import { founderId } from "../choose-manifest.ts";
 import { inspectDirectory } from "../directory/inspect-directory.ts";
 import {
   findServerDirectory,
   readSecrets,
   readServerDirectory,
   type ServerDirectory,
-  type ServerFacts,
+  type ServerManifest,
   serverLayout,
 } from "../directory/server-directory.ts";
 import { lockServerDirectory, writeSecrets, writeServerDirectory } from "../directory/write-directory.ts";
@@ -29,11 +29,11 @@ import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
 
 /** `variables` override the stored secrets. @throws {DepositoError} `config-invalid` */
 export function backupSourceOf(directory: string, variables: Variables, offline: boolean): BackupSource {
-  const { layout, facts, secrets, lastStart } = readServerDirectory(directory);
+  const { layout, manifest, secrets, lastStart } = readServerDirectory(directory);
   const adminToken = variables["DEPOSITO_ADMIN_TOKEN"] || secrets["DEPOSITO_ADMIN_TOKEN"];
   if (adminToken === undefined && !offline)
     throw refusal(`${layout.secrets} has no admin token: set DEPOSITO_ADMIN_TOKEN as for the server`);
-  const self = { id: checkedNodeId(facts.nodeId), api: lastStart.api, dataDir: layout.data };
+  const self = { id: checkedNodeId(manifest.nodeId), api: lastStart.api, dataDir: layout.data };
   return { self, adminToken: adminToken ?? "", certificate: lastStart.certificate, isOnThisMachine: true };
 }
 
@@ -72,7 +72,7 @@ export async function restoreServer(
     throw refusal(
       `${layout.root} is blank: restore only the machines that kept their directories, and invite this one afterwards`,
     );
-  const id = checkedNodeId(stored?.facts.nodeId ?? founderId);
+  const id = checkedNodeId(stored?.manifest.nodeId ?? founderId);
   const given = Object.entries(options.secrets).filter(([name]) => name in secretVariables);
   const secrets = { ...readSecrets(layout), ...Object.fromEntries(given) };
   const { header, others } = await whileLocked(directory, logger, async () => {
@@ -82,7 +82,7 @@ export async function restoreServer(
     const founding = {
       cluster: header.clusterName,
       joined: others.length === 0 ? undefined : others,
-      // The new cluster would wait for every node that the facts list.
+      // The new cluster would wait for every node that the manifest lists.
       disks: [],
       restoredAs: own && { machine: machineOf(own), zone: own.zone },
       needsRootKey: false,
@@ -90,7 +90,7 @@ export async function restoreServer(
       formerMember: undefined,
     };
     if (stored === undefined) await writeSecrets(layout, secrets);
-    else await writeServerDirectory({ layout, secrets, facts: { ...stored.facts, ...founding } });
+    else await writeServerDirectory({ layout, secrets, manifest: { ...stored.manifest, ...founding } });
     return { header, others };
   });
   const left = header.members.filter((member) => member !== id && !others.some((other) => other.id === member));
@@ -112,16 +112,16 @@ export async function restoreServer(
 
 /** The backup has the addresses at which the members joined. The directory may know where they have moved since. */
 async function otherMembers(
-  { layout, facts }: ServerDirectory,
+  { layout, manifest }: ServerDirectory,
   members: readonly MemberRecord[],
   logger: Logger,
-): Promise<NonNullable<ServerFacts["joined"]>> {
+): Promise<NonNullable<ServerManifest["joined"]>> {
   const known = [
     ...(await readMemberAddresses({ dataDir: layout.data, disk: systemDisk, logger })),
-    ...(facts.joined ?? []),
+    ...(manifest.joined ?? []),
   ];
   return members
-    .filter(({ id, state }) => id !== facts.nodeId && state !== "lost")
+    .filter(({ id, state }) => id !== manifest.nodeId && state !== "lost")
     .map(({ id, peer }) => ({ id, peer: known.find((each) => each.id === id)?.peer ?? peer }));
 }
 
@@ -138,12 +138,12 @@ async function whileLocked<T>(directory: string, logger: Logger, work: () => Pro
     return await work();
   } finally {
     await lock.release();
-    for (const path of [layout.lock, layout.facts, layout.secrets])
+    for (const path of [layout.lock, layout.manifest, layout.secrets])
       await chownToDirectoryOwner(layout.root, silentLogger, path);
   }
 }
 
-function parseOther(text: string): NonNullable<ServerFacts["joined"]>[number] {
+function parseOther(text: string): NonNullable<ServerManifest["joined"]>[number] {
   const [, id = "", address = ""] = /^([^=]*)=(.*)$/.exec(text) ?? [];
   const { host, port } =
     parseNodeId(id) === undefined ? { host: undefined, port: 0 } : parseBindAddress(address, `--with ${id}`);

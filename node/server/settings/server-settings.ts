@@ -5,10 +5,9 @@
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { Command } from "commander";
-import { declareServerCommand, type ServerFlags } from "../../../cli/node/server-command.ts";
 import { type CertificateFiles, readCertificate } from "../../config/certificate.ts";
 import { secretVariables } from "../../config/config.ts";
+import type { ServerFlags } from "../flags.ts";
 import { refusal } from "../refusal.ts";
 import { type BindAddress, parseAdvertisedHost, parseBindAddress, unquote } from "./addresses.ts";
 import { readBucketList, type WantedBucket } from "./bucket-list.ts";
@@ -47,11 +46,10 @@ export interface ServerSettings {
 /** @throws {DepositoError} `config-invalid` */
 export function readServerSettings(
   operands: readonly string[],
-  typed: ServerFlags,
+  flags: ServerFlags,
   environment: NodeJS.ProcessEnv,
 ): ServerSettings {
   const variables = readVariables(environment);
-  const flags = { ...parseMinioOptions(variables["MINIO_OPTS"]), ...typed };
   const minio = translateMinioVariables(variables);
   const { values, file } = readNodeSettings(flags.config);
   const { directories, warnings } = readDirectories(operands, variables);
@@ -83,21 +81,10 @@ export function readServerSettings(
   };
 }
 
-/** MinIO's systemd unit keeps the flags in this variable. Flags that were typed take precedence. */
-function parseMinioOptions(text: string | undefined): ServerFlags {
-  if (text === undefined) return {};
-  const words = (unquote(text).match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []).map((word) =>
-    word.replace(/(["'])(.*?)\1/g, "$2"),
-  );
-  const command = declareServerCommand(new Command()).configureOutput({ writeErr: () => undefined });
-  command.exitOverride((error) => {
-    throw refusal(`MINIO_OPTS: ${error.message.replace(/^error: /, "")}`);
-  });
-  const { operands, unknown } = command.parseOptions(words);
-  const [extra] = [...unknown, ...operands];
-  if (extra !== undefined)
-    throw refusal(`MINIO_OPTS has ${extra.split("=")[0]}, which is not a flag of deposito server: remove it`);
-  return command.opts();
+/** The words of `MINIO_OPTS`, in which MinIO's systemd unit keeps the flags. */
+export function minioOptions(environment: NodeJS.ProcessEnv): readonly string[] {
+  const text = unquote(readVariables(environment)["MINIO_OPTS"] ?? "");
+  return (text.match(/(?:[^\s"']|"[^"]*"|'[^']*')+/g) ?? []).map((word) => word.replace(/(["'])(.*?)\1/g, "$2"));
 }
 
 /** The flag takes precedence over MinIO's variable, and that over the port variable of Bitnami's image. */

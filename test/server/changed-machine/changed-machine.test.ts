@@ -142,7 +142,7 @@ test("Changed machine: a copy of a lone server starts beside its original, and s
   await other.stop();
   assert.match((await reset(other.directory, "--force")).stderr, /different clusters/);
   assert.equal(
-    (await reset(other.directory, "--force", "--cluster", readServerDirectory(other.directory).facts.cluster)).code,
+    (await reset(other.directory, "--force", "--cluster", readServerDirectory(other.directory).manifest.cluster)).code,
     0,
   );
   assert.deepEqual(readdirSync(other.directory), []);

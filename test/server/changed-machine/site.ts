@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { ServerFlags } from "../../../cli/node/server-command.ts";
 import { OperatorClient } from "../../../client/index.ts";
 import { readServerDirectory } from "../../../node/server/directory/server-directory.ts";
+import type { ServerFlags } from "../../../node/server/flags.ts";
 import { runDeposito } from "../../support/run-deposito.ts";
 import { InProcessServer, root, rootVariables, until } from "../in-process-server.ts";
 
@@ -200,7 +200,7 @@ export class Site {
 }
 
 export function nodeOf({ directory }: Pick<Endpoint, "directory">): string {
-  return readServerDirectory(directory).facts.nodeId;
+  return readServerDirectory(directory).manifest.nodeId;
 }
 
 /** Makes `to` a copy of `from`, or an empty directory. */

@@ -113,7 +113,7 @@ const returns: Readonly<Record<string, Return>> = {
       await machine.start("a", "c");
       // Only a node in this process can be given a full disk without privileges.
       const server = await site.newServer();
-      [server.directory, server.ports.peer] = [b, readServerDirectory(b).facts.peerPort];
+      [server.directory, server.ports.peer] = [b, readServerDirectory(b).manifest.peerPort];
       await startFull(site, server);
       await restart(() => server.stop());
     },

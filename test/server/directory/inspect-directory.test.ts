@@ -54,7 +54,7 @@ test("Server directory: a link is foreign, and a file is no directory", async (t
   await assert.rejects(inspectDirectory(join(root, ".file")), /is not a directory/);
 });
 
-test("Server directory: once it has data, stray files cause a warning, and damaged facts an error", async (t) => {
+test("Server directory: once it has data, stray files cause a warning, and damaged manifest an error", async (t) => {
   const server = await InProcessServer.create(t);
   await (await server.open(rootVariables())).lock.release();
 
@@ -62,7 +62,7 @@ test("Server directory: once it has data, stray files cause a warning, and damag
     (await inspectDirectory(fill(server.directory, ["notes.txt"]))).warnings.join(),
     /not served.*notes\.txt/,
   );
-  writeFileSync(serverLayout(server.directory).facts, "{}");
+  writeFileSync(serverLayout(server.directory).manifest, "{}");
   await assert.rejects(inspectDirectory(server.directory), /server\.json is damaged at cluster/);
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseNodeId } from "../../../node/base/ids.ts";
-import { type ServerFacts, serverLayout } from "../../../node/server/directory/server-directory.ts";
+import { type ServerManifest, serverLayout } from "../../../node/server/directory/server-directory.ts";
 import {
   findRefusal,
   type InspectedDisk,
@@ -16,9 +16,17 @@ function blank(path: string, location: Partial<DiskLocation> = {}, isMarked = fa
   return { path, state: { type: "blank", isMarked, location: { realPath: path, device: path, ...location } } };
 }
 
-function member(path: string, changes: Partial<ServerFacts>): InspectedDisk {
-  const facts = { cluster: "c", nodeId: "n1", machine: "m", peerPort: 1, needsRootKey: false, disks: [], ...changes };
-  const directory = { layout: serverLayout(path), facts, secrets: {} };
+function member(path: string, changes: Partial<ServerManifest>): InspectedDisk {
+  const manifest = {
+    cluster: "c",
+    nodeId: "n1",
+    machine: "m",
+    peerPort: 1,
+    needsRootKey: false,
+    disks: [],
+    ...changes,
+  };
+  const directory = { layout: serverLayout(path), manifest, secrets: {} };
   return { path, state: { type: "member", location: { realPath: path, device: path }, directory } };
 }
 

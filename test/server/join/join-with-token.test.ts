@@ -97,10 +97,10 @@ test("Join: another cluster at the token's address, and a directory of another c
   );
   await assert.rejects(machine.open({ join: redirected(token, twin.node.peer.port) }), /is for the cluster .*, but/);
   assert.equal(existsSync(machine.directory), false);
-  const { facts } = (await machine.open({})).directory;
+  const { manifest } = (await machine.open({})).directory;
   await assert.rejects(machine.open({ join: token }), /already belongs to the cluster deposito-.*for another one/);
 
-  assert.deepEqual((await machine.open({})).directory.facts, facts);
+  assert.deepEqual((await machine.open({})).directory.manifest, manifest);
   assert.equal((await (await newMachine(t)).open({ join: token })).self.id, "n2");
 });
 

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
-import type { ServerFlags } from "../../../cli/node/server-command.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { inspectDirectory } from "../../../node/server/directory/inspect-directory.ts";
+import type { ServerFlags } from "../../../node/server/flags.ts";
 import { type OpenServer, openServer } from "../../../node/server/open-server.ts";
 import { runServer } from "../../../node/server/run-server.ts";
 import { readServerSettings } from "../../../node/server/settings/server-settings.ts";

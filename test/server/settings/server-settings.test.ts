@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { withServerFirst } from "../../../cli/node/leading-flags.ts";
-import type { ServerFlags } from "../../../cli/node/server-command.ts";
+import { withMinioOptions, withServerFirst } from "../../../cli/node/server-command.ts";
+import type { ServerFlags } from "../../../node/server/flags.ts";
 import { readRootKey } from "../../../node/server/settings/root-key.ts";
-import { readServerSettings } from "../../../node/server/settings/server-settings.ts";
+import { minioOptions, readServerSettings } from "../../../node/server/settings/server-settings.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 const read = (environment: NodeJS.ProcessEnv, flags: ServerFlags = {}) =>
-  readServerSettings(["/data"], flags, environment);
+  readServerSettings(["/data"], withMinioOptions(minioOptions(environment), flags), environment);
 
 function fileWith(t: TestContext, text: string): string {
   const path = join(temporaryFolder(t), "file");

@@ -6,7 +6,7 @@ import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { allRowsRange } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import type { Row } from "../../../node/catalog/tables/read-rows.ts";
-import { migrateCatalog } from "../../../node/startup/migrate.ts";
+import { migrateCatalog } from "../../../node/startup/open-stores.ts";
 import { migrateCatalogFormat } from "../../../node/storage/catalog/format-migration.ts";
 import { openDataDirectory } from "../../../node/storage/data-directory.ts";
 import type { DataDirectory } from "../../../node/storage/types.ts";

@@ -104,7 +104,7 @@ export class TestMachine {
   }
 
   nodeId(name: string): string | undefined {
-    return this.#directory(name)?.facts.nodeId;
+    return this.#directory(name)?.manifest.nodeId;
   }
 
   /** The latest process of a disk. */

@@ -1,4 +1,4 @@
-/** Chooses what `deposito server` remembers: facts and secrets at the first start, and their changes at later ones. */
+/** Chooses what `deposito server` remembers: the manifest and secrets at the first start, and their changes at later ones. */
 
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -8,8 +8,8 @@ import { machineOf } from "../catalog/placement/machines.ts";
 import {
   readSecrets,
   type ServerDirectory,
-  type ServerFacts,
   type ServerLayout,
+  type ServerManifest,
 } from "./directory/server-directory.ts";
 import { findFreePort, type MachineNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
@@ -27,10 +27,10 @@ export function peerBindHost({ peer, s3 }: ServerSettings, { wildcard }: Machine
   return (peer ?? s3).host ?? wildcard;
 }
 
-/** The host at which other machines reach this one. `facts` is undefined at the first start. */
-export function advertisedHost(settings: ServerSettings, network: MachineNetwork, facts?: ServerFacts): string {
+/** The host at which other machines reach this one. `manifest` is undefined at the first start. */
+export function advertisedHost(settings: ServerSettings, network: MachineNetwork, manifest?: ServerManifest): string {
   const bound = peerBindHost(settings, network);
-  return settings.advertise ?? facts?.advertise ?? (isWildcardAddress(bound) ? network.ownHost : bound);
+  return settings.advertise ?? manifest?.advertise ?? (isWildcardAddress(bound) ? network.ownHost : bound);
 }
 
 /** Returns `--peer-address`'s port, or else a free one; in either case none of `reserved`. */
@@ -46,16 +46,16 @@ export async function choosePeerPort(
   return await findFreePort(peerBindHost(settings, network), first, [s3.port, api.port, ...reserved]);
 }
 
-/** The facts and secrets of a server that founds a cluster. Secrets from the environment are not copied to the disk. */
+/** The manifest and secrets of a server that founds a cluster. Secrets from the environment are not copied to the disk. */
 export async function newServerDirectory(
   layout: ServerLayout,
   settings: ServerSettings,
   network: MachineNetwork,
 ): Promise<ServerDirectory> {
   const peerPort = await choosePeerPort(settings, network);
-  // Data without facts was restored from a backup, which has a root key.
+  // Data without a manifest was restored from a backup, which has a root key.
   const isNew = !existsSync(layout.data);
-  const facts: ServerFacts = {
+  const manifest: ServerManifest = {
     cluster: `deposito-${randomBytes(3).toString("hex")}`,
     nodeId: founderId,
     machine: settings.machine ?? machineOf({ peer: { host: advertisedHost(settings, network), port: peerPort } }),
@@ -68,22 +68,22 @@ export async function newServerDirectory(
   };
   const generated = requiredSecrets.filter((name) => settings.secrets[name] === undefined);
   const secrets = Object.fromEntries(generated.map((name) => [name, randomBytes(32).toString("base64url")]));
-  return { layout, facts, secrets: { ...secrets, ...readSecrets(layout) } };
+  return { layout, manifest, secrets: { ...secrets, ...readSecrets(layout) } };
 }
 
 /** Applies the flags of a later start to what is stored. @throws {DepositoError} `config-invalid` */
 export function updatedServerDirectory(stored: ServerDirectory, settings: ServerSettings): ServerDirectory {
-  const { layout, facts, secrets } = stored;
+  const { layout, manifest, secrets } = stored;
   const missing = requiredSecrets.find((name) => (settings.secrets[name] ?? secrets[name]) === undefined);
   if (missing !== undefined)
     throw refusal(
       `${missing} is neither in the environment nor in ${layout.secrets}: set it to the value that it had at the last start`,
     );
   // The cluster keeps the machine and zone that the node joined with. The node warns if these differ.
-  const { advertise = facts.advertise, machine = facts.machine, zone = facts.zone, peer } = settings;
+  const { advertise = manifest.advertise, machine = manifest.machine, zone = manifest.zone, peer } = settings;
   // With several disks, `--peer-address` names the port of only one of them.
-  const isOtherDisk = facts.disks.some(({ peerPort }) => peerPort === peer?.port);
-  const peerPort = peer === undefined || isOtherDisk ? facts.peerPort : peer.port;
+  const isOtherDisk = manifest.disks.some(({ peerPort }) => peerPort === peer?.port);
+  const peerPort = peer === undefined || isOtherDisk ? manifest.peerPort : peer.port;
   const separate = settings.isSeparate && { foundedAtMs: undefined, formerMember: undefined };
-  return { ...stored, facts: { ...facts, advertise, machine, zone, peerPort, ...separate } };
+  return { ...stored, manifest: { ...manifest, advertise, machine, zone, peerPort, ...separate } };
 }

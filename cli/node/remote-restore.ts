@@ -1,0 +1,88 @@
+/** `deposito restore --from-remote`: reads the address, the credentials and the recovery key, and describes the backup. */
+
+import { parseRemoteAddress } from "../../client/base/remote-address.ts";
+import { remoteEdit } from "../../client/remotes-wire.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { readTextFile } from "../../node/config/settings-file.ts";
+import type { RemoteBackup, RemoteSource } from "../../node/server/server.ts";
+import { readRegion, readRemoteCredentials } from "../commands/cluster/remote-credentials.ts";
+import { CommandError } from "../errors/command-error.ts";
+import { sanitize } from "../output/terminal-text.ts";
+import { loadCaCertificates } from "../profile/certificate-authority.ts";
+import { textsFor } from "../texts/texts.ts";
+
+type RemoteAddress = RemoteSource["address"];
+
+export interface RemoteRestoreFlags {
+  readonly fromRemote: string;
+  readonly recoveryKeyFile?: string | undefined;
+  readonly region?: string | undefined;
+  readonly addressing?: RemoteAddress["addressing"];
+  readonly storeCa?: string | undefined;
+  readonly backup?: string | undefined;
+  readonly readOnly?: boolean | undefined;
+  readonly takeOver?: boolean | undefined;
+}
+
+/** @throws {DepositoError} with advice; {CommandError} `usage` */
+export async function readRemoteSource(
+  flags: RemoteRestoreFlags,
+  variables: NodeJS.ProcessEnv,
+  stop: AbortSignal,
+): Promise<RemoteSource> {
+  return {
+    address: addressOf(flags, variables),
+    credentials: readRemoteCredentials(variables),
+    recoveryKey: await readRecoveryKey(flags.recoveryKeyFile, variables, stop),
+    backupId: flags.backup,
+    ownership: flags.readOnly ? "leave" : flags.takeOver ? "take" : "take-if-idle",
+    onDamaged: (id, { message }) =>
+      void process.stderr.write(`${sanitize(`warning: passing over backup ${id}: ${message}`, process.stderr)}\n`),
+  };
+}
+
+function addressOf(flags: RemoteRestoreFlags, variables: NodeJS.ProcessEnv): RemoteAddress {
+  const { addressing, storeCa, region = readRegion(variables) ?? "us-east-1" } = flags;
+  const location = parseRemoteAddress(flags.fromRemote);
+  if ("problem" in location) throw new CommandError("usage", `the address in --from-remote ${location.problem}`);
+  if (!remoteEdit.safeParse({ region }).success)
+    throw new CommandError("usage", `${region} is not a region: write one such as eu-central-1`);
+  const caCertificate = storeCa === "system" ? undefined : loadCaCertificates(storeCa, {}, textsFor({}));
+  return { ...location, region, addressing, caCertificate };
+}
+
+async function readRecoveryKey(file: string | undefined, variables: NodeJS.ProcessEnv, signal: AbortSignal) {
+  if (file !== undefined) return readTextFile(file);
+  const given = variables["DEPOSITO_RECOVERY_KEY"];
+  if (given) return given;
+  if (!process.stdin.isTTY)
+    throw new DepositoError(
+      "config-invalid",
+      "the recovery key is missing: pass --recovery-key-file, set DEPOSITO_RECOVERY_KEY, or run this in a terminal",
+    );
+  const { password } = await textsFor({}).prompts();
+  return await password({ message: "Recovery key", mask: true }, { signal });
+}
+
+export function describeRemoteBackup(
+  { id, header, lost, otherRemotes, newer }: RemoteBackup,
+  flags: RemoteRestoreFlags,
+): readonly string[] {
+  const unnamed = lost.count - lost.examples.length;
+  const lostLines = [
+    `files and versions that were on no remote: ${lost.count}, with ${lost.bytes} bytes. They are lost, unless a restored disk has them:`,
+    ...lost.examples.map(({ clientId, name, isCurrent }) => `  ${clientId} ${name}${isCurrent ? "" : " (a version)"}`),
+    ...(unnamed > 0 ? [`  and ${unnamed} more; once the cluster runs, deposito status --files lists lost files`] : []),
+  ];
+  return [
+    `this is backup ${id}. Changes after ${header.madeAt} are lost. ${newer.length === 0 ? "If you expected a later time, the remote may be hiding newer backups" : `These newer backups stay on the remote: ${newer.join(", ")}`}`,
+    ...(lost.count === 0 ? ["every file and version in it was on a remote when it was made"] : lostLines),
+    ...otherRemotes.map(
+      (name) =>
+        `the remote ${name} keeps the address and credentials that it had in the backup. It was not checked, and may have lost files or been removed since: run deposito remote verify ${name}`,
+    ),
+    flags.readOnly
+      ? "the new cluster reads from its remotes, and does not write or delete there"
+      : "at its first start, the new cluster takes over the remotes, and the old one stops writing and deleting there",
+  ];
+}

@@ -1,0 +1,123 @@
+/** Backs up or restores a node, whether a configuration file names it or it has a directory of `deposito server`. */
+
+import type { BackupHeader } from "../../backup/format.ts";
+import { DepositoError } from "../../base/errors.ts";
+import { createLogger } from "../../base/telemetry/logger.ts";
+import { exitCodes } from "../../process/exit-codes.ts";
+import { forceExit } from "../../process/force-exit.ts";
+import { privateUmask } from "../../storage/system/private-folder.ts";
+import { onStopSignal } from "../run-process.ts";
+import { fileSecrets, loadNodeConfig, type NodeSelection } from "../serve.ts";
+import { type BackupSource, type SavedBackup, saveBackup } from "./backup.ts";
+import type { RemoteBackup, RemoteSource } from "./remote-restore.ts";
+import { type RestoreCommandOptions, restoreNode } from "./restore.ts";
+import { backupSourceOf, chooseSecret, restoreServer } from "./server-recovery.ts";
+
+/** The node to back up or restore: one of a configuration file, or that of a directory of `deposito server`. */
+export type RecoveryTarget = NodeSelection | (Pick<NodeSelection, "secrets"> & { readonly directory: string });
+
+export interface BackupRequest {
+  readonly out: string;
+  readonly offline: boolean;
+  /** The file that `--ca` names. */
+  readonly ca?: string;
+  /** Returns the PEM certificates to trust instead of the node's own, whose path it gets. */
+  readonly trust: (certificate: string) => string | undefined;
+}
+
+export interface RestoreRequest {
+  /** A backup file, or a function that gets the secrets' variables and says how to read a remote. */
+  readonly from: string | ((variables: NodeJS.ProcessEnv, stop: AbortSignal) => Promise<RemoteSource>);
+  /** For a server's directory: the other nodes of the new cluster, as typed. */
+  readonly with?: readonly string[];
+  readonly replace: boolean;
+}
+
+export interface Restored {
+  readonly directory: string;
+  readonly header: BackupHeader;
+  /** The other nodes of the configuration file, which must be restored too. */
+  readonly others: readonly string[];
+  readonly advice: readonly string[];
+  readonly remoteBackup: RemoteBackup | undefined;
+}
+
+export async function backup(options: RecoveryTarget & BackupRequest): Promise<SavedBackup> {
+  const { out, offline } = options;
+  process.umask(privateUmask);
+  const source =
+    "directory" in options
+      ? backupSourceOf(options.directory, { ...fileSecrets(options.secrets), ...process.env }, offline)
+      : configuredSource(options);
+  const logger = createLogger({ node: source.self.id }, "warn", process.stderr.fd);
+  return await runUntilSignal((stop) => saveBackup({ ...source, out, offline, logger, stop }));
+}
+
+function configuredSource(options: NodeSelection & BackupRequest): BackupSource {
+  const { ca: named, offline, trust } = options;
+  const { config, self } = loadNodeConfig(options);
+  const { adminToken, tls } = config;
+  if (tls === undefined && named !== undefined)
+    throw new DepositoError("config-invalid", `--ca requires TLS, but ${options.config} does not configure tls`);
+  const ca = tls === undefined || offline ? undefined : trust(tls.certificate);
+  return { self, adminToken, certificate: tls?.certificate, ca };
+}
+
+export async function restore(options: RecoveryTarget & RestoreRequest): Promise<Restored> {
+  if ("directory" in options) return await restoreServerDirectory(options.directory, options);
+  const { config, self } = loadNodeConfig(options);
+  const { replace } = options;
+  const logger = createLogger({ node: self.id }, "warn", process.stderr.fd);
+  const { result, remoteBackup } = await withBackup(options, config.secret, (from, stop) =>
+    restoreNode({ self, from, replace, logger, stop }),
+  );
+  const others = config.nodes.filter(({ id }) => id !== self.id).map(({ id }) => id);
+  return { directory: self.dataDir, header: result.header, others, advice: [], remoteBackup };
+}
+
+async function restoreServerDirectory(directory: string, options: RecoveryTarget & RestoreRequest): Promise<Restored> {
+  const { replace, with: others = [] } = options;
+  process.umask(privateUmask);
+  const given = fileSecrets(options.secrets);
+  const { secret, generated } = chooseSecret(directory, { ...given, ...process.env });
+  // The rows of a backup file stay sealed under the old secret, which the operator may still supply.
+  const secrets = typeof options.from === "string" ? given : { ...given, ...generated };
+  const request = { directory, secrets, others, replace, logger: createLogger({}, "warn", process.stderr.fd) };
+  const { result, remoteBackup } = await withBackup(options, secret, (from, stop) =>
+    restoreServer({ ...request, from, stop }),
+  );
+  const isSecretUnstored = remoteBackup !== undefined && Boolean(process.env["DEPOSITO_SECRET"]);
+  const secretNote = "start the server with the same DEPOSITO_SECRET, or it cannot open the keys and the remotes";
+  const advice = [...result.advice, ...(isSecretUnstored ? [secretNote] : [])];
+  return { directory, header: result.header, others: [], advice, remoteBackup };
+}
+
+/** Calls `work` with the backup that the options name. A backup on a remote is sealed again under `secret`. */
+function withBackup<Result>(
+  { from: source, secrets }: RecoveryTarget & RestoreRequest,
+  secret: string,
+  work: (from: RestoreCommandOptions["from"], stop: AbortSignal) => Promise<Result>,
+): Promise<{ readonly result: Result; readonly remoteBackup?: RemoteBackup }> {
+  return runUntilSignal(async (stop) => {
+    if (typeof source === "string") return { result: await work(source, stop) };
+    const remote = await source({ ...fileSecrets(secrets), ...process.env }, stop);
+    const { restoreFromRemote } = await import("./remote-restore.ts");
+    return await restoreFromRemote(remote, { secret, stop }, (from) => work(from, stop));
+  });
+}
+
+/**
+ * Runs work on a data directory or a backup. An exit signal aborts the work, which cleans up as after a failure before
+ * the process exits.
+ */
+async function runUntilSignal<T>(work: (stop: AbortSignal) => Promise<T>): Promise<T> {
+  const stop = new AbortController();
+  const { code } = exitCodes.interrupted;
+  onStopSignal(code, () => stop.abort());
+  try {
+    return await work(stop.signal);
+  } catch (error) {
+    if (stop.signal.aborted) forceExit(code);
+    throw error;
+  }
+}

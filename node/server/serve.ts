@@ -1,0 +1,69 @@
+/** `deposito serve`: runs one node of a configuration file. */
+
+import { DepositoError, hasCode } from "../base/errors.ts";
+import { createLogger, type Logger } from "../base/telemetry/logger.ts";
+import { type Config, loadConfig, type NodeConfig } from "../config/config.ts";
+import { readEnvironmentFile } from "../config/settings-file.ts";
+import { runUntilStopped } from "../node.ts";
+import { systemEnvironment } from "../startup/environment.ts";
+import { refuseForeignDirectory } from "../storage/data-directory.ts";
+import { makePrivate, privateUmask } from "../storage/system/private-folder.ts";
+import { systemDisk } from "../storage/system/system-disk.ts";
+import { runNodeProcess, type Terminal } from "./run-process.ts";
+
+/** Selects a configuration file and one of its nodes. */
+export interface NodeSelection {
+  readonly config: string;
+  readonly node: string;
+  /** A file with environment variables. The real environment takes precedence. */
+  readonly secrets?: string | undefined;
+}
+
+/**
+ * Loads the selected node's configuration, and sets the umask so that files written afterwards are private.
+ * @throws {DepositoError} `config-invalid`
+ */
+export function loadNodeConfig({ config: path, node, secrets }: NodeSelection): {
+  readonly config: Config;
+  readonly self: NodeConfig;
+} {
+  process.umask(privateUmask);
+  const config = loadConfig(path, { ...fileSecrets(secrets), ...process.env });
+  const self = config.nodes.find(({ id }) => id === node);
+  if (self !== undefined) return { config, self };
+  const names = config.nodes.map(({ id }) => id).join(", ");
+  throw new DepositoError("config-invalid", `${path} has no node ${node}; its nodes are ${names}`);
+}
+
+export function fileSecrets(path: string | undefined): NodeJS.Dict<string> {
+  return path === undefined ? {} : readEnvironmentFile(path);
+}
+
+/**
+ * Runs until an exit signal arrives. Restarts the node if it must fetch its catalog from its
+ * peers.
+ */
+export async function serve(options: NodeSelection, terminal: Terminal): Promise<void> {
+  const { config, self } = loadNodeConfig(options);
+  const { id: nodeId } = self;
+  const logger = createLogger({ node: nodeId }, process.env["DEPOSITO_LOG_LEVEL"]);
+  await runNodeProcess(logger, terminal, async ({ stop, die }) => {
+    await restrictDataDirectory(self.dataDir, logger);
+    await runUntilStopped({ stop, die, config, nodeId, logger, environment: systemEnvironment });
+  });
+}
+
+/**
+ * Makes the data directory private. Only logs a warning if another account owns it or the file system has no
+ * permissions.
+ */
+async function restrictDataDirectory(dataDir: string, logger: Logger): Promise<void> {
+  try {
+    // Do not change the permissions of a folder that was configured by mistake. The node refuses to open it later.
+    await refuseForeignDirectory({ path: dataDir, disk: systemDisk });
+    await makePrivate(dataDir);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT" || hasCode(error, "data-directory-foreign")) return;
+    logger.warn({ err: error }, "the data directory may be accessible to other accounts on this machine");
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * `deposito server DIR`: a front end to the ordinary node, which needs no configuration file.
+ *
+ *   flags, environment ─► settings ─► inspect DIR ─► manifest, lock ─► run: root key, buckets, ports
+ *                         settings/   directory/     open-server.ts    run-server.ts
+ *
+ * Everything that can be refused is refused before the first write. With several directories, `disks/` runs these steps
+ * once for each, in a process of its own.
+ */
+
+import { releaseMemoryWhenIdle } from "../process/release-memory.ts";
+import { loadUnoptimized } from "../process/v8-flags.ts";
+import { inspectDirectory } from "./directory/inspect-directory.ts";
+import { expandDirectories } from "./disks/ellipsis.ts";
+import { isDiskProcess } from "./disks/messages.ts";
+import type { ReadFlags } from "./flags.ts";
+import { runNodeProcess, serverLogger, type Terminal } from "./run-process.ts";
+import { minioOptions, readServerSettings } from "./settings/server-settings.ts";
+
+/** Runs until an exit signal arrives, and then exits the process. */
+export async function startServer(
+  operands: readonly string[],
+  readFlags: ReadFlags,
+  terminal: Terminal,
+): Promise<void> {
+  if (isDiskProcess()) return await (await import("./disks/disk-node.ts")).runDiskNode(operands[0] as string, terminal);
+  const settings = readServerSettings(operands, readFlags(minioOptions(process.env)), process.env);
+  const directories = expandDirectories(settings.directories);
+  if (directories.length > 1)
+    return await (await import("./disks/supervisor.ts")).runDisks(settings, directories, terminal);
+  const directory = directories[0] as string;
+  // Loaded here, because the supervisor of several disks runs no node.
+  const [{ systemEnvironment }, { openServer }, { runServer }] = await loadUnoptimized(() =>
+    Promise.all([import("../startup/environment.ts"), import("./open-server.ts"), import("./run-server.ts")]),
+  );
+  const logger = serverLogger(settings);
+  await runNodeProcess(logger, terminal, async (control) => {
+    releaseMemoryWhenIdle(systemEnvironment.clock);
+    const opened = await openServer(settings, await inspectDirectory(directory, settings));
+    const options = { ...control, logger: logger.child({ node: opened.self.id }) };
+    await runServer(opened, { ...options, environment: systemEnvironment });
+  });
+}

@@ -1,0 +1,9 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { systemdUnit } from "../../cli/setup/systemd-unit.ts";
+
+test("Server: its systemd unit differs from that of deposito init only in the command", () => {
+  const shipped = readFileSync(new URL("../../cluster-config/deposito.service", import.meta.url), "utf8");
+  assert.equal(shipped, systemdUnit("deposito server /var/lib/deposito --existing"));
+});
