@@ -1,6 +1,11 @@
-/** Runs the `deposito` command line in a child process. */
+/** Runs the `deposito` command line: in the test's own process, or in a child process. */
 
+import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { devNull } from "node:os";
+import { PassThrough } from "node:stream";
+import { text } from "node:stream/consumers";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
@@ -30,7 +35,63 @@ export function environmentOf(endpoints: readonly string[], { clientId, secret }
   };
 }
 
-/** Runs one `deposito` command to completion. Rejects if it hangs or is killed by a signal. */
+/**
+ * Runs one client command in this process, at a tenth of the cost of `runDeposito`. The command borrows the process's
+ * environment, working directory, standard streams and exit code, so only one can run at a time. Use `runDeposito`
+ * for the node commands, for `--ca`, which changes what the whole process trusts, and for what only a process shows.
+ */
+export async function runCommand(
+  args: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  { folder = process.cwd(), input = "" }: CommandOptions = {},
+): Promise<CommandResult> {
+  const { createProgram } = await import("../../cli/program.ts");
+  const program = await createProgram(args[0]);
+  assert.ok(!(process.stdout instanceof PassThrough), "another command is running in this process");
+  // Commands look at the descriptor of a stream to learn whether it is a regular file.
+  const fd = openSync(devNull, "r");
+  const pipe = () => Object.assign(new PassThrough(), { fd });
+  const streams = { stdin: pipe().end(input), stdout: pipe(), stderr: pipe() };
+  const [stdout, stderr] = [text(streams.stdout), text(streams.stderr)];
+  const exit = (code: number) => {
+    process.exitCode = code;
+    throw exited;
+  };
+  const restore = borrowProcess({ ...streams, exit }, environment, folder);
+  try {
+    await program.parseAsync(args, { from: "user" }).catch((error: unknown) => {
+      if (error !== exited) throw error;
+    });
+    streams.stdout.end();
+    streams.stderr.end();
+    return { code: Number(process.exitCode ?? 0), stdout: await stdout, stderr: await stderr };
+  } finally {
+    restore();
+    closeSync(fd);
+  }
+}
+
+/** Unwinds a command that calls `process.exit`, as the parser does after the help or a usage error. */
+const exited = new Error("the command has exited");
+
+/** Replaces properties of `process`, its variables and its folder. Returns a function that puts all of it back. */
+function borrowProcess(properties: object, environment: Readonly<Record<string, string>>, folder: string): () => void {
+  const before = { folder: process.cwd(), environment: { ...process.env }, exitCode: process.exitCode };
+  const descriptors = Object.entries(Object.getOwnPropertyDescriptors(process)).filter(([name]) => name in properties);
+  process.chdir(folder);
+  Object.defineProperties(process, Object.getOwnPropertyDescriptors(properties));
+  Object.assign(process.env, environment);
+  process.exitCode = undefined;
+  return () => {
+    process.exitCode = before.exitCode;
+    for (const name of Object.keys(environment)) delete process.env[name];
+    Object.assign(process.env, before.environment);
+    Object.defineProperties(process, Object.fromEntries(descriptors));
+    process.chdir(before.folder);
+  };
+}
+
+/** Runs one `deposito` command to completion in a child process. Rejects if it hangs or is killed by a signal. */
 export function runDeposito(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,

@@ -24,7 +24,7 @@ import { DepositoClient } from "../../../client/index.ts";
 import { startApi } from "../../api/support/running-api.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 const mainFile = bundled("main");
@@ -48,7 +48,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
       writeFileSync(join(folder, name), text);
     }
     const run = (...args: string[]) =>
-      runDeposito(args, { ...environment, XDG_CONFIG_HOME: join(folder, ".config") }, { folder });
+      runCommand(args, { ...environment, XDG_CONFIG_HOME: join(folder, ".config") }, { folder });
     return { folder, run, read: (name: string) => readFileSync(join(folder, name), "utf8") };
   }
 

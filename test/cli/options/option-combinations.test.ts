@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 
 test("Command line: an option that would be ignored is refused", async () => {
   const refusals = {
@@ -14,7 +14,7 @@ test("Command line: an option that would be ignored is refused", async () => {
     "backup --config c --node n --out o --offline --ca ca.pem": "--ca cannot be used with --offline",
   };
   for (const [line, message] of Object.entries(refusals)) {
-    const { code, stderr } = await runDeposito(line.split(" "), { DEPOSITO_PROFILES: "none", DEPOSITO_ENDPOINTS: "" });
+    const { code, stderr } = await runCommand(line.split(" "), { DEPOSITO_PROFILES: "none", DEPOSITO_ENDPOINTS: "" });
     assert.equal(code, 2, line);
     assert.ok(stderr.startsWith(`error: ${message}`), `${line}: ${stderr}`);
   }

@@ -6,7 +6,7 @@ import { type TestContext, test } from "node:test";
 import { Profiles } from "../../../cli/profile/profiles.ts";
 import { startApi } from "../../api/support/running-api.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 const urlAt = (port: number) => `http://127.0.0.1:${port}`;
@@ -28,7 +28,7 @@ async function startLoggedIn(t: TestContext) {
       );
     },
     async endpointsAfter(command: string): Promise<readonly string[] | undefined> {
-      const { code, stderr } = await runDeposito([command], environment);
+      const { code, stderr } = await runCommand([command], environment);
       assert.deepEqual([code, stderr], [0, ""]);
       return profiles.find("mine")?.endpoints;
     },

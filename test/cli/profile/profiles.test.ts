@@ -12,7 +12,7 @@ import { DepositoClient, OperatorClient } from "../../../client/index.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { bundled } from "../../support/node-bundle.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
 
@@ -24,7 +24,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
   test("removing the only profile with access to files needs confirmation, and the recovery command works on any machine", async (t) => {
     const folder = temporaryFolder(t);
     const environment = { DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" };
-    const run = (...args: string[]) => runDeposito(args, environment, { folder, input: "precious" });
+    const run = (...args: string[]) => runCommand(args, environment, { folder, input: "precious" });
     const { stderr: errorOutput } = await run("login", endpoint, "--only");
     assert.match(errorOutput, /deposito profile recovery default and store its output somewhere else/);
     await run("put", "-", "--name", "precious");
@@ -55,7 +55,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     const lost = await register();
     await new DepositoClient({ endpoints: [endpoint], ...lost }).put("file", "bytes");
     const operate = (id: string) =>
-      runDeposito(["client", "new-secret", id, "--endpoint", endpoint, "--json"], {
+      runCommand(["client", "new-secret", id, "--endpoint", endpoint, "--json"], {
         DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"),
         DEPOSITO_ADMIN_TOKEN: adminToken,
         LC_ALL: "C",
@@ -84,9 +84,9 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     await new DepositoClient({ endpoints: [endpoint], ...full }).put("file", "bytes");
     for (const [name, { clientId, secret }] of Object.entries({ empty, one: full, other: full }))
       profiles.save(name, { endpoints: [endpoint], clientId, secret }, false);
-    const remove = async (name: string) => (await runDeposito(["profile", "remove", name], environment)).code;
+    const remove = async (name: string) => (await runCommand(["profile", "remove", name], environment)).code;
     assert.deepEqual([await remove("empty"), await remove("one"), await remove("other")], [0, 0, 2]);
-    const { stderr } = await runDeposito(["ls"], environment);
+    const { stderr } = await runCommand(["ls"], environment);
     assert.match(stderr, /no profile is selected\nhint: run deposito profile use NAME with one of other/);
   });
 
@@ -117,7 +117,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     const profile = { endpoints: [endpoint], clientId, secret, adminToken: "the former token" };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
     const errorOutput = async (command: string, more = {}) => {
-      const { code, stderr } = await runDeposito([command], { DEPOSITO_PROFILES: file, LC_ALL: "C", ...more });
+      const { code, stderr } = await runCommand([command], { DEPOSITO_PROFILES: file, LC_ALL: "C", ...more });
       assert.equal(code, 4, stderr);
       return stderr;
     };
@@ -139,7 +139,7 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     const { clientId, secret } = await register();
     const profile = { endpoints: [removed, proxy, endpoint], members: [removed, endpoint], clientId, secret };
     writeFileSync(file, JSON.stringify({ current: "mine", profiles: { mine: profile } }));
-    const { code, stderr } = await runDeposito(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    const { code, stderr } = await runCommand(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
     assert.equal(code, 0, stderr);
     const { mine } = JSON.parse(readFileSync(file, "utf8")).profiles;
     assert.deepEqual(mine, { ...profile, endpoints: [proxy, endpoint], members: [endpoint] });

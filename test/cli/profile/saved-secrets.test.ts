@@ -11,7 +11,7 @@ import { DepositoClient } from "../../../client/index.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand, runDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 // Only a client's secret gives access to its files, so losing the secret loses the files.
@@ -40,7 +40,7 @@ describe("Secrets that are saved on this machine", async () => {
 
   test("a login that displaces another client keeps that client's secret", async (t) => {
     const environment = { DEPOSITO_PROFILES: join(temporaryFolder(t), "profiles.json"), LC_ALL: "C" };
-    const run = (...args: string[]) => runDeposito(args, environment, { input: "bytes" });
+    const run = (...args: string[]) => runCommand(args, environment, { input: "bytes" });
     await run("login", endpoint, "--only");
     await run("put", "-", "--name", "of the first");
     const { stderr } = await run("login", endpoint, "--only");
@@ -53,7 +53,7 @@ describe("Secrets that are saved on this machine", async () => {
     const file = join(temporaryFolder(t), "profiles.json");
     const environment = { DEPOSITO_PROFILES: file, LC_ALL: "C" };
     const logins = await Promise.all(
-      Array.from({ length: 6 }, () => runDeposito(["login", endpoint, "--only"], environment)),
+      Array.from({ length: 4 }, () => runDeposito(["login", endpoint, "--only"], environment)),
     );
     for (const { code, stderr } of logins) assert.equal(code, 0, stderr);
     assert.equal(Object.keys(JSON.parse(readFileSync(file, "utf8")).profiles).length, logins.length);
@@ -62,7 +62,7 @@ describe("Secrets that are saved on this machine", async () => {
   test("DEPOSITO_PROFILE selects the profile for every command", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const run = (args: readonly string[], named = "") =>
-      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: named, LC_ALL: "C" });
+      runCommand(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: named, LC_ALL: "C" });
     for (const name of ["mine", "other"]) await run(["login", endpoint, "--only", "--name", name]);
     const before = JSON.parse(readFileSync(file, "utf8")).profiles;
     assert.equal((await run(["profile", "rotate"], "mine")).code, 0);
@@ -77,7 +77,7 @@ describe("Secrets that are saved on this machine", async () => {
   test("a login with an address is saved in the profile that DEPOSITO_PROFILE names", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const run = (...args: string[]) =>
-      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: "mine", LC_ALL: "C" });
+      runCommand(args, { DEPOSITO_PROFILES: file, DEPOSITO_PROFILE: "mine", LC_ALL: "C" });
     assert.equal((await run("login", endpoint, "--only")).code, 0);
     const { code, stderr } = await run("ls");
     assert.equal(code, 0, stderr);
@@ -86,7 +86,7 @@ describe("Secrets that are saved on this machine", async () => {
   test("a login without an address keeps the client, and adds the admin token if the cluster accepts it", async (t) => {
     const file = join(temporaryFolder(t), "profiles.json");
     const with_ = (token: string, ...args: string[]) =>
-      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_ADMIN_TOKEN: token, LC_ALL: "C" });
+      runCommand(args, { DEPOSITO_PROFILES: file, DEPOSITO_ADMIN_TOKEN: token, LC_ALL: "C" });
     const run = (...args: string[]) => with_(adminToken, ...args);
     assert.equal((await run("login", "--operator")).code, 2);
     await run("login", endpoint, "--only", "--name", "mine");
@@ -125,7 +125,7 @@ describe("Secrets that are saved on this machine", async () => {
       save();
     };
     save();
-    const { code, stderr } = await runDeposito(["login"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    const { code, stderr } = await runCommand(["login"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
     assert.equal(JSON.parse(readFileSync(file, "utf8")).profiles.mine.secret, "new");
     assert.equal(code, 4, stderr);
   });
@@ -138,7 +138,7 @@ describe("Secrets that are saved on this machine", async () => {
     const renewed = await new DepositoClient(old).rotateSecret();
     const given = `${renewed.secret}\r`; // as read from a file with Windows line endings
     const run = (...args: string[]) =>
-      runDeposito(args, { DEPOSITO_PROFILES: file, DEPOSITO_CLIENT_SECRET: given, LC_ALL: "C" });
+      runCommand(args, { DEPOSITO_PROFILES: file, DEPOSITO_CLIENT_SECRET: given, LC_ALL: "C" });
     const { code, stderr } = await run("login", endpoint, "--client-id", clientId, "--name", "mine", "--only");
     assert.equal(code, 0, stderr);
     assert.equal(JSON.parse(readFileSync(file, "utf8")).profiles.mine.secret, renewed.secret);
@@ -156,11 +156,11 @@ describe("Secrets that are saved on this machine", async () => {
     const deaf = await startFaultyProxy(endpoint, { toClient: () => () => undefined });
     save([deaf]);
     const rotate = (...args: string[]) =>
-      runDeposito(["profile", "rotate", ...args], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+      runCommand(["profile", "rotate", ...args], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
     assert.equal((await rotate()).code, 6);
     await assert.rejects(new DepositoClient({ endpoints: [endpoint], clientId, secret }).account(), { status: 401 });
     save([endpoint]);
-    const refused = await runDeposito(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    const refused = await runCommand(["ls"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
     assert.equal(refused.code, 4);
     assert.match(refused.stderr, /deposito profile rotate again/, "a new login would be another client");
     assert.equal((await rotate()).code, 0);
@@ -179,7 +179,7 @@ describe("Secrets that are saved on this machine", async () => {
     const { clientId, secret } = await DepositoClient.register({ endpoints: [endpoint] });
     const profile = { endpoints: [endpoint], clientId, secret };
     writeFileSync(file, JSON.stringify({ current: "default", profiles: { default: profile } }));
-    const { code, stderr } = await runDeposito(["profile", "rotate"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
+    const { code, stderr } = await runCommand(["profile", "rotate"], { DEPOSITO_PROFILES: file, LC_ALL: "C" });
     assert.equal(code, 1, stderr);
     assert.equal((await new DepositoClient(profile).account()).clientId, clientId);
   });

@@ -8,7 +8,7 @@ import { DepositoError } from "../../../node/base/errors.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
 import { unreachable } from "../../support/in-process-peers.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 
 describe("Command line: --wait", async () => {
   const api = await startApi();
@@ -20,7 +20,7 @@ describe("Command line: --wait", async () => {
     LC_ALL: "C",
   };
   const run = (args: readonly string[]) =>
-    runDeposito([...args, "--wait", "--wait-limit", "1"], environment, { input: "bytes" });
+    runCommand([...args, "--wait", "--wait-limit", "1"], environment, { input: "bytes" });
 
   test("the wait for a missing replica ends at --wait-limit, and the deposit is still reported", async () => {
     // One holder fails during the deposit, and no node creates its replica later.

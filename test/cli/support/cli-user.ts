@@ -3,7 +3,7 @@
 import { DepositoClient } from "../../../client/index.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { type ApiSettings, type RunningApi, startApi } from "../../api/support/running-api.ts";
-import { type CommandOptions, type CommandResult, environmentOf, runDeposito } from "../../support/run-deposito.ts";
+import { type CommandOptions, type CommandResult, environmentOf, runCommand } from "../../support/run-deposito.ts";
 
 /** A command-line user, with nodes in this process. */
 export interface CliUser {
@@ -18,7 +18,7 @@ export async function startCliUser(settings: ApiSettings = {}): Promise<CliUser>
   const endpoint = `http://127.0.0.1:${api.port}`;
   const environment = environmentOf([endpoint], api.client);
   const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
-  return { api, client, environment, run: (args, options) => runDeposito(args, environment, options) };
+  return { api, client, environment, run: (args, options) => runCommand(args, environment, options) };
 }
 
 /** Puts a file under legal hold through the service, because only S3 has a request for that. */

@@ -12,7 +12,7 @@ import { claimPartial, cleanUpPartials, newPartialPath } from "../../../cli/fs/p
 import { PausedUploads } from "../../../cli/upload/paused-uploads.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
@@ -115,7 +115,7 @@ describe("Command line: the same command resumes an interrupted transfer", async
       toNode: () => (bytes) => ((sent += bytes.length), bytes),
     });
     const now = { ...environment, DEPOSITO_ENDPOINTS: counting, DEPOSITO_PROFILES: profiles };
-    assert.equal((await runDeposito(["put", "disk"], now, { folder })).code, 0);
+    assert.equal((await runCommand(["put", "disk"], now, { folder })).code, 0);
     const { sha256 } = await client.stat("disk");
     assert.equal(
       sha256,

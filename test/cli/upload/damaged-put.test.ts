@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
-import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
+import { environmentOf, runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 test("Command line: a file that is damaged in transit replaces nothing, whatever its size", async (t) => {
@@ -27,7 +27,7 @@ test("Command line: a file that is damaged in transit replaces nothing, whatever
   await cluster.deposit(0, "file", Buffer.from("good"));
   for (const sizeBytes of [100, 1_000_000]) {
     writeFileSync(join(folder, "file"), Buffer.alloc(sizeBytes).fill(marked, 50, 51));
-    const { code, stderr } = await runDeposito(["put", "file"], environment, { folder });
+    const { code, stderr } = await runCommand(["put", "file"], environment, { folder });
     assert.equal(code, 7, stderr);
     assert.ok(Buffer.from("good").equals(await cluster.retrieve(0, "file")), `of ${sizeBytes} bytes`);
   }

@@ -10,7 +10,7 @@ import { depositFile } from "../../../cli/upload/deposit-file.ts";
 import { compareBytes } from "../../../cli/upload/remote-records.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
 import { bundled } from "../../support/node-bundle.ts";
-import { runDeposito } from "../../support/run-deposito.ts";
+import { runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
@@ -36,7 +36,7 @@ describe("Command line: an original that check or put reports as safe can be del
         ),
     });
     const runOnOldNode = (...args: string[]) =>
-      runDeposito(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
+      runCommand(args, { ...environment, DEPOSITO_ENDPOINTS: old }, { folder });
     assert.match((await runOnOldNode("check", "file")).stdout, /^same /);
     await cluster.loseReplicas(await cluster.record(0, "file"));
     const { code, stdout } = await runOnOldNode("check", "file");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
-import { environmentOf, runDeposito } from "../../support/run-deposito.ts";
+import { environmentOf, runCommand } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 
 test("Command line: put with an add-only key deposits new files, even if existing ones have another replica count", async (t) => {
@@ -17,18 +17,18 @@ test("Command line: put with an add-only key deposits new files, even if existin
   mkdirSync(join(folder, "backup"));
   const put = async (name: string, ...more: string[]) => {
     writeFileSync(join(folder, "backup", name), name);
-    return await runDeposito(["put", "backup", "--parallel", "1", ...more], environment, { folder });
+    return await runCommand(["put", "backup", "--parallel", "1", ...more], environment, { folder });
   };
   assert.equal((await put("a", "--replicas", "2")).code, 0);
   const { code, stdout, stderr } = await put("b", "--replicas", "1");
   assert.deepEqual([code, stdout], [5, "created  backup/b  1 B  1 replica\n"], stderr);
   assert.match(stderr, /backup\/a: a file with this name exists, and this key only adds/);
 
-  const sync = () => runDeposito(["sync", "./backup", "synced/"], environment, { folder });
+  const sync = () => runCommand(["sync", "./backup", "synced/"], environment, { folder });
   assert.equal((await sync()).code, 0);
   utimesSync(join(folder, "backup/a"), 1, 1);
   const touched = await sync();
   assert.deepEqual([touched.code, touched.stdout], [0, ""], `the bytes are unchanged\n${touched.stderr}`);
-  const again = await runDeposito(["put", "backup"], environment, { folder });
+  const again = await runCommand(["put", "backup"], environment, { folder });
   assert.deepEqual([again.code, again.stderr.match(/unchanged files keep their age/g)?.length], [0, 1], again.stderr);
 });

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { Profiles } from "../../../../cli/profile/profiles.ts";
 import { startApi } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 
 const folder = await mkdtemp(join(tmpdir(), "deposito-root-login-"));
 after(() => rm(folder, { recursive: true }));
@@ -18,11 +18,11 @@ const environmentOf = (name: string) => ({ DEPOSITO_PROFILES: join(folder, name)
 
 test("Command line: a login with the root key is enough for an operator's commands", async () => {
   const environment = environmentOf("login.json");
-  const login = await runDeposito(["login", url], { ...environment, ...variables });
+  const login = await runCommand(["login", url], { ...environment, ...variables });
   assert.equal(login.code, 0, login.stderr);
-  assert.match((await runDeposito(["client", "ls"], environment)).stdout, / root /);
-  assert.match((await runDeposito(["profile", "show"], environment)).stdout, /isOperator: true/);
-  assert.match((await runDeposito(["profile", "rotate"], environment)).stderr, /another root password/);
+  assert.match((await runCommand(["client", "ls"], environment)).stdout, / root /);
+  assert.match((await runCommand(["profile", "show"], environment)).stdout, /isOperator: true/);
+  assert.match((await runCommand(["profile", "rotate"], environment)).stderr, /another root password/);
   assert.equal(new Profiles(environment).find("default")?.rotationKey, undefined);
 });
 
@@ -45,12 +45,12 @@ test("Command line: key add takes an id, a secret from a file or a pipe, and sev
       "--folder",
       "a",
     ];
-    const { stdout, stderr } = await runDeposito(args, environment, { input: "\uFEFFapp secret\r\n" });
+    const { stdout, stderr } = await runCommand(args, environment, { input: "\uFEFFapp secret\r\n" });
     assert.equal(stdout, `${id}\n`, stderr);
     assert.deepEqual((await api.service.authenticate({ clientId: id, secret: "app secret" })).folders, ["a/", "b/"]);
   }
   const asApp = { ...environment, DEPOSITO_CLIENT_ID: "piped", DEPOSITO_CLIENT_SECRET: "app secret" };
-  const { code, stderr } = await runDeposito(["client", "ls"], asApp);
+  const { code, stderr } = await runCommand(["client", "ls"], asApp);
   assert.equal(code, 4);
   assert.match(stderr, /admin token or root key\nhint: set DEPOSITO_ADMIN_TOKEN/);
 });

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adminToken } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: client remove reports the client's usage, and with --force removes it with its files", async () => {
   const { environment, client, api } = await startCliUser();
   const { clientId } = api.client;
   for (const name of ["a", "b", "c"]) await client.put(name, name);
-  const asOperator = (...args: string[]) => runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  const asOperator = (...args: string[]) => runCommand(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   const unconfirmed = await asOperator("client", "remove", clientId);
   assert.equal(unconfirmed.code, 2);
   assert.match(unconfirmed.stderr, new RegExp(`${clientId}.* has 3 files, 3 B, and there is no terminal`));

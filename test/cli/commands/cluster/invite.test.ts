@@ -6,7 +6,7 @@ import { parseToken } from "../../../../node/peers/invitations/token.ts";
 import { newMachine } from "../../../server/join/machine.ts";
 import { InProcessNode, secrets } from "../../../startup/in-process-node.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 
 const withoutLogin = { DEPOSITO_PROFILES: "none", LC_ALL: "C" };
@@ -16,9 +16,9 @@ test("invite: prints one line for a server's directory, and works from elsewhere
   const machine = await newMachine(t);
   await machine.run({}, rootKey);
 
-  const local = await runDeposito(["invite", machine.directory], withoutLogin);
-  const remote = await runDeposito(["invite", "-e", machine.consoleAddress], { ...withoutLogin, ...rootKey });
-  const stranger = await runDeposito(["invite", "-e", machine.consoleAddress], withoutLogin);
+  const local = await runCommand(["invite", machine.directory], withoutLogin);
+  const remote = await runCommand(["invite", "-e", machine.consoleAddress], { ...withoutLogin, ...rootKey });
+  const stranger = await runCommand(["invite", "-e", machine.consoleAddress], withoutLogin);
 
   assert.equal(local.stdout.replace(/dep1[\w-]+/, "TOKEN"), `deposito server ${machine.directory} --join TOKEN\n`);
   assert.match(local.stderr, /listens only on 127\.0\.0\.1:\d+, so no other machine can join/);
@@ -32,7 +32,7 @@ test("invite: an operator of a cluster with a configuration file gets JSON with 
   const environment = { ...withoutLogin, DEPOSITO_ENDPOINTS: node.url, DEPOSITO_ADMIN_TOKEN: secrets.adminToken };
   const beforeMs = Date.now();
 
-  const { stdout, stderr } = await runDeposito(["invite", "--json", "--expires", "2d"], environment);
+  const { stdout, stderr } = await runCommand(["invite", "--json", "--expires", "2d"], environment);
 
   const { token, command, expiresAt, isLocalOnly } = JSON.parse(stdout);
   const issuedMs = Date.parse(expiresAt) - 2 * 86_400_000;
@@ -42,7 +42,7 @@ test("invite: an operator of a cluster with a configuration file gets JSON with 
 });
 
 test("invite: a directory without a server is refused with the next step", async (t) => {
-  const { code, stdout, stderr } = await runDeposito(["invite", temporaryFolder(t)], withoutLogin);
+  const { code, stdout, stderr } = await runCommand(["invite", temporaryFolder(t)], withoutLogin);
   assert.deepEqual([code, stdout], [2, ""]);
   assert.match(stderr, /no server has started on .*: name the directory/);
 });
@@ -55,7 +55,7 @@ test("invite: a server with TLS invites only machines with TLS", { skip: lacksOp
   copyFileSync(key, join(certsDir, "private.key"));
   await first.run({ certsDir }, rootKey);
 
-  const { stdout, stderr } = await runDeposito(["invite", first.directory], withoutLogin);
+  const { stdout, stderr } = await runCommand(["invite", first.directory], withoutLogin);
 
   assert.ok(stdout.includes(` --certs-dir ${certsDir} --join `), stderr);
   const token = stdout.split(" ").at(-1);

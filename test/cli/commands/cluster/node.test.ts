@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { adminToken, startApi } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 
 /** Starts three nodes, of which n2 and n3 run on `machine`. */
 async function start(machine: string) {
@@ -10,7 +10,7 @@ async function start(machine: string) {
   for (const id of api.cluster.ids.slice(1)) await service.setMember(id, { machine });
   const environment = { DEPOSITO_ENDPOINTS: `http://127.0.0.1:${api.port}`, DEPOSITO_ADMIN_TOKEN: adminToken };
   return {
-    remove: (...args: string[]) => runDeposito(["node", "remove", ...args], environment),
+    remove: (...args: string[]) => runCommand(["node", "remove", ...args], environment),
     states: () => replication.members().map(({ state }) => state),
   };
 }

@@ -12,7 +12,7 @@ import { createMetrics } from "../../../../node/base/telemetry/metrics.ts";
 import { type ApiSettings, adminToken } from "../../../api/support/running-api.ts";
 import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { nodeId } from "../../../support/in-process-cluster.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
@@ -31,7 +31,7 @@ async function start(settings: ApiSettings = {}) {
     AWS_REGION: "eu-central-1",
   };
   const { remotes } = new OperatorClient({ endpoints: [`http://127.0.0.1:${user.api.port}`], adminToken });
-  const operate = (line: string, more = {}) => runDeposito(["remote", ...line.split(" ")], { ...environment, ...more });
+  const operate = (line: string, more = {}) => runCommand(["remote", ...line.split(" ")], { ...environment, ...more });
   return { ...user, remotes, operate };
 }
 

@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import { test } from "node:test";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
 import { bundled } from "../../../support/node-bundle.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: status --watch runs until it is interrupted, even without events or a terminal", async (t) => {
@@ -31,8 +31,8 @@ test("Command line: status --watch runs until it is interrupted, even without ev
 
 test("Command line: status --watch exits on an error that a retry cannot fix", async () => {
   const { environment } = await startCliUser();
-  const { code, stderr } = await runDeposito(["status", "--watch"], { ...environment, DEPOSITO_ADMIN_TOKEN: "wrong" });
+  const { code, stderr } = await runCommand(["status", "--watch"], { ...environment, DEPOSITO_ADMIN_TOKEN: "wrong" });
   assert.deepEqual([code, stderr.match(/^error: /gm)?.length], [4, 1], stderr);
   const alone = { XDG_CONFIG_HOME: "/nowhere", DEPOSITO_ENDPOINTS: "" };
-  assert.equal((await runDeposito(["status", "--watch"], alone)).code, 2);
+  assert.equal((await runCommand(["status", "--watch"], alone)).code, 2);
 });

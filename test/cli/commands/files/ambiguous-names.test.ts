@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { newPartialPath } from "../../../../cli/fs/partial-files.ts";
 import { systemClock } from "../../../../node/base/clock.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
 import { startCliUser } from "../../support/cli-user.ts";
@@ -100,7 +100,7 @@ describe("Command line: which files a name selects", async () => {
       writeFileSync(join(home, name), name);
     }
     const put = async (...paths: string[]) =>
-      await runDeposito(["put", ...paths, "--prefix", "home/"], { ...environment, ...own }, { folder: home });
+      await runCommand(["put", ...paths, "--prefix", "home/"], { ...environment, ...own }, { folder: home });
     const { code, stderr } = await put(".");
     assert.equal(code, 0, stderr);
     assert.deepEqual(await names("home/"), [

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import type { ClientId } from "../../../../node/base/ids.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: du shows the size of each folder and the quota usage", async () => {
@@ -48,7 +48,7 @@ test("Command line: du and client ls count noncurrent S3 versions towards the qu
     (await run(["du"])).stdout,
     /\n6\.0 KiB of the 10\.0 KiB quota used, 4\.0 KiB by noncurrent S3 versions\n$/,
   );
-  const listed = await runDeposito(["client", "ls"], { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  const listed = await runCommand(["client", "ls"], { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   assert.match(listed.stdout, /6\.0 KiB +10\.0 KiB/);
   const { keyId, secret } = await client.addKey({ can: "write", folder: "other/" });
   const ofKey = new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], clientId: keyId, secret });

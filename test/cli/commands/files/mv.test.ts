@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
@@ -16,7 +16,7 @@ test("Command line: mv of a file to a folder's name moves it into the folder, un
 test("Command line: mv renames files and folders, keeps their content, and replaces nothing with --new", async () => {
   const { client: files, environment } = await startCliUser();
   const run = async (...args: string[]) => {
-    const { code, stdout, stderr } = await runDeposito(["mv", ...args], environment);
+    const { code, stdout, stderr } = await runCommand(["mv", ...args], environment);
     return [code, stdout, stderr];
   };
   const names = async () => (await Array.fromAsync(files.list())).map(({ name }) => name);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { ManualClock } from "../../../support/manual-clock.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
 import { startCliUser } from "../../support/cli-user.ts";
@@ -213,7 +213,7 @@ test("revert: of a file without versions it suggests no rule that would shorten 
   assert.match(await hint(), /rule set work\/ --versions 7d$/);
   const { keyId, secret } = await client.addKey({ can: "write", folder: "work/" });
   const asKey = { ...environment, DEPOSITO_CLIENT_ID: keyId, DEPOSITO_CLIENT_SECRET: secret };
-  const { code, stderr } = await runDeposito(["revert", "work/z"], asKey);
+  const { code, stderr } = await runCommand(["revert", "work/z"], asKey);
   assert.equal(code, 3, stderr);
   assert.match(stderr, /hint: .*deposito rule ls/);
 });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Profiles } from "../../../../cli/profile/profiles.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
@@ -12,7 +12,7 @@ test("Completion: completes commands, options, and arguments that come from the 
   for (const name of ["photos/1", "plan.txt"]) await client.put(name, name);
   const complete = async (...words: string[]) => {
     const args = ["complete-words", "--", ...words];
-    const { stdout } = await runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+    const { stdout } = await runCommand(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
     return stdout.trim().split("\n");
   };
   assert.deepEqual(await complete("pro"), ["profile"]);
@@ -25,5 +25,5 @@ test("Completion: completes commands, options, and arguments that come from the 
   const file = join(temporaryFolder(t), "profiles.json");
   new Profiles({ DEPOSITO_PROFILES: file }).save("plant", { endpoints: ["http://a"] }, false);
   const args = ["complete-words", "--", "profile", "remove", "p"];
-  assert.equal((await runDeposito(args, { ...environment, DEPOSITO_PROFILES: file })).stdout, "plant\n");
+  assert.equal((await runCommand(args, { ...environment, DEPOSITO_PROFILES: file })).stdout, "plant\n");
 });

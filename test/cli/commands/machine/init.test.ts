@@ -7,7 +7,7 @@ import { type ServiceManager, serviceManagers } from "../../../../cli/setup/serv
 import { unitName } from "../../../../cli/setup/systemd-unit.ts";
 import { checkConfig } from "../../../../node/server/check-config.ts";
 import { adminToken, startApi } from "../../../api/support/running-api.ts";
-import { runDeposito } from "../../../support/run-deposito.ts";
+import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
 
@@ -17,7 +17,7 @@ const analyzer = "systemd-analyze";
 
 async function init(t: TestContext, serviceManager: ServiceManager): Promise<string> {
   const folder = join(temporaryFolder(t), "made");
-  const { code, stderr } = await runDeposito(
+  const { code, stderr } = await runCommand(
     ["init", ...machines, "--start", serviceManager, "--out", folder],
     english,
   );
@@ -44,7 +44,7 @@ test("init: writes a configuration that passes without warnings, and puts the se
 test("init: writes nothing if one of its files already exists", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, "secrets.env"), "of a cluster that runs");
-  const ran = await runDeposito(["init", ...machines, "--start", "compose", "--out", folder], english);
+  const ran = await runCommand(["init", ...machines, "--start", "compose", "--out", folder], english);
   assert.equal(ran.code, 5);
   assert.match(ran.stderr, /already exist: .*secrets\.env\nhint: choose another folder with --out/);
   assert.deepEqual(readdirSync(folder), ["secrets.env"]);
@@ -61,7 +61,7 @@ test("init: an invalid list of machines is refused with the reason, and nothing 
     [[], /no terminal to prompt on\nhint: deposito init 10\.0\.0\.1/],
   ];
   for (const [hosts, reason] of reasons) {
-    const ran = await runDeposito(["init", ...hosts, "--start", "none", "--out", folder], english);
+    const ran = await runCommand(["init", ...hosts, "--start", "none", "--out", folder], english);
     assert.equal(ran.code, 2);
     assert.match(ran.stderr, reason);
   }
@@ -84,7 +84,7 @@ test("init: prompts on a terminal for missing arguments", async (t) => {
 
 test("init: prints Portuguese in a Portuguese locale", async (t) => {
   const folder = join(temporaryFolder(t), "made");
-  const ran = await runDeposito(["init", ...machines, "--start", "none", "--out", folder], { LC_ALL: "pt_BR.UTF-8" });
+  const ran = await runCommand(["init", ...machines, "--start", "none", "--out", folder], { LC_ALL: "pt_BR.UTF-8" });
   assert.match(ran.stdout, /Copie a pasta para cada máquina[^]*--node n3 {2}# em fd00::3/);
 });
 
@@ -105,16 +105,16 @@ test("init: systemd-analyze accepts the unit and rates its exposure as low", asy
 
 test("init: only operators can register clients, and the printed login command registers the first one", async (t) => {
   const folder = temporaryFolder(t);
-  const { stdout } = await runDeposito(["init", ...machines, "--start", "none", "--out", folder], english);
+  const { stdout } = await runCommand(["init", ...machines, "--start", "none", "--out", folder], english);
   const { registration } = JSON.parse(readFileSync(join(folder, "cluster.json"), "utf8"));
   assert.equal(registration, "admin");
   const [step = ""] = /login http.*/.exec(stdout) ?? [];
   const url = `http://127.0.0.1:${(await startApi({ registration })).port}`;
   const environment = { ...english, DEPOSITO_PROFILES: join(folder, "profiles.json") };
-  const stranger = await runDeposito(["login", url], environment);
+  const stranger = await runCommand(["login", url], environment);
   assert.equal(stranger.code, 4);
   assert.match(stranger.stderr, /only operators can register.*\nhint: .*--operator/);
   const args = step.replace(/http\S+/, url).split(" ");
-  const operator = await runDeposito(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
+  const operator = await runCommand(args, { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken });
   assert.equal(operator.code, 0, operator.stderr);
 });
