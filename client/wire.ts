@@ -6,7 +6,6 @@
 
 import { z } from "zod";
 import { failureCost, writes } from "./failure-cost-wire.ts";
-import { chosenKeyFields, keyDetailFields, rootFlag } from "./keys-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
 
 const time = z.iso
@@ -15,6 +14,9 @@ const time = z.iso
 const clientId = z.uuidv4().meta({ description: "The id of a client (an account)" });
 const nodeId = z.string().meta({ description: "A node's name in the configuration", example: "n1" });
 const nonNegativeInt = z.int().min(0);
+const rootFlag = z.boolean().optional().meta({
+  description: "True for the root key, which also signs in as operator and cannot be removed",
+});
 
 /**
  * `type/subtype` with optional parameters (RFC 9110 §8.3.1), in printable ASCII, at most 255 characters. Neither type
@@ -346,6 +348,25 @@ const keySettings = {
   endsAt: time.nullable().default(null).meta({ description: "When the key expires; null for never" }),
 };
 
+const maxFolders = 100;
+
+/** Fields of `POST /v1/keys`. Nodes of older releases refuse them. */
+const chosenKeyFields = {
+  folders: z
+    .array(z.string().regex(/\/$/, "must end with /"))
+    .min(1)
+    .max(maxFolders)
+    .optional()
+    .meta({ description: "Limits the key to several folders. Use it instead of `folder`", example: ["a/", "b/"] }),
+  keyId: z.string().optional().meta({
+    description:
+      "The key's id: 3 to 128 ASCII characters without spaces or any of `: / , =`, not a UUID, and unique in the cluster. Default: a generated id",
+  }),
+  secret: z.string().optional().meta({
+    description: "The key's secret, 8 to 200 bytes. Requires `keyId`. Default: a generated secret",
+  }),
+};
+
 /** The body of `POST /v1/keys`. */
 export const newKey = z.strictObject({ ...keySettings, ...chosenKeyFields }).meta({ id: "NewKey" });
 export type NewKey = z.input<typeof newKey>;
@@ -360,7 +381,11 @@ export const clientKey = z
     keyId,
     label: z.string().nullable(),
     can: keySettings.can,
-    ...keyDetailFields,
+  folder: z.string().meta({
+    description: "The key's folder; empty for all files. Several folders are joined by `, ` for display: use `folders`",
+  }),
+  folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
+  root: rootFlag,
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,
@@ -391,6 +416,28 @@ export const listQuery = z.strictObject({
   limit: pageLimit,
 });
 export type ListQuery = z.infer<typeof listQuery>;
+
+/** Each word is one more pass over every name that a search reads. */
+const maxWords = 16;
+
+/** The query of `GET /v1/records`. */
+export const recordsQuery = listQuery.extend({
+  search: z.string().min(1).optional().meta({
+    description:
+      "Only names that contain this text after the prefix, ignoring case and accents. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. A short or empty page may still have a `next`",
+    example: "cat",
+  }),
+  words: z
+    .string()
+    .regex(/\S/, "must contain a word")
+    .transform((text) => text.trim().split(/\s+/, maxWords + 1))
+    .refine((words) => words.length <= maxWords, `must contain at most ${maxWords} words`)
+    .optional()
+    .meta({
+      description: `Like \`search\`, but with up to ${maxWords} words, separated by spaces. A name must contain them all, in any order`,
+      example: "invoice 2026",
+    }),
+});
 
 /** The response to `GET /v1/records`, ordered by the UTF-8 bytes of the names. */
 export const recordPage = z

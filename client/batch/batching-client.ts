@@ -3,12 +3,14 @@
  * batch requests.
  */
 
+import { type FileMetadata, pickMetadata } from "../base/file-metadata.ts";
 import type { Source } from "../base/source.ts";
 import type { Connection } from "../connection/connection.ts";
 import { type PutOptions, resumeOptionsOf } from "../upload/deposit.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
 import {
   BatchChanges,
+  changeFiles,
   type EditOptions,
   type FileToEdit,
   type FileToRemove,
@@ -19,7 +21,6 @@ import {
 import { BatchGets, type DownloadedFile, type FileToGet } from "./batch-gets.ts";
 import { BatchPuts } from "./batch-puts.ts";
 import { CallBatcher } from "./call-batcher.ts";
-import { createDigestDepositor, type DepositByDigest } from "./deposit-by-digest.ts";
 import { type FileToPut, readSmall, type SmallFile, smallBytes } from "./upload-archive.ts";
 
 interface SingleFileClient {
@@ -28,15 +29,22 @@ interface SingleFileClient {
   remove(name: string, options?: Pick<EditOptions, "ifMatch" | "signal">): Promise<void>;
 }
 
+/** A deposit of content that the file with this name may already have. */
+interface DigestDeposit extends FileMetadata {
+  readonly name: string;
+  readonly sha256: string;
+  readonly size: number;
+}
+
 /**
  * Single-file calls for programs that make many of them concurrently. Calls that are made while a request is in flight
  * share the next request; large files are uploaded separately. Each call still succeeds or fails on its own.
  */
 export class BatchingClient implements SingleFileClient {
-  /** @internal */
-  readonly putByDigest: DepositByDigest;
   readonly #fallback: SingleFileClient;
+  readonly #signal: AbortSignal | undefined;
   readonly #puts: CallBatcher<SmallFile, DepositAnswerJson>;
+  readonly #digests: CallBatcher<DigestDeposit, object>;
   readonly #edits: CallBatcher<FileToEdit, FileRecordJson>;
   readonly #moves: CallBatcher<FileToEdit, Moved>;
   readonly #removals: CallBatcher<FileToRemove, Removal>;
@@ -45,7 +53,14 @@ export class BatchingClient implements SingleFileClient {
   /** @internal */
   constructor(connection: Connection, fallback: SingleFileClient, signal: AbortSignal | undefined) {
     this.#fallback = fallback;
-    this.putByDigest = createDigestDepositor(connection, signal);
+    this.#signal = signal;
+    this.#digests = new CallBatcher((files) => {
+      const changes = files.map(({ name, sha256, size, ...metadata }) => ({
+        name,
+        deposit: { ...pickMetadata(metadata), sha256, size },
+      }));
+      return changeFiles(connection, changes, signal);
+    }, jsonBytesOf);
     const putOne = ({ name, source, ...fileOptions }: FileToPut) =>
       fallback.put(name, source, { ...fileOptions, signal });
     const puts = new BatchPuts(connection, { signal, checkExisting: false }, putOne);
@@ -83,6 +98,17 @@ export class BatchingClient implements SingleFileClient {
   }
 
   /**
+   * Deposits a file by its sha256 alone, if the stored file already has that content. Returns undefined if the content
+   * must be uploaded.
+   * @throws {DepositoProblem} as `put` does; `no-such-route` from nodes of 0.2.0 and older.
+   * @internal
+   */
+  async putByDigest(file: DigestDeposit): Promise<DepositAnswerJson | undefined> {
+    const result = await this.#digests.submit(file, this.#signal);
+    return "sha256" in result ? (result as DepositAnswerJson) : undefined;
+  }
+
+  /**
    * Returns the verified content of a small file. Returns undefined if the file is large or was not in the batch
    * response; `get` then yields the file or a specific error.
    * @internal
@@ -107,4 +133,9 @@ export class BatchingClient implements SingleFileClient {
   async remove(name: string, { ifMatch, signal }: Pick<EditOptions, "ifMatch" | "signal"> = {}): Promise<void> {
     await this.#removals.submit({ name, ifMatch }, signal);
   }
+}
+
+/** An upper bound on the JSON size, which keeps a batch of long names within the node's request size limit. */
+function jsonBytesOf(file: DigestDeposit): number {
+  return 3 * JSON.stringify(file).length;
 }

@@ -4,7 +4,6 @@
  */
 
 import { z } from "zod";
-import { recordsQuery } from "../../../../../client/search-wire.ts";
 import {
   type EditPlanJson,
   editPlan,
@@ -14,6 +13,7 @@ import {
   type RecordPage,
   recordPage,
   recordQuery,
+  recordsQuery,
 } from "../../../../../client/wire.ts";
 import { approximateBytes } from "../../../../base/approximate-bytes.ts";
 import { DepositoError } from "../../../../base/errors.ts";
