@@ -381,11 +381,12 @@ export const clientKey = z
     keyId,
     label: z.string().nullable(),
     can: keySettings.can,
-  folder: z.string().meta({
-    description: "The key's folder; empty for all files. Several folders are joined by `, ` for display: use `folders`",
-  }),
-  folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
-  root: rootFlag,
+    folder: z.string().meta({
+      description:
+        "The key's folder; empty for all files. Several folders are joined by `, ` for display: use `folders`",
+    }),
+    folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
+    root: rootFlag,
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,

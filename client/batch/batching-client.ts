@@ -5,6 +5,7 @@
 
 import { type FileMetadata, pickMetadata } from "../base/file-metadata.ts";
 import type { Source } from "../base/source.ts";
+import type { ChangeResult } from "../batch-wire.ts";
 import type { Connection } from "../connection/connection.ts";
 import { type PutOptions, resumeOptionsOf } from "../upload/deposit.ts";
 import type { DepositAnswerJson, EditRequest, FileRecordJson } from "../wire.ts";
@@ -44,7 +45,7 @@ export class BatchingClient implements SingleFileClient {
   readonly #fallback: SingleFileClient;
   readonly #signal: AbortSignal | undefined;
   readonly #puts: CallBatcher<SmallFile, DepositAnswerJson>;
-  readonly #digests: CallBatcher<DigestDeposit, object>;
+  readonly #digests: CallBatcher<DigestDeposit, ChangeResult>;
   readonly #edits: CallBatcher<FileToEdit, FileRecordJson>;
   readonly #moves: CallBatcher<FileToEdit, Moved>;
   readonly #removals: CallBatcher<FileToRemove, Removal>;

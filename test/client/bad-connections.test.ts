@@ -8,8 +8,9 @@ import { after, describe, test } from "node:test";
 import { DepositoClient } from "../../client/index.ts";
 import { startApi } from "../api/support/running-api.ts";
 import { listenOnFreePort } from "../support/listen-on-free-port.ts";
+import type { CommandResult } from "../support/run-deposito.ts";
 import { temporaryFolder } from "../support/serve.ts";
-import type { Job, JobResult } from "./support/commands-child.ts";
+import type { Job } from "./support/commands-child.ts";
 import type { Fault } from "./support/faulty-connection.ts";
 
 /** Servers that are not nodes, and their response to every request. */
@@ -23,7 +24,8 @@ const others: Readonly<Record<string, RequestListener>> = {
     reply.writeHead(404, { "content-type": "application/problem+json" }).end('{ "type": "about:blank" }'),
 };
 
-const half = 500_000;
+/** Half of a file that is too large for `fetch`, and is therefore streamed. */
+const half = 150_000;
 const faults: Readonly<Record<string, Fault>> = {
   "stalls on the request": { kind: "stall", direction: "up", afterBytes: 0 },
   "stalls on the response": { kind: "stall", direction: "down", afterBytes: 0 },
@@ -53,21 +55,20 @@ describe("Commands with a faulty connection, or with a server that is not a node
 
   const child = fork(join(import.meta.dirname, "support/commands-child.ts"), {
     cwd: folder,
-    env: { ...process.env, DEPOSITO_PROFILES: join(folder, "profiles.json"), LC_ALL: "C" },
   });
   after(() => child.kill());
   await once(child, "spawn");
-  const run = async (job: Job): Promise<JobResult> => {
+  const run = async (job: Job): Promise<CommandResult> => {
     const ended = once(child, "message");
     child.send(job);
-    return (await ended)[0] as JobResult;
+    return (await ended)[0] as CommandResult;
   };
 
   /** Stores the file on the node, or removes it if the command deposits it. */
   const prepare = async (command: string): Promise<void> => {
     rmSync(join(folder, "back"), { force: true });
     if (command.startsWith("put")) await direct.remove("film").catch(() => undefined);
-    else await direct.put("film", bytes);
+    else await direct.put("film", bytes, { replicas: 1 });
   };
 
   /** Whether the command had its intended effect. */
@@ -78,7 +79,7 @@ describe("Commands with a faulty connection, or with a server that is not a node
   };
 
   /** Runs a command against a server that handles every request with `reply`. */
-  const runAgainst = async (reply: RequestListener, job: Pick<Job, "args" | "fault">): Promise<JobResult> => {
+  const runAgainst = async (reply: RequestListener, job: Pick<Job, "args" | "fault">): Promise<CommandResult> => {
     const server = createServer((request, response) => request.resume().on("end", () => reply(request, response)));
     return await run({ ...job, port: await listenOnFreePort(server), ...api.client });
   };
@@ -96,7 +97,10 @@ describe("Commands with a faulty connection, or with a server that is not a node
   });
 
   for (const [command, args] of Object.entries(commands)) {
-    for (const [faultName, fault] of Object.entries(faults))
+    // A fault in the middle of a transfer never occurs in a direction that carries no file.
+    const carries = command.startsWith("put") ? "up" : command === "get" ? "down" : undefined;
+    const occurring = Object.entries(faults).filter(([, each]) => each.afterBytes === 0 || each.direction === carries);
+    for (const [faultName, fault] of occurring)
       test(`${command} succeeds if the connection ${faultName}`, async () => {
         await prepare(command);
         const { code, stderr } = await run({ args, port: api.port, ...api.client, fault });

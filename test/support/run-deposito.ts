@@ -1,11 +1,13 @@
 /** Runs the `deposito` command line: in the test's own process, or in a child process. */
 
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
+import type { TestContext } from "node:test";
 import type { Credentials } from "../../cli/local/cluster-api.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 import { bundled } from "./node-bundle.ts";
@@ -95,11 +97,47 @@ function borrowProcess(properties: object, environment: Readonly<Record<string, 
 export function runDeposito(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
+  options?: CommandOptions,
+): Promise<CommandResult> {
+  return runProgram(process.execPath, [bundled("main"), ...args], environment, options);
+}
+
+/** Runs a line of bash in which `deposito` is the command, for pipes and redirections. Any stage's failure counts. */
+export function runShell(
+  line: string,
+  environment: Readonly<Record<string, string>>,
+  options?: CommandOptions,
+): Promise<CommandResult> {
+  const script = `node=$0 main=$1; deposito() { "$node" "$main" "$@"; }; ${line}`;
+  return runProgram("bash", ["-o", "pipefail", "-c", script, process.execPath, bundled("main")], environment, options);
+}
+
+/**
+ * Starts a command in a child process, for a test that sends it signals, and kills it after the test. If a signal kills
+ * it, its code is -1.
+ */
+export function startDeposito(
+  t: TestContext,
+  args: readonly string[],
+  environment: Readonly<Record<string, string>>,
+  folder?: string,
+): { readonly child: ChildProcessWithoutNullStreams; readonly ended: Promise<CommandResult> } {
+  const options = { env: { ...process.env, ...environment }, cwd: folder };
+  const child = spawn(process.execPath, [bundled("main"), ...args], options);
+  t.after(() => child.kill("SIGKILL"));
+  const all = Promise.all([once(child, "exit"), text(child.stdout), text(child.stderr)]);
+  return { child, ended: all.then(([[code], stdout, stderr]) => ({ code: code ?? -1, stdout, stderr })) };
+}
+
+function runProgram(
+  program: string,
+  args: readonly string[],
+  environment: Readonly<Record<string, string>>,
   { folder, input = "" }: CommandOptions = {},
 ): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const options = { env: { ...process.env, ...environment }, cwd: folder, timeout: hangTimeoutMs };
-    const child = execFile(process.execPath, [bundled("main"), ...args], options, (error, stdout, stderr) => {
+    const child = execFile(program, args, options, (error, stdout, stderr) => {
       const code = error === null ? 0 : error.code;
       if (typeof code === "number") resolve({ code, stdout, stderr });
       else reject(error ?? new Error("the command did not exit normally"));

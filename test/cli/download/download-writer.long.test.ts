@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import fs, {
   chmodSync,
@@ -21,24 +21,14 @@ import { DownloadWriter } from "../../../cli/download/download-writer.ts";
 import { destinationFor } from "../../../cli/download/retrieve-file.ts";
 import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { DepositoClient } from "../../../client/index.ts";
-import { startApi } from "../../api/support/running-api.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
-import { bundled } from "../../support/node-bundle.ts";
-import { runCommand } from "../../support/run-deposito.ts";
+import { runCommand, runShell, startDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
-
-const mainFile = bundled("main");
+import { startCliUser } from "../support/cli-user.ts";
 
 describe("Command line: no local file is lost or truncated, and no deposit mixes two versions", async () => {
-  const api = await startApi();
+  const { api, client, environment } = await startCliUser();
   const endpoint = `http://127.0.0.1:${api.port}`;
-  const client = new DepositoClient({ endpoints: [endpoint], ...api.client });
-  const environment = {
-    DEPOSITO_ENDPOINTS: endpoint,
-    DEPOSITO_CLIENT_ID: api.client.clientId,
-    DEPOSITO_CLIENT_SECRET: api.client.secret,
-    LC_ALL: "C",
-  };
 
   /** Creates a folder with these files, and returns helpers that run commands and read files in it. */
   function inFolder(t: TestContext, files: Readonly<Record<string, string>> = {}) {
@@ -184,28 +174,21 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
   test("a disk that fills up while standard output is written is an error", async (t) => {
     await client.put("large", new Uint8Array(100_000));
     const { folder } = inFolder(t);
-    const line = `ulimit -f 64; exec "$0" "$1" cat large > out`;
-    const options = { cwd: folder, env: { ...process.env, ...environment } };
-    const cut = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
-    await assert.rejects(cut, { code: 1, stderr: /^error: large: EFBIG/ });
+    const cut = await runShell("ulimit -f 64; deposito cat large > out", environment, { folder });
+    assert.deepEqual([cut.code, cut.stderr.startsWith("error: large: EFBIG")], [1, true], cut.stderr);
     for (const end of ["a", "b"]) await client.put(`listed/${end.repeat(1000)}`, "");
-    const list = `ulimit -f 1; exec "$0" "$1" ls listed/ --names > list`;
-    const cutList = promisify(execFile)("bash", ["-c", list, process.execPath, mainFile], options);
-    await assert.rejects(cutList, { code: 1, stderr: /^error: EFBIG/ });
+    const list = await runShell("ulimit -f 1; deposito ls listed/ --names > list", environment, { folder });
+    assert.deepEqual([list.code, list.stderr.startsWith("error: EFBIG")], [1, true], list.stderr);
   });
 
   test("a command completes its work even if its output is not read", async (t) => {
     const names = Array.from({ length: 20 }, (_, index) => `said/${index}`);
     const { folder, run } = inFolder(t, Object.fromEntries(names.map((name) => [name, name])));
-    const shell = async (line: string) => {
-      const options = { cwd: folder, env: { ...process.env, ...environment } };
-      return await promisify(execFile)("bash", ["-o", "pipefail", "-c", line, process.execPath, mainFile], options);
-    };
-    await shell(`"$0" "$1" put said --parallel 1 | head -c 1`);
+    for (const command of ["put said --parallel 1", "cat said/1 large said/2", "status --watch --json"])
+      assert.equal((await runShell(`deposito ${command} | head -c 1`, environment, { folder })).code, 0, command);
     assert.match((await run("check", "said")).stderr, /^20 identical/);
-    await shell(`"$0" "$1" cat said/1 large said/2 | head -c 1`);
-    await shell(`"$0" "$1" status --watch --json | head -c 1`);
-    await assert.rejects(shell(`"$0" "$1" ls > /dev/full`), { code: 1, stderr: /^error: ENOSPC.*\n$/ });
+    const { code, stderr } = await runShell("deposito ls > /dev/full", environment);
+    assert.deepEqual([code, /^error: ENOSPC.*\n$/.test(stderr)], [1, true], stderr);
   });
 
   test("an impossible range and an invalid entity tag are usage errors", async (t) => {
@@ -250,20 +233,14 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
       await new Promise(() => undefined);
     };
     const { folder } = inFolder(t);
-    const child = spawn(process.execPath, [mainFile, "get", "slow"], {
-      cwd: folder,
-      env: { ...process.env, ...environment },
-      stdio: "ignore",
-    });
-    t.after(() => child.kill("SIGKILL"));
+    const { child, ended } = startDeposito(t, ["get", "slow"], environment, folder);
     while (readdirSync(folder).length === 0) await new Promise(setImmediate);
-    const exited = once(child, "exit");
     // Send several signals, so that at least two are delivered separately.
     for (let count = 0; count < 20 && child.exitCode === null; count++) {
       child.kill("SIGINT");
       await new Promise(setImmediate);
     }
-    await exited;
+    await ended;
     assert.deepEqual(readdirSync(folder), []);
   });
 
@@ -287,26 +264,16 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
 
   test("Ctrl-C stops a deposit whose standard input is idle", async (t) => {
     const { folder } = inFolder(t);
-    const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "silent"], {
-      cwd: folder,
-      env: { ...process.env, ...environment },
-      stdio: ["pipe", "ignore", "inherit"],
-    });
-    t.after(() => child.kill("SIGKILL"));
+    const { child, ended } = startDeposito(t, ["put", "-", "--name", "silent"], environment, folder);
     child.stdin.write(Buffer.alloc(100_000)); // enough to start the upload
     while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
     child.kill("SIGINT");
-    assert.deepEqual(await once(child, "exit"), [130, null]);
+    assert.equal((await ended).code, 130);
   });
 
   test("input that is truncated because Ctrl-C also stopped its producer is not deposited", async (t) => {
     const { folder } = inFolder(t);
-    const child = spawn(process.execPath, [mainFile, "put", "-", "--name", "cut off"], {
-      cwd: folder,
-      env: { ...process.env, ...environment },
-      stdio: ["pipe", "ignore", "inherit"],
-    });
-    t.after(() => child.kill("SIGKILL"));
+    const { child, ended } = startDeposito(t, ["put", "-", "--name", "cut off"], environment, folder);
     child.stdin.write(Buffer.alloc(100_000));
     while (api.service.depositsInFlight === 0) await new Promise(setImmediate);
     // Mimics a busy machine, where the producer exits before this command sees its own signal.
@@ -315,7 +282,7 @@ describe("Command line: no local file is lost or truncated, and no deposit mixes
     await once(child.stdin, "close");
     child.kill("SIGINT");
     child.kill("SIGCONT");
-    assert.deepEqual(await once(child, "exit"), [130, null]);
+    assert.equal((await ended).code, 130);
     await assert.rejects(client.stat("cut off"), { slug: "file-not-found" });
   });
 });

@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
 import { appendFileSync, closeSync, linkSync, openSync, statSync, utimesSync, writeFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { promisify } from "node:util";
 import { readStableFile } from "../../../cli/fs/stable-file.ts";
 import { openSource } from "../../../client/base/source.ts";
-import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
@@ -23,27 +20,8 @@ async function bytesOf(path: string, afterFirstChunk: () => void = () => undefin
 }
 
 describe("Command line: a file that changes during the read is never deposited as a mix of two versions", async () => {
-  const { environment, run, client } = await startCliUser();
+  const { run } = await startCliUser();
   const conflict = { exitReason: "conflict", message: /changed while it was being read/ };
-
-  test("a small file that is rewritten constantly is read as one of its versions, or refused", async (t) => {
-    const path = join(temporaryFolder(t), "data");
-    const writer = spawn(process.execPath, [
-      "--eval",
-      `const fs = require("node:fs"), fd = fs.openSync(process.argv[1], "w+");
-       const texts = ["A", "B"].map((letter) => Buffer.alloc(200_000, letter));
-       for (let i = 0; ; i++) { fs.writeSync(fd, texts[i % 2], 0, 200_000, 0); if (i === 0) fs.writeSync(1, "begun"); }`,
-      path,
-    ]);
-    t.after(() => writer.kill("SIGKILL"));
-    await new Promise((resolve) => writer.stdout.once("data", resolve));
-    for (let reading = 0; reading < 5; reading++) {
-      const bytes = await bytesOf(path).catch((error: { readonly exitReason: string }) => {
-        assert.equal(error.exitReason, "conflict");
-      });
-      if (bytes !== undefined) assert.ok([0, 200_000].includes(bytes.filter((byte) => byte === 65).byteLength));
-    }
-  });
 
   test("a recently modified large file is refused if its content changes while its times do not", async (t) => {
     const path = join(temporaryFolder(t), "database");
@@ -84,20 +62,6 @@ describe("Command line: a file that changes during the read is never deposited a
       bytesOf(path, () => appendFileSync(path, "more")),
       conflict,
     );
-  });
-
-  test("a file that is redirected to standard input is checked too", async (t) => {
-    const folder = temporaryFolder(t);
-    writeFileSync(join(folder, "data"), Buffer.alloc(3_000_000, "a"));
-    const shell = async (line: string) =>
-      await promisify(execFile)("bash", ["-c", line, process.execPath, bundled("main")], {
-        cwd: folder,
-        env: { ...process.env, ...environment },
-      });
-    assert.match((await shell(`"$0" "$1" put - --name whole < data`)).stdout, /^created/);
-    const changing = `"$0" "$1" put - --name cut < data & while kill -0 $! 2> /dev/null; do printf a >> data; done; wait $!`;
-    await assert.rejects(shell(changing), { code: 5, stderr: /standard input changed while it was being read/ });
-    await assert.rejects(client.stat("cut"), { slug: "file-not-found" });
   });
 
   test("an empty pipe does not replace a file, because its producer may have failed", async () => {

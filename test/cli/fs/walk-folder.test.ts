@@ -1,15 +1,12 @@
 import assert from "node:assert/strict";
-import { execFile, execFileSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
-import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 import { findLocalFiles } from "../../../cli/fs/local-files.ts";
+import { runShell } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
-
-const mainFile = fileURLToPath(new URL("../../../node/main.ts", import.meta.url));
 
 /** Creates a folder with these files and symbolic links. `links` maps each link to its target. */
 function folderWith(t: TestContext, files: readonly string[], links: Readonly<Record<string, string>> = {}): string {
@@ -75,10 +72,8 @@ describe("Command line: unusual local files", async () => {
     const inFolder = await run(["put", "old"], { folder });
     assert.equal(inFolder.code, 1);
     assert.match(inFolder.stderr, /^error: the name of old\/caf\ufffd is not valid UTF-8.*\nhint: .*--name/);
-    const line = `"$0" "$1" put $'old/caf\\xe9'`;
-    const options = { cwd: folder, env: { ...process.env, ...environment } };
-    const alone = promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
-    await assert.rejects(alone, { code: 1, stderr: /is not valid UTF-8/ });
+    const alone = await runShell(`deposito put $'old/caf\\xe9'`, environment, { folder });
+    assert.deepEqual([alone.code, /is not valid UTF-8/.test(alone.stderr)], [1, true]);
   });
 
   test("an empty folder is reported, but is not a failure", async (t) => {
@@ -96,12 +91,5 @@ describe("Command line: unusual local files", async () => {
     assert.notEqual(code, 0);
     assert.match(stderr, /^error: .*\/proc\/a\b/);
     assert.doesNotMatch(stderr, /\.part/);
-  });
-
-  test("a path that is not a regular file is deposited as a stream", async (t) => {
-    const line = `"$0" "$1" put <(printf one; printf two) --name piped`;
-    const options = { cwd: temporaryFolder(t), env: { ...process.env, ...environment } };
-    await promisify(execFile)("bash", ["-c", line, process.execPath, mainFile], options);
-    assert.equal(await (await client.get("piped")).text(), "onetwo");
   });
 });

@@ -1,18 +1,15 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { lstatSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { promisify } from "node:util";
 import { pruneRemovedNodes } from "../../../cli/profile/node-discovery.ts";
 import { Profiles } from "../../../cli/profile/profiles.ts";
 import { Session } from "../../../cli/session.ts";
 import { DepositoClient, OperatorClient } from "../../../client/index.ts";
 import { adminToken, startApi } from "../../api/support/running-api.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { bundled } from "../../support/node-bundle.ts";
-import { runCommand } from "../../support/run-deposito.ts";
+import { runCommand, runShell } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { Terminal } from "../../support/terminal.ts";
 
@@ -43,12 +40,8 @@ describe("Profiles: the only copy of a secret is never discarded without confirm
     assert.equal((await run("profile", "remove", "default", "--force")).code, 0);
     assert.equal((await run("cat", "precious")).code, 2);
 
-    const elsewhere = { ...process.env, DEPOSITO_PROFILES: join(folder, "elsewhere.json") };
-    const shell = `n=$0 m=$1; deposito() { "$n" "$m" "$@"; }; ${line.trim()} && deposito cat precious`;
-    const { stdout } = await promisify(execFile)("bash", ["-c", shell, process.execPath, bundled("main")], {
-      env: elsewhere,
-    });
-    assert.match(stdout, /precious$/);
+    const elsewhere = { DEPOSITO_PROFILES: join(folder, "elsewhere.json") };
+    assert.match((await runShell(`${line.trim()} && deposito cat precious`, elsewhere)).stdout, /precious$/);
   });
 
   test("an operator replaces a client's lost secret, and gets the command to log in with it", async (t) => {

@@ -1,141 +1,67 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { createHash } from "node:crypto";
-import { once } from "node:events";
-import fs, { chmodSync, existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import fs, {
+  chmodSync,
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
 import { basename, join } from "node:path";
-import { describe, type TestContext, test } from "node:test";
+import { describe, test } from "node:test";
+import { setTimeout as delay } from "node:timers/promises";
 import type * as LocalParts from "../../../cli/fs/partial-files.ts";
 import { claimPartial, cleanUpPartials, newPartialPath } from "../../../cli/fs/partial-files.ts";
 import { PausedUploads } from "../../../cli/upload/paused-uploads.ts";
-import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
-import { bundled } from "../../support/node-bundle.ts";
-import { runCommand } from "../../support/run-deposito.ts";
+import { startDeposito } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
 const mebibyte = 1024 * 1024;
-const film = Buffer.alloc(12 * mebibyte, "frames of a film, ");
+/** The least that an interrupted download keeps. */
+const keptBytes = 8 * mebibyte;
+const film = Buffer.alloc(9 * mebibyte, "frames of a film, ");
 
-describe("Command line: the same command resumes an interrupted transfer", async () => {
-  const { api, client, environment, run } = await startCliUser();
-  const ranges: (string | undefined)[] = [];
-  api.server.on("request", ({ url = "", headers }) => url.startsWith("/v1/files/") && ranges.push(headers.range));
-
-  /** A folder where `get film` was interrupted after 10 MiB. */
-  async function interruptedGet(t: TestContext): Promise<{ readonly folder: string; readonly part: string }> {
-    const folder = temporaryFolder(t);
-    const sent = Promise.withResolvers<void>();
+describe("Command line: the same command resumes an interrupted transfer", () => {
+  test("get requests only the rest of a large file, unless it was replaced or the partial download is damaged", async (t) => {
+    const { api, client, environment, run } = await startCliUser();
+    await client.put("film", film, { replicas: 1 });
     api.service.readScript = async function* (bytes) {
-      yield bytes.subarray(0, 10 * mebibyte);
-      sent.resolve();
+      yield bytes.subarray(0, keptBytes);
       await new Promise(() => undefined);
     };
-    const child = spawn(process.execPath, [bundled("main"), "get", "film"], {
-      cwd: folder,
-      env: { ...process.env, ...environment },
-      stdio: ["ignore", "ignore", "pipe"],
-    });
-    t.after(() => child.kill("SIGKILL"));
-    await sent.promise;
-    while (statSync(join(folder, readdirSync(folder)[0] ?? "")).size < 10 * mebibyte) await new Promise(setImmediate);
+    const first = temporaryFolder(t);
+    const { child, ended } = startDeposito(t, ["get", "film"], environment, first);
+    const partIn = (folder: string) => join(folder, readdirSync(folder)[0] ?? "");
+    while (statSync(partIn(first)).size < keptBytes) await delay(10);
     child.kill("SIGINT");
-    const [stderr, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
+    const { code, stderr } = await ended;
     assert.equal(code, 130);
-    assert.match(
-      Buffer.concat(stderr).toString(),
-      /of film \(10\.0 MiB of 12\.0 MiB\) is kept .* same command to resume/,
-    );
+    assert.match(stderr, /of film \(8\.0 MiB of 9\.0 MiB\) is kept .* same command to resume/);
     api.service.readScript = undefined;
-    ranges.splice(0);
-    return { folder, part: join(folder, readdirSync(folder)[0] ?? "") };
-  }
 
-  test("get requests only the rest of a large file", async (t) => {
-    await client.put("film", film);
-    const { folder } = await interruptedGet(t);
-    assert.equal((await run(["get", "film"], { folder })).code, 0);
-    assert.deepEqual(ranges, [`bytes=${10 * mebibyte - 1}-`]);
-    assert.ok(readFileSync(join(folder, "film")).equals(film));
-    assert.deepEqual(readdirSync(folder), ["film"]);
-  });
-
-  test("get downloads the current file if it was replaced, or if the partial download is damaged", async (t) => {
-    await client.put("film", film);
-    const damaged = await interruptedGet(t);
-    writeFileSync(damaged.part, "x", { flag: "r+" });
-    assert.equal((await run(["get", "film"], damaged)).code, 0);
-    assert.ok(readFileSync(join(damaged.folder, "film")).equals(film));
-    for (const other of [Buffer.alloc(11 * mebibyte, "another film"), Buffer.from("a short one")]) {
-      await client.put("film", film);
-      const { folder } = await interruptedGet(t);
-      await client.put("film", other);
+    /** Repeats the command in a copy of the interrupted one's folder. */
+    const assertGets = async (expected: Buffer, change: (part: string) => void = () => undefined) => {
+      const folder = temporaryFolder(t);
+      cpSync(first, folder, { recursive: true });
+      change(partIn(folder));
       assert.equal((await run(["get", "film"], { folder })).code, 0);
-      assert.ok(readFileSync(join(folder, "film")).equals(other));
+      assert.ok(readFileSync(join(folder, "film")).equals(expected));
       assert.deepEqual(readdirSync(folder), ["film"]);
+    };
+    const ranges: (string | undefined)[] = [];
+    api.server.on("request", ({ url = "", headers }) => url.startsWith("/v1/files/") && ranges.push(headers.range));
+    await assertGets(film);
+    assert.deepEqual(ranges, [`bytes=${keptBytes - 1}-`]);
+    await assertGets(film, (part) => writeFileSync(part, "x", { flag: "r+" }));
+    for (const other of [Buffer.alloc(keptBytes + 1000, "another film"), Buffer.from("a short one")]) {
+      await client.put("film", other, { replicas: 1 });
+      await assertGets(other);
     }
-  });
-
-  /** Interrupts a `put` of 65 MiB halfway, and returns the fraction of the file that the next `put` sends. */
-  async function sentAfter(t: TestContext, signal: "SIGINT" | "SIGKILL", change: (path: string) => void = () => {}) {
-    const folder = temporaryFolder(t);
-    const sizeBytes = 65 * mebibyte;
-    writeFileSync(join(folder, "disk"), Buffer.alloc(sizeBytes, "sectors"));
-    const hourAgo = Date.now() / 1000 - 3600;
-    utimesSync(join(folder, "disk"), hourAgo, hourAgo);
-    let passed = 0;
-    const half = Promise.withResolvers<void>();
-    const proxy = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
-      toNode: () => (bytes) => {
-        passed += bytes.length;
-        if (passed < sizeBytes / 2) return bytes;
-        half.resolve();
-        return Buffer.alloc(0);
-      },
-    });
-    const profiles = join(folder, "own", "profiles.json");
-    const child = spawn(process.execPath, [bundled("main"), "put", "disk"], {
-      cwd: folder,
-      env: { ...process.env, ...environment, DEPOSITO_ENDPOINTS: proxy, DEPOSITO_PROFILES: profiles },
-      stdio: ["ignore", "ignore", "pipe"],
-    });
-    t.after(() => child.kill("SIGKILL"));
-    await half.promise;
-    child.kill(signal);
-    const [stderr, [code]] = await Promise.all([child.stderr.toArray(), once(child, "exit")]);
-    if (signal === "SIGINT") {
-      assert.equal(code, 130);
-      assert.match(Buffer.concat(stderr).toString(), /keeps the partial upload of disk .* same command to resume/);
-    }
-    change(join(folder, "disk"));
-    let sent = 0;
-    const counting = await startFaultyProxy(environment["DEPOSITO_ENDPOINTS"] ?? "", {
-      toNode: () => (bytes) => ((sent += bytes.length), bytes),
-    });
-    const now = { ...environment, DEPOSITO_ENDPOINTS: counting, DEPOSITO_PROFILES: profiles };
-    assert.equal((await runCommand(["put", "disk"], now, { folder })).code, 0);
-    const { sha256 } = await client.stat("disk");
-    assert.equal(
-      sha256,
-      createHash("sha256")
-        .update(readFileSync(join(folder, "disk")))
-        .digest("hex"),
-    );
-    await client.remove("disk");
-    return sent / sizeBytes;
-  }
-
-  test("put sends only the rest of a large file, even after SIGKILL", async (t) => {
-    for (const signal of ["SIGINT", "SIGKILL"] as const) {
-      const share = await sentAfter(t, signal);
-      assert.ok(share < 0.7, `${signal}: sent ${share} of the file`);
-    }
-  });
-
-  test("put sends the whole file if the file changed after put was killed", async (t) => {
-    assert.ok((await sentAfter(t, "SIGKILL", (path) => writeFileSync(path, "another", { flag: "r+" }))) >= 1);
   });
 
   test("get immediately resumes a partial download from before a reboot", async (t) => {

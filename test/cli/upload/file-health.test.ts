@@ -1,16 +1,13 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { promisify } from "node:util";
 import { silentProgress } from "../../../cli/output/progress.ts";
 import { Session } from "../../../cli/session.ts";
 import { depositFile } from "../../../cli/upload/deposit-file.ts";
 import { compareBytes } from "../../../cli/upload/remote-records.ts";
 import { startFaultyProxy } from "../../client/support/faulty-proxy.ts";
-import { bundled } from "../../support/node-bundle.ts";
-import { runCommand } from "../../support/run-deposito.ts";
+import { runCommand, runShell } from "../../support/run-deposito.ts";
 import { temporaryFolder } from "../../support/serve.ts";
 import { startCliUser } from "../support/cli-user.ts";
 
@@ -101,18 +98,15 @@ describe("Command line: an original that check or put reports as safe can be del
     assert.match((await run(["get", "-"], { folder })).stdout, /^unchanged /);
   });
 
-  test("a process substitution needs --name, and named streams are compared like files", async () => {
-    const shell = async (line: string) =>
-      await promisify(execFile)("bash", ["-c", line, process.execPath, bundled("main")], {
-        env: { ...process.env, ...environment },
-      });
-    const nameless = { code: 2, stderr: /\/dev\/fd\/\d+ has no name\nhint: .*--name/ };
-    await assert.rejects(shell(`"$0" "$1" put <(printf one)`), nameless);
-    await assert.rejects(shell(`"$0" "$1" check <(printf one)`), nameless);
-    await shell(`printf one | "$0" "$1" put - --name one`);
-    assert.match((await shell(`"$0" "$1" check <(printf one) --name one`)).stdout, /^same /);
-    assert.match((await shell(`printf one | "$0" "$1" check - --name one`)).stdout, /^same /);
-    await assert.rejects(shell(`printf two | "$0" "$1" check - --name one`), { code: 7 });
+  test("a process substitution needs --name, and is then deposited and compared like a file", async () => {
+    for (const command of ["put", "check"]) {
+      const { code, stderr } = await runShell(`deposito ${command} <(printf one)`, environment);
+      assert.deepEqual([code, /\/dev\/fd\/\d+ has no name\nhint: .*--name/.test(stderr)], [2, true], stderr);
+    }
+    const line = "deposito put <(printf o; printf ne) --name one && deposito check <(printf one) --name one";
+    assert.match((await runShell(line, environment)).stdout, /^created .*\nsame /);
+    assert.match((await run(["check", "-", "--name", "one"], { input: "one" })).stdout, /^same /);
+    assert.equal((await run(["check", "-", "--name", "one"], { input: "two" })).code, 7);
   });
 
   test("put with an empty description reports a file that has none as unchanged", async (t) => {

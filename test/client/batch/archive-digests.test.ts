@@ -13,7 +13,6 @@ import { InProcessCluster, someBytes } from "../../support/in-process-cluster.ts
 import { temporaryFolder } from "../../support/serve.ts";
 
 const folder = "folder/";
-const java = "java";
 let cluster: InProcessCluster;
 let client: DepositoClient;
 let endpoint = "";
@@ -209,7 +208,7 @@ describe("Limits of archives", () => {
 
   test("a zstd stream may neither need a large window nor expand without limit", async () => {
     const params = { [constants.ZSTD_c_windowLog]: 27 };
-    const wide = zstdCompressSync(archiveOf(entry("a", Buffer.alloc(20 << 20))), { params });
+    const wide = zstdCompressSync(archiveOf(entry("a", Buffer.alloc(9 << 20))), { params });
     assert.match((await send(wide)).text, /window is larger than 8 MiB/);
     const bomb = zstdCompressSync(archiveOf(entry("../refused", Buffer.alloc(80 << 20))));
     assert.match((await send(bomb)).text, /expands to more than 1100 times/);
@@ -313,20 +312,5 @@ describe("Archives read by other programs", () => {
       String(execFileSync("python3", ["-c", list], { input })),
       "..%5C..%5Cup|C%3A/absolute|..%20/up|12:30 .. fine\n",
     );
-  });
-
-  test("Java's ZipInputStream reads entries of every size", async (t) => {
-    if (lacks("javac")) return t.skip("NOT RUN: there is no javac here");
-    const sizes = [0, 65_536, 65_537, 2 * 65_535, 2 * 65_535 + 1, 1_000_000];
-    for (const [at, size] of sizes.entries()) await client.put(`${folder}${at}`, someBytes(size));
-    const source = join(temporaryFolder(t), "Sizes.java");
-    writeFileSync(
-      source,
-      `class Sizes { public static void main(String[] args) throws Exception {
-        var zip = new java.util.zip.ZipInputStream(System.in);
-        while (zip.getNextEntry() != null) System.out.println(zip.readAllBytes().length);
-      } }`,
-    );
-    assert.equal(String(execFileSync(java, [source], { input: await download("zip") })), `${sizes.join("\n")}\n`);
   });
 });

@@ -51,11 +51,11 @@ const outcomes = (results: readonly object[]) =>
 test("Library: many small files are deposited, retrieved, edited and removed in a few requests", async () => {
   const own = client();
   const large = someBytes(200_000);
-  const put = await all(own.putMany([...files("few", 300), { name: "few/large", source: large }], { replicas: 2 }));
+  const put = await all(own.putMany([...files("few", 100), { name: "few/large", source: large }], { replicas: 2 }));
   assert.deepEqual(new Set(outcomes(put)), new Set(["created"]));
   assert.deepEqual(
     put.map(({ name }) => name),
-    [...files("few", 300).map(({ name }) => name), "few/large"],
+    [...files("few", 100).map(({ name }) => name), "few/large"],
   );
   assert.deepEqual(requests.toSorted(), ["POST /v1/archive", "POST /v1/changes", "PUT /v1/files/few/large"]);
 

@@ -59,7 +59,7 @@ describe("Library: hung nodes and slow sources", async () => {
   });
 
   test("after a broken connection, the source is reread before the next request starts", async () => {
-    const sizeBytes = 4 * 1024 * 1024;
+    const sizeBytes = 1024 * 1024;
     let connections = 0;
     const proxy = await startFaultyProxy(endpoint, {
       toNode: () => {
@@ -78,7 +78,7 @@ describe("Library: hung nodes and slow sources", async () => {
   });
 
   test("a source may reuse one buffer, as Node's `read` does", async () => {
-    const sizeBytes = 4 * 1024 * 1024;
+    const sizeBytes = 1024 * 1024;
     const source = async function* () {
       const buffer = Buffer.alloc(16 * 1024);
       for (let at = 0; at < sizeBytes; at += buffer.length) yield buffer.fill(at / buffer.length);

@@ -1,8 +1,8 @@
 /** A child process that runs `deposito` commands one at a time, with fake time and through a faulty connection. */
 
 import { readFileSync } from "node:fs";
-import { createProgram } from "../../../cli/program.ts";
 import { DepositoClient, DepositoProblem, NodesUnreachable } from "../../../client/index.ts";
+import { type CommandResult, environmentOf, runCommand } from "../../support/run-deposito.ts";
 import { FakeTime } from "./fake-time.ts";
 import { type Fault, openFaultyConnection } from "./faulty-connection.ts";
 
@@ -16,36 +16,23 @@ export interface Job {
   readonly fault?: Fault;
 }
 
-export interface JobResult {
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
 const time = new FakeTime();
-let [stdout, stderr] = ["", ""];
-process.stdout.setMaxListeners(0).write = (text) => ((stdout += String(text)), true);
-process.stderr.setMaxListeners(0).write = (text) => ((stderr += String(text)), true);
 
-async function run({ args, port, clientId, secret, fault }: Job): Promise<JobResult> {
+async function run({ args, port, fault, ...credentials }: Job): Promise<CommandResult> {
   const { url, close } = await openFaultyConnection(port, time, fault);
-  [stdout, stderr, process.exitCode] = ["", "", 0];
   const [first, name = ""] = args;
-  if (first === "parts") {
-    const client = new DepositoClient({ endpoints: [url], clientId, secret });
-    await client.put(name, new Blob([readFileSync(name)]), { inParts: true }).catch((error: Error) => {
-      stderr = error.message;
-      const isUnavailable =
-        error instanceof NodesUnreachable || (error instanceof DepositoProblem && error.status === 502);
-      process.exitCode = isUnavailable ? 6 : 1;
-    });
-  } else {
-    const credentials = { DEPOSITO_CLIENT_ID: clientId, DEPOSITO_CLIENT_SECRET: secret };
-    Object.assign(process.env, { DEPOSITO_ENDPOINTS: url, ...credentials });
-    await (await createProgram(first)).parseAsync([...args], { from: "user" });
+  try {
+    if (first !== "parts") return await runCommand(args, environmentOf([url], credentials));
+    const client = new DepositoClient({ endpoints: [url], ...credentials });
+    await client.put(name, new Blob([readFileSync(name)]), { inParts: true });
+    return { code: 0, stdout: "", stderr: "" };
+  } catch (error) {
+    const isUnavailable =
+      error instanceof NodesUnreachable || (error instanceof DepositoProblem && error.status === 502);
+    return { code: isUnavailable ? 6 : 1, stdout: "", stderr: String(error) };
+  } finally {
+    close();
   }
-  close();
-  return { code: Number(process.exitCode), stdout, stderr };
 }
 
 process.on("message", (job: Job) => void run(job).then((result) => process.send?.(result)));

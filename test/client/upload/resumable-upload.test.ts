@@ -14,12 +14,12 @@ import { startApi } from "../../api/support/running-api.ts";
 import { startFaultyProxy } from "../support/faulty-proxy.ts";
 import { pseudoBytes } from "../support/pseudo-bytes.ts";
 
-const sizeBytes = 8 * 1024 * 1024;
+const sizeBytes = 2 * 1024 * 1024;
 const open = () => pseudoBytes(sizeBytes);
 const inParts = { inParts: true, size: sizeBytes };
 
 describe("Library: resumable uploads", async () => {
-  const api = await startApi({ maxFileBytes: 2 * sizeBytes });
+  const api = await startApi({ maxFileBytes: 4 * sizeBytes });
   const direct = `http://127.0.0.1:${api.port}`;
   const retries: Retry[] = [];
   const clientOf = (endpoint: string) =>
@@ -140,20 +140,21 @@ describe("Library: resumable uploads", async () => {
   });
 
   test("a source that returns different bytes when it is reread is not deposited", async () => {
+    const size = 4 * sizeBytes; // more than the sockets buffer, so that a break interrupts the reading
     let connections = 0;
     const breaking = await startFaultyProxy(direct, {
       toNode: () => {
-        let left = ++connections > 3 ? Number.POSITIVE_INFINITY : sizeBytes / 3;
+        let left = ++connections > 3 ? Number.POSITIVE_INFINITY : size / 3;
         return (bytes) => ((left -= bytes.length) < 0 ? undefined : bytes);
       },
     });
     let readings = 0;
     const changing = async function* () {
       const isOther = ++readings > 1;
-      for await (const piece of open()) yield isOther ? piece.map((byte) => ~byte) : piece;
+      for await (const piece of pseudoBytes(size)) yield isOther ? piece.map((byte) => ~byte) : piece;
     };
     await assert.rejects(
-      clientOf(breaking).put("changing", changing, inParts),
+      clientOf(breaking).put("changing", changing, { ...inParts, size }),
       /different bytes when it was read again/,
     );
     assert.ok(readings > 2, `${readings} readings`);
@@ -167,9 +168,9 @@ describe("Library: resumable uploads", async () => {
       slug: "precondition-failed",
     });
     await assert.rejects(client.put("standing", open, { ...inParts, replicas: 99 }), { slug: "replicas-out-of-range" });
-    const tooLarge = { inParts: true, size: 3 * sizeBytes };
+    const tooLarge = { inParts: true, size: 5 * sizeBytes };
     await assert.rejects(
-      client.put("standing", () => pseudoBytes(3 * sizeBytes), tooLarge),
+      client.put("standing", () => pseudoBytes(5 * sizeBytes), tooLarge),
       DepositoProblem,
     );
     assert.equal(retries.length, 0);
@@ -191,17 +192,19 @@ describe("Library: resumable uploads", async () => {
   });
 });
 
-test("Library: a large file is deposited in one request if the node has no space for a resumable upload", async () => {
+test("Library: a large file is sent in one request if the node has no space for a resumable upload", async () => {
   const api = await startApi();
   const size = 64 * 1024 * 1024;
   api.service.uploads.create = () => Promise.reject(new DepositoError("not-enough-space", "no room for its parts"));
+  // Reaching the deposit is enough, and costs less than storing 64 MiB.
+  api.service.failure = new DepositoError("precondition-failed", "the request has arrived");
   const put = (options: { readonly inParts?: boolean }) =>
     new DepositoClient({ endpoints: [`http://127.0.0.1:${api.port}`], ...api.client }).put(
       "large",
       () => pseudoBytes(size),
       { size, replicas: 1, ...options },
     );
-  assert.equal((await put({})).outcome, "created");
+  await assert.rejects(put({}), { detail: "the request has arrived" });
   await assert.rejects(
     put({ inParts: true }),
     { slug: "not-enough-space" },

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { test } from "node:test";
 import { listenOnFreePort } from "../../../support/listen-on-free-port.ts";
-import { bundled } from "../../../support/node-bundle.ts";
-import { runCommand } from "../../../support/run-deposito.ts";
+import { runCommand, startDeposito } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: status --watch runs until it is interrupted, even without events or a terminal", async (t) => {
@@ -18,15 +16,11 @@ test("Command line: status --watch runs until it is interrupted, even without ev
     return response.writeHead(200, { "content-type": "application/json" }).end(status);
   });
   const endpoint = `http://127.0.0.1:${await listenOnFreePort(withoutEvents)}`;
-  const watching = spawn(process.execPath, [bundled("main"), "status", "--watch", "--interval", "1"], {
-    env: { ...process.env, ...environment, DEPOSITO_ENDPOINTS: endpoint },
-    stdio: "ignore",
-  });
-  t.after(() => watching.kill("SIGKILL"));
-  const exited = once(watching, "exit");
-  while (polls < 4) assert.ok(!(await Promise.race([exited, once(withoutEvents, "request")])).includes(13));
-  watching.kill("SIGINT");
-  assert.deepEqual(await exited, [0, null]);
+  const args = ["status", "--watch", "--interval", "1"];
+  const { child, ended } = startDeposito(t, args, { ...environment, DEPOSITO_ENDPOINTS: endpoint });
+  while (polls < 4) assert.ok(Array.isArray(await Promise.race([ended, once(withoutEvents, "request")])), "it exited");
+  child.kill("SIGINT");
+  assert.equal((await ended).code, 0);
 });
 
 test("Command line: status --watch exits on an error that a retry cannot fix", async () => {

@@ -5,7 +5,7 @@ import { type TestContext, test } from "node:test";
 import { PlacedFiles } from "../../../remote/support/placed-files.ts";
 import { contentOf, startInFolder, write } from "../../support/folders.ts";
 
-const texts = { cat: "a cat", dog: "a dog".repeat(100_000) };
+const texts = { cat: "a cat", dog: "a dog".repeat(60_000) };
 
 async function startWithColdFiles(t: TestContext) {
   const user = await startInFolder(t);
@@ -81,10 +81,6 @@ test("Cold files: every command that sets a count of 1 says once that the only c
     "replicas photos/cat 2",
   ])
     assert.equal(await warnings(command), 0, command);
-});
-
-test("Cold files: rule set warns of the only copy, also if the folder inherits its remote", async (t) => {
-  const { deposito } = await startWithColdFiles(t);
   const { code, stderr } = await deposito("rule", "set", "photos/old/", "--replicas", "1");
-  assert.deepEqual([code, /a file lies only on vault/.test(stderr)], [0, true]);
+  assert.deepEqual([code, /a file lies only on vault/.test(stderr)], [0, true], "the folder inherits its remote");
 });

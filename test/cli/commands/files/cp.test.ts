@@ -21,6 +21,7 @@ test("Command line: cp copies files and folders within the cluster, with their m
   assert.equal((await run(["cp", "--new", "photos/deep/dog", "album/cat"])).code, 5);
   assert.equal((await run(["cp", "nothing", "album/cat"])).code, 3);
   assert.equal((await run(["cp", "photos/", "photos/deep/"])).code, 2);
+  assert.match((await run(["cp", "again/deep/dog", "album/cat"])).stdout, /^copied .*\nreplaced {2}album\/cat\n$/);
 });
 
 test("Library: a copy honours the preconditions of both source and destination", async () => {
@@ -67,12 +68,6 @@ test("HTTP: a retried copy returns the stored response even if the source is gon
   assert.equal((await copy("b", "c", reader)).status, 403);
   assert.equal((await copy("private/a", "open/a", ofFolder)).status, 404);
   assert.equal((await copy("b", "private/b", ofFolder)).status, 404);
-});
-
-test("Command line: cp reports a file that it replaced", async () => {
-  const { client, run } = await startCliUser();
-  for (const name of ["a", "b"]) await client.put(name, name);
-  assert.equal((await run(["cp", "a", "b"])).stdout, "copied  a → b\nreplaced  b\n");
 });
 
 test("Command line: the error of cp --new names the existing file and the option", async () => {

@@ -9,16 +9,16 @@ import { startCliUser } from "../../support/cli-user.ts";
 
 describe("Commands on a folder of more than one page", async () => {
   const { api, client, run } = await startCliUser();
-  const names = Array.from({ length: 450 }, (_, at) => `many/${1000 + at}`);
+  const names = Array.from({ length: 45 }, (_, at) => `many/${1000 + at}`);
   await Array.fromAsync(client.putMany(names.map((name) => ({ name, source: "x" }))));
 
-  /** Limits pages to 300 names and records the node's calls in order. Consecutive calls of `call` are recorded once. */
+  /** Limits pages to 30 names and records the node's calls in order. Consecutive calls of `call` are recorded once. */
   function watch(t: TestContext, call: "changeBatch" | "retrieve"): string[] {
     const calls: string[] = [];
     const list = api.service.list.bind(api.service);
     t.mock.method(api.service, "list", (request: ListRequest) => {
       if (request.limit > 1) calls.push("list");
-      return list({ ...request, limit: Math.min(300, request.limit) });
+      return list({ ...request, limit: Math.min(30, request.limit) });
     });
     const original = api.service[call].bind(api.service) as (...given: unknown[]) => never;
     t.mock.method(api.service, call, (...given: unknown[]) => {
@@ -52,7 +52,7 @@ describe("Commands on a folder of more than one page", async () => {
 
 describe("Commands that download many small files", async () => {
   const { api, client, run } = await startCliUser();
-  const files = new Map(Array.from({ length: 60 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
+  const files = new Map(Array.from({ length: 30 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
   await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
   let calls: string[] = [];
   api.server.on("request", ({ url = "" }) => calls.push(url));

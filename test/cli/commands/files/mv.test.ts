@@ -72,7 +72,7 @@ test("Command line: mv reports a file that it replaced", async () => {
 test("Command line: mv of a folder stops after one timeout if the cluster accepts no moves", async () => {
   const { api, client, run } = await startCliUser();
   const files = Array.from({ length: batchConcurrency + 20 }, (_, at) => ({ name: `old/${at}`, source: "bytes" }));
-  await Array.fromAsync(client.putMany(files));
+  await Array.fromAsync(client.putMany(files, { replicas: 1 }));
   const tried = new Set<string>();
   api.service.changeBatch = async (_context, changes) => {
     for (const { name } of changes) tried.add(name);

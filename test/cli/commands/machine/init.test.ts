@@ -17,10 +17,7 @@ const analyzer = "systemd-analyze";
 
 async function init(t: TestContext, serviceManager: ServiceManager): Promise<string> {
   const folder = join(temporaryFolder(t), "made");
-  const { code, stderr } = await runCommand(
-    ["init", ...machines, "--start", serviceManager, "--out", folder],
-    english,
-  );
+  const { code, stderr } = await runCommand(["init", ...machines, "--start", serviceManager, "--out", folder], english);
   assert.deepEqual([code, stderr], [0, ""]);
   return folder;
 }
