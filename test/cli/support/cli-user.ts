@@ -32,3 +32,8 @@ export async function setLegalHold({ api }: CliUser, name: string): Promise<void
     preconditions,
   });
 }
+
+/** The results that a command has printed with `--json`. */
+export function jsonLines(stdout: string): Record<string, unknown>[] {
+  return JSON.parse(`[${stdout.trimEnd().replaceAll("\n", ",")}]`);
+}

@@ -36,11 +36,7 @@ function client(): DepositoClient {
 const files = (folder: string, count: number): FileToPut[] =>
   Array.from({ length: count }, (_, at) => ({ name: `${folder}/${at}`, source: `${folder} ${at}` }));
 
-async function all<T>(results: AsyncIterable<T>): Promise<T[]> {
-  const list = [];
-  for await (const result of results) list.push(result);
-  return list;
-}
+const all = <T>(results: AsyncIterable<T>): Promise<T[]> => Array.fromAsync(results);
 
 const outcomes = (results: readonly object[]) =>
   results.map((result) => {

@@ -4,7 +4,7 @@ import { DepositoClient } from "../../../../client/index.ts";
 import type { ClientId } from "../../../../node/base/ids.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
-import { startCliUser } from "../../support/cli-user.ts";
+import { jsonLines, startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: du shows the size of each folder and the quota usage", async () => {
   const { api, client, run } = await startCliUser();
@@ -24,10 +24,7 @@ test("Command line: du shows the size of each folder and the quota usage", async
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1 << 20 });
   assert.match((await run(["du", "."])).stdout, /\n6\.0 KiB of the 1\.0 MiB quota used\n$/);
   const { stdout } = await run(["du", "photos", "--json"]);
-  const lines = stdout
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line) as Record<string, unknown>);
+  const lines = jsonLines(stdout);
   assert.deepEqual(
     lines.map(({ prefix, files, bytes }) => [prefix, files, bytes]),
     [

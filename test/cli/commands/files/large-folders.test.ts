@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import type { ListRequest } from "../../../../node/service/read/list-types.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
-import { startCliUser } from "../../support/cli-user.ts";
+import { jsonLines, startCliUser } from "../../support/cli-user.ts";
+import { contentOf } from "../../support/folders.ts";
 
 describe("Commands on a folder of more than one page", async () => {
   const { api, client, run } = await startCliUser();
@@ -52,17 +53,13 @@ describe("Commands on a folder of more than one page", async () => {
 
 describe("Commands that download many small files", async () => {
   const { api, client, run } = await startCliUser();
-  const files = new Map(Array.from({ length: 30 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
-  await Array.fromAsync(client.putMany(Array.from(files, ([name, source]) => ({ name: `small/${name}`, source }))));
+  const files = Object.fromEntries(Array.from({ length: 30 }, (_, at) => [`${100 + at}`, `bytes of ${at}`]));
+  await Array.fromAsync(
+    client.putMany(Object.entries(files).map(([name, source]) => ({ name: `small/${name}`, source }))),
+  );
   let calls: string[] = [];
   api.server.on("request", ({ url = "" }) => calls.push(url));
   const singleRequests = () => calls.filter((url) => url.startsWith("/v1/files/"));
-  const contentOf = (folder: string) =>
-    new Map(
-      readdirSync(folder)
-        .sort()
-        .map((name) => [name, readFileSync(join(folder, name), "utf8")]),
-    );
 
   test("get downloads them in a few requests, and requests a file that is missing from the batch separately", async (t) => {
     const folder = temporaryFolder(t);
@@ -84,11 +81,8 @@ describe("Commands that download many small files", async () => {
     assert.equal((await get()).code, 0);
     calls = [];
     const { code, stdout } = await get();
-    const outcomes = stdout
-      .trim()
-      .split("\n")
-      .map((line) => (JSON.parse(line) as { readonly outcome: string }).outcome);
-    assert.deepEqual([code, outcomes], [0, Array.from(files, () => "unchanged")]);
+    const outcomes = jsonLines(stdout).map(({ outcome }) => outcome);
+    assert.deepEqual([code, outcomes], [0, Object.keys(files).map(() => "unchanged")]);
     assert.deepEqual(
       calls.filter((url) => !url.startsWith("/v1/records?")),
       [],

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { batchConcurrency } from "../../../../cli/transfer/adaptive-concurrency.ts";
 import { DepositoError } from "../../../../node/base/errors.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
-import { setLegalHold, startCliUser } from "../../support/cli-user.ts";
+import { jsonLines, setLegalHold, startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: mv of a file to a folder's name moves it into the folder, unless a file has that name", async () => {
   const { client, run } = await startCliUser();
@@ -88,15 +88,12 @@ test("Command line: mv of a folder moves its files in a few log entries, and rep
   const names = Array.from({ length: 50 }, (_, at) => `old/${at}`);
   await Array.fromAsync(client.putMany([...names, "new/7"].map((name) => ({ name, source: name }))));
   const refused = await run(["mv", "old/", "new/", "--new", "--json"]);
-  const results = refused.stdout
-    .trimEnd()
-    .split("\n")
-    .map((line) => JSON.parse(line));
+  const results = jsonLines(refused.stdout);
   assert.deepEqual([refused.code, results.length], [5, 49]);
   assert.match(refused.stderr, /old\/7/);
   const { version } = await client.stat("new/0");
   assert.deepEqual(results[0], { name: "old/0", outcome: "moved", to: "new/0", version, replaced: false });
-  assert.ok(new Set(results.map((each) => each.version)).size < 5, "each version number is one log entry");
+  assert.ok(new Set(results.map(({ version }) => version)).size < 5, "each version number is one log entry");
   assert.equal((await run(["mv", "old/", "new/"])).stdout, "moved  old/7 → new/7\nreplaced  new/7\n");
 });
 

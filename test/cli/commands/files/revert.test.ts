@@ -5,7 +5,7 @@ import { ManualClock } from "../../../support/manual-clock.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
 import { Terminal } from "../../../support/terminal.ts";
-import { startCliUser } from "../../support/cli-user.ts";
+import { jsonLines, startCliUser } from "../../support/cli-user.ts";
 
 /** A client that keeps versions, on nodes whose clock is far behind that of the command line. */
 async function startWithVersions() {
@@ -195,11 +195,8 @@ test("history: shows moves and deletions between the versions, and with --json o
     [true, true, true, true],
     rows.join("\n"),
   );
-  const lines = (await run(["history", "a", "--json"])).stdout.trimEnd().split("\n");
-  assert.deepEqual(
-    lines.map((line) => JSON.parse(line).size),
-    [3, 1],
-  );
+  const sizes = jsonLines((await run(["history", "a", "--json"])).stdout).map(({ size }) => size);
+  assert.deepEqual(sizes, [3, 1]);
 });
 
 test("revert: of a file without versions it suggests no rule that would shorten retention", async () => {
