@@ -7,7 +7,14 @@ import { resolve } from "node:path";
 import { suite } from "node:test";
 import { pathToFileURL } from "node:url";
 
-for (const file of process.argv.slice(2))
+// One file at a time: modules that wait for the same top-level `await` would declare their tests in one another's suite.
+let previous: Promise<unknown> = Promise.resolve();
+for (const file of process.argv.slice(2)) {
+  const earlier = previous;
+  const loaded = Promise.withResolvers<void>();
+  previous = loaded.promise;
   void suite(file, async () => {
-    await import(pathToFileURL(resolve(file)).href);
+    await earlier;
+    await import(pathToFileURL(resolve(file)).href).finally(loaded.resolve);
   });
+}
