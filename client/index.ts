@@ -35,6 +35,7 @@ export type { ByteRange, GetOptions, Retrieval } from "./download/retrieval.ts";
 export { DepositoProblem, DigestMismatch, NodesUnreachable } from "./errors.ts";
 export type { DomainCostJson, FailureCostJson } from "./failure-cost-wire.ts";
 export type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
+export type { ClusterJobsJson, JobJson } from "./jobs-wire.ts";
 export type { ClusterEvent } from "./operations/cluster-events.ts";
 export type { CopyOptions } from "./operations/copy.ts";
 export type { CommonPrefix } from "./operations/listing.ts";

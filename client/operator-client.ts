@@ -17,6 +17,7 @@ import {
   newSecret,
 } from "./connection/response-checks.ts";
 import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
+import type { ClusterJobsJson } from "./jobs-wire.ts";
 import { Remotes } from "./operations/remotes.ts";
 import type {
   AddNodeRequest,
@@ -61,6 +62,14 @@ export class OperatorClient extends ClusterView {
     return this.connection.requestJson<InvitationJson>(
       { method: "POST", path: "/v1/cluster/invitations", json: request, ...options },
       { token: "string", addresses: "list" },
+    );
+  }
+
+  /** Lists each node's background jobs, with their state, progress and last error. */
+  jobs(options: Abortable = {}): Promise<ClusterJobsJson> {
+    return this.connection.requestJson<ClusterJobsJson>(
+      { method: "GET", path: "/v1/cluster/jobs", ...options },
+      { nodes: "list" },
     );
   }
 

@@ -443,6 +443,7 @@ async function openApis(
     verify: (blobs, signal) => service.prove(blobs, signal),
     uploads: service.localUploads,
     snapshots,
+    jobs: () => context.jobs.list(),
     streams,
     joining,
     reportLost: (lost) => service.reportLost(lost),

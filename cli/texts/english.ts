@@ -106,8 +106,17 @@ export const english = {
     lost: (count: number) => `${count === 1 ? "1 file is" : `${count} files are`} already lost`,
     nothing: "every file would stay readable, and none would be at risk",
   },
+  jobs: {
+    states: { idle: "idle", running: "running", retrying: "waiting to retry", standby: "only on the leader" },
+    left: (count: number) => `${count} left`,
+    none: (node: string) => `${node} runs an older release, which lists no jobs`,
+    noResponse: (node: string) => `${node} did not respond, so its jobs are missing; see deposito status`,
+  },
   columns: {
     node: "node",
+    job: "job",
+    progress: "progress",
+    lastError: "last error",
     replica: "replica",
     verified: "verified",
     role: "role",

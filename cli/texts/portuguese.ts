@@ -105,8 +105,17 @@ export const portuguese: Texts = {
     lost: (count) => `${count === 1 ? "1 arquivo já está perdido" : `${count} arquivos já estão perdidos`}`,
     nothing: "todos os arquivos continuariam disponíveis, e nenhum ficaria em risco",
   },
+  jobs: {
+    states: { idle: "ociosa", running: "em execução", retrying: "aguardando nova tentativa", standby: "só no líder" },
+    left: (count) => (count === 1 ? "falta 1" : `faltam ${count}`),
+    none: (node) => `${node} executa uma versão mais antiga, que não lista tarefas`,
+    noResponse: (node) => `${node} não respondeu, por isso faltam as suas tarefas; veja deposito status`,
+  },
   columns: {
     node: "nó",
+    job: "tarefa",
+    progress: "progresso",
+    lastError: "último erro",
     replica: "réplica",
     verified: "verificada",
     role: "papel",

@@ -11,6 +11,7 @@ import type { Address } from "../catalog/model/types.ts";
 import type { SmallBlob } from "../storage/types.ts";
 import { askToJoinCall } from "./calls/ask-to-join.ts";
 import { type Hello, parseHello } from "./calls/hello.ts";
+import { listJobs } from "./calls/jobs.ts";
 import { linkParts } from "./calls/link-parts.ts";
 import { readBlob, readBlobs } from "./calls/read-blobs.ts";
 import { RemoteSink } from "./calls/remote-sink.ts";
@@ -101,6 +102,7 @@ export class RpcPeerClient implements PeerClient {
   readonly linkParts: PeerClient["linkParts"] = (node, request, signal) =>
     linkParts(this.#poolFor(node), request, { clock: this.#options.clock, signal });
   readonly discard: PeerClient["discard"] = (node, blobIds) => discard(this.#poolFor(node), blobIds);
+  readonly jobs: PeerClient["jobs"] = (node) => listJobs(this.#poolFor(node));
   readonly uploads: PeerClient["uploads"] = (node) => remoteUploads(this.#poolFor(node));
 
   snapshotChunk(from: NodeId, cursor: SnapshotCursor | undefined): Promise<SnapshotChunk> {

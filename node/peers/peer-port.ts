@@ -7,6 +7,7 @@ import { createServer, type Server, type Socket } from "node:net";
 import { DepositoError } from "../base/errors.ts";
 import { type AddCaller, askToJoinCall, serveAskToJoin } from "./calls/ask-to-join.ts";
 import { encodeHello, type Hello } from "./calls/hello.ts";
+import { serveJobs } from "./calls/jobs.ts";
 import { serveLink } from "./calls/link-parts.ts";
 import { serveRead } from "./calls/read-blobs.ts";
 import { serveSink } from "./calls/remote-sink.ts";
@@ -60,6 +61,7 @@ const callHandlers: Readonly<Record<string, CallHandler>> = {
   copy: serveCopy,
   link: serveLink,
   snapshot: serveSnapshot,
+  jobs: serveJobs,
   "create-upload": serveCreateUpload,
   "look-at-upload": serveGetUpload,
   "append-to-upload": serveAppendToUpload,

@@ -3,6 +3,7 @@
  * and `PeerClient` for request-response calls that move blobs and catalog snapshots.
  */
 
+import type { JobStatus } from "../base/flow/job.ts";
 import type { BlobId, LogIndex, NodeId, Term, WriteSequence } from "../base/ids.ts";
 import type { Address, BlobInfo } from "../catalog/model/types.ts";
 import type { RaftMessage } from "../raft/types.ts";
@@ -102,6 +103,8 @@ export interface PeerClient {
   linkParts(node: NodeId, request: LinkRequest, signal: AbortSignal): Promise<LinkedParts>;
   /** Asks `node` to delete blobs that no command can refer to any more. */
   discard(node: NodeId, blobIds: readonly BlobId[]): Promise<void>;
+  /** The background jobs of `node`. An older release has none. */
+  jobs(node: NodeId): Promise<readonly JobStatus[]>;
   /** The uploads stored on `node`. Its methods throw the holder's own errors, or `peer-unreachable`. */
   uploads(node: NodeId): UploadHolder;
   /**

@@ -29,6 +29,7 @@ import { startResealing } from "./access/reseal-secrets.ts";
 import { Signers } from "./access/signers.ts";
 import { batchOperations } from "./batch/batch-operations.ts";
 import { ClusterEvents } from "./cluster/cluster-events.ts";
+import { clusterJobs, registerJobMetrics } from "./cluster/cluster-jobs.ts";
 import { clusterStatus } from "./cluster/cluster-status.ts";
 import { moveLeadership } from "./cluster/leadership.ts";
 import { addMember, drainMember, raiseLevel, removeMachine, removeMember, setMember } from "./cluster/members.ts";
@@ -85,6 +86,7 @@ export function createService(node: ServiceOptions): RunningService {
   });
   const status = () => clusterStatus(options, riskCounter);
   registerStatusMetrics(options.metrics, status);
+  registerJobMetrics(options.metrics, options.jobs);
   const ledger = new SpaceLedger(options);
   const coordinator = { ...options, ledger, blobCache, buffers: clients.buffers, reportLost: localReplicas.reportLost };
   const barrier = new SharedBarrier({ clock, barrier: () => replication.barrier() });
@@ -152,6 +154,7 @@ export function createService(node: ServiceOptions): RunningService {
       await riskCounter.waitUntilExact();
       return status();
     },
+    clusterJobs: () => clusterJobs(options),
     unsafeFiles: (request) => unsafeFiles({ ...options, throttle: urgentThrottle }, riskCounter, request),
     whatIf: (request) => whatIf({ ...options, throttle: urgentThrottle }, riskCounter, request),
     heldFiles: (request) => heldFiles({ ...options, throttle: urgentThrottle }, request),

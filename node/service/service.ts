@@ -17,6 +17,7 @@ import type { RegisterClientContext } from "./access/authentication.ts";
 import type { ClientEdit, ClientPage, ClientPageRequest } from "./access/client-admin.ts";
 import type { GuessLimit, Sender } from "./access/guess-limit.ts";
 import type { BatchOperations } from "./batch/types.ts";
+import type { NodeJobs } from "./cluster/cluster-jobs.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
 import type { PublicationOperations } from "./folders/publications.ts";
 import type { RuleOperations } from "./folders/rules.ts";
@@ -131,6 +132,7 @@ export interface Service extends KeyOperations, BatchOperations {
   /** The storage used by the files that `list` would return, per folder. @throws as `list` */
   usage(request: ListRequest): Promise<UsagePage>;
   clusterStatus(): Promise<ClusterStatus>;
+  clusterJobs(): Promise<readonly NodeJobs[]>;
   /** Lists the files that are not safe, for one client or for all. @throws as `list` */
   unsafeFiles(request: UnsafeFilesRequest): Promise<UnsafePage<FileCursor>>;
   /** See `health/what-if.ts`. */

@@ -72,6 +72,7 @@ export interface InProcessNode {
   readonly holder: BlobHolder;
   readonly service: RunningService;
   readonly metrics: Metrics;
+  readonly jobs: Jobs;
 }
 
 /** Overrides for a deposit; everything else has defaults. */
@@ -175,6 +176,9 @@ export class InProcessCluster implements TestNetwork {
     const node = this.nodes.find((each) => each.id === id);
     assert.ok(node, `no node ${id}`);
     return node.service.localUploads;
+  }
+  jobs(id: NodeId): Jobs {
+    return this.node(this.ids.indexOf(id)).jobs;
   }
   /** Uploads on any node, with node `at` as the coordinator. */
   uploadsAt(at: number): UploadHolder {
@@ -368,6 +372,7 @@ export class InProcessCluster implements TestNetwork {
       clock,
       metrics,
     });
+    const jobs = new Jobs({ clock, logger, onFatal });
     const service = createService({
       remotes,
       self: id,
@@ -377,7 +382,7 @@ export class InProcessCluster implements TestNetwork {
       gossip: this.#gossip(),
       clock,
       clients: new ClientTraffic(clock),
-      jobs: new Jobs({ clock, logger, onFatal }),
+      jobs,
       random: systemRandom,
       logger,
       defaultReplicas: this.#options.defaultReplicas ?? 2,
@@ -403,7 +408,7 @@ export class InProcessCluster implements TestNetwork {
       onFatal,
     });
     if (this.#options.reconciling) service.start();
-    return { id, dataDir, replication, blobs, holder, service, metrics };
+    return { id, dataDir, replication, blobs, holder, service, metrics, jobs };
   }
 
   #freeOn(node: NodeId): number {

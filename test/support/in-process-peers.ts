@@ -3,6 +3,7 @@
 import { totalLength } from "../../node/base/chunks.ts";
 import { DepositoError, hasCode } from "../../node/base/errors.ts";
 import { unlessAborted } from "../../node/base/flow/abort.ts";
+import type { JobStatus, Jobs } from "../../node/base/flow/job.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../node/base/ids.ts";
 import type { Address, BlobInfo } from "../../node/catalog/model/types.ts";
 import type { LocalDisk } from "../../node/maintenance/local-disk.ts";
@@ -37,6 +38,7 @@ export interface HolderCall {
 export interface TestNetwork {
   holder(node: NodeId): LocalHolder;
   uploads(node: NodeId): UploadHolder;
+  jobs(node: NodeId): Jobs;
   prove: (node: NodeId, ...args: Parameters<ReplicaMaintenance["prove"]>) => ReturnType<ReplicaMaintenance["prove"]>;
   /** Notifies a node that a peer's read found its replica damaged or missing. */
   reportLost(node: NodeId, lost: LostReplica): void;
@@ -93,6 +95,11 @@ export class InProcessPeers implements PeerClient {
       }
       yield { bytes: Buffer.concat(parts) };
     }
+  }
+
+  async jobs(on: NodeId): Promise<readonly JobStatus[]> {
+    if (this.#network.isDown(on)) throw unreachable(on);
+    return this.#network.jobs(on).list();
   }
 
   async verify(on: NodeId, blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]> {

@@ -1,13 +1,14 @@
 /**
- * `deposito status`: shows the cluster's health once or continuously (`--watch`), lists unsafe files (`--files`), and
- * sets exit codes for monitoring (`--check`).
+ * `deposito status`: shows the cluster's health once or continuously (`--watch`), lists unsafe files (`--files`) or
+ * background jobs (`--jobs`), and sets exit codes for monitoring (`--check`).
  */
 
 import { once } from "node:events";
 import type { Command } from "commander";
+import { timeText } from "../../../client/display/format.ts";
 import { isFailing } from "../../../client/display/remote-status.ts";
 import { remedyKey } from "../../../client/display/state-labels.ts";
-import type { ClusterStatusJson, UnsafeFileJson } from "../../../client/index.ts";
+import type { ClusterStatusJson, JobJson, UnsafeFileJson } from "../../../client/index.ts";
 import type { ExitReason } from "../../../node/process/exit-codes.ts";
 import { toFailure } from "../../errors/failure.ts";
 import { integerParser, withCommonOptions } from "../../options/common-options.ts";
@@ -22,6 +23,7 @@ import type { Texts } from "../../texts/texts.ts";
 interface StatusOptions extends CommonOptions {
   readonly watch?: boolean;
   readonly files?: boolean;
+  readonly jobs?: boolean;
   readonly check?: boolean;
   readonly interval: number;
 }
@@ -35,6 +37,7 @@ export function addStatus(program: Command): void {
         "Shows the leader, the quorum, each node's role and usage, each remote's state and backlog, how many files lack replicas, whether writes fail, and what the loss of one disk or machine would cost. Exits with 6 if there is no leader.",
       )
       .option("--files", "list your unsafe files by name; operators also see those of other clients, without names")
+      .option("--jobs", "for operators: list each node's background jobs; exits with 6 if a node does not respond")
       .option(
         "--check",
         "exit with 8 if a file is lost, or with 6 if a file lacks replicas, writes fail or anything else needs attention",
@@ -44,12 +47,14 @@ export function addStatus(program: Command): void {
     {
       "--files": "always",
       "--check": "always",
+      "--jobs": { conflicts: ["--files", "--check", "--watch"] },
       "--watch": { conflicts: ["--files", "--check"] },
       "--interval": { needs: ["--watch"] },
     },
   ).action((options: StatusOptions) =>
     inSession(options, async (session) => {
       if (options.watch === true) return await watch(session, options.interval);
+      if (options.jobs === true) return await listJobs(session);
       if (options.files !== true) return await show(session, options);
       await listUnsafe(session, options);
       if (options.check === true)
@@ -111,6 +116,31 @@ async function listUnsafe(session: Session, options: StatusOptions): Promise<voi
       if (file.client !== account?.clientId) printFile(file);
   if (remedies.size === 0) output.note(output.texts.allSafe);
   reportRemedies(session, remedies);
+}
+
+async function listJobs(session: Session): Promise<void> {
+  const { output, signal } = session;
+  const { columns, jobs: words } = output.texts;
+  const all = await session.operator().jobs({ signal });
+  const rows = all.nodes.flatMap(({ id, jobs }) => (jobs ?? []).map((job) => [id, ...jobCells(job, output.texts)]));
+  const head = [columns.node, columns.job, columns.state, columns.progress, columns.lastError];
+  output.result(all, await output.table(head, rows));
+  for (const { id, jobs } of all.nodes) {
+    if (jobs?.length === 0) output.note(words.none(id));
+    if (jobs !== null) continue;
+    output.note(words.noResponse(id));
+    session.setExitReason("unavailable");
+  }
+}
+
+function jobCells({ name, remote, state, task, progress, remaining, lastError }: JobJson, { jobs }: Texts): string[] {
+  const known = [task, progress === null ? null : `${Math.floor(100 * progress)} %`, remaining && jobs.left(remaining)];
+  return [
+    remote === null ? name : `${name} (${remote})`,
+    jobs.states[state],
+    known.filter(Boolean).join(", ") || "-",
+    lastError === null ? "-" : `${timeText(lastError.at)} ${lastError.message}`,
+  ];
 }
 
 /** Shows the status until Ctrl-C, and keeps polling while nodes are unreachable. */

@@ -17,6 +17,7 @@ import { sessionRoute } from "./routes/clients/sessions.ts";
 import { backupRoute } from "./routes/cluster/backup.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
 import { inviteRoute } from "./routes/cluster/invitations.ts";
+import { jobsRoute } from "./routes/cluster/jobs.ts";
 import {
   addNodeRoute,
   drainNodeRoutes,
@@ -99,6 +100,7 @@ export function apiRoutes(
     clusterTrafficRoute(options, largeRequests),
     unsafeFilesRoute(options),
     whatIfRoute(options),
+    jobsRoute(options),
     inviteRoute(options),
     addNodeRoute(options),
     editNodeRoute(options),

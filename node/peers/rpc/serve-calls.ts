@@ -5,6 +5,7 @@
 
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode, isFatalError } from "../../base/errors.ts";
+import type { JobStatus } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
@@ -32,6 +33,7 @@ export interface PeerServices {
   verify(blobs: readonly BlobInfo[], signal: AbortSignal): Promise<readonly (boolean | null)[]>;
   readonly uploads: UploadHolder;
   readonly snapshots: SnapshotSource;
+  readonly jobs: () => readonly JobStatus[];
   /** Called when a read for a peer finds a replica damaged or missing. */
   readonly reportLost: (lost: LostReplica) => void;
 }

@@ -75,6 +75,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["post", "/v1/cluster/remotes/{remote}/verify", "operator"],
   ["post", "/v1/cluster/remotes/{remote}/prune", "operator"],
   ["post", "/v1/cluster/remotes/{remote}/backups", "operator"],
+  ["get", "/v1/cluster/jobs", "operator"],
   ["post", "/v1/cluster/leader", "operator"],
   ["post", "/v1/cluster/level", "operator"],
   ["get", "/v1/cluster/backup", "operator"],

@@ -371,6 +371,7 @@ const cluster = [
   route("DELETE /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   route("GET /v1/cluster/nodes/{id}/drain", nodeParams, operator),
   ...remotes,
+  route("GET /v1/cluster/jobs", () => ({}), operator),
   route("POST /v1/cluster/leader", () => withJson({ to: "n1" }), operator),
   route("POST /v1/cluster/invitations", () => withJson({ expiresInSeconds: 60 }), operator),
   route("POST /v1/cluster/level", undefined, operator),

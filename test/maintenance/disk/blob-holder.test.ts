@@ -34,6 +34,7 @@ function peersThatServe(serve: PeerClient["readBlob"], serveMany?: PeerClient["r
     linkParts: refuse,
     verify: refuse,
     discard: refuse,
+    jobs: refuse,
     snapshotChunk: refuse,
     uploads: () => assert.fail("unexpected call for uploads"),
     abortCalls: () => undefined,

@@ -111,6 +111,7 @@ export interface NodeOverrides {
   readonly otherSecret?: string;
   readonly peerEncryption?: PeerEncryption;
   readonly directory?: PeerDirectory;
+  readonly jobs?: PeerServices["jobs"];
   readonly prove?: PeerServices["verify"];
   readonly uploads?: UploadHolder;
   readonly uploadIdleMs?: number;
@@ -150,6 +151,7 @@ export async function startNode(cluster: PeerCluster, id: NodeId, overrides: Nod
   const services = {
     holder: overrides.holder ?? holder,
     verify: overrides.prove ?? (async (blobs) => blobs.map(() => true)),
+    jobs: overrides.jobs ?? (() => []),
     uploads: overrides.uploads ?? noUploads,
     snapshots: overrides.snapshots ?? noSnapshots,
     streams,

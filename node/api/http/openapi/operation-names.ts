@@ -53,6 +53,7 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /v1/cluster/traffic": "readTraffic",
   "get /v1/cluster/unsafe-files": "listUnsafeFiles",
   "get /v1/cluster/what-if": "foreseeOutage",
+  "get /v1/cluster/jobs": "listJobs",
   "post /v1/cluster/nodes": "addNode",
   "patch /v1/cluster/nodes/{id}": "editNode",
   "delete /v1/cluster/nodes/{id}": "removeNode",
