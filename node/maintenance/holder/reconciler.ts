@@ -18,13 +18,16 @@
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { type Backoff, backoffMs } from "../../base/flow/backoff.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { FileRecord, TaskRow } from "../../catalog/model/types.ts";
 import { countPresent } from "../../catalog/placement/holders.ts";
+import { placementMembers } from "../../catalog/placement/members.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { readFile, readTask } from "../../catalog/tables/read-rows.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { existsOnDisk } from "../replica-check.ts";
+import { rankCandidates } from "../replica-ranking.ts";
 import { LostFileSearch } from "./lost-file-search.ts";
 import { LostReplicaReporter } from "./lost-replica-reporter.ts";
 import { createLossMetrics, createPullMetrics, type LossMetrics } from "./metrics.ts";
@@ -32,7 +35,6 @@ import { PendingDeletions } from "./pending-deletions.ts";
 import type { PullPriority } from "./pull-priority-queue.ts";
 import { maxPullWeight, PullRateLimiter, PullScheduler } from "./pull-scheduler.ts";
 import { PullSources } from "./pull-sources.ts";
-import { reassignReplica } from "./reassign-replica.ts";
 import { RemotePulls } from "./remote-pulls.ts";
 import type { ReplicaProofs } from "./replica-proofs.ts";
 import { ReplicaReporter } from "./replica-reporter.ts";
@@ -345,4 +347,34 @@ function evictOldest(entries: Map<BlobId, unknown>): void {
 /** Whether a pull was aborted because the blob holder is closing. */
 function isAbort(error: unknown): boolean {
   return error instanceof DOMException && error.name === "AbortError";
+}
+
+/**
+ * Hands a replica that does not fit on this disk to another node. The leader cannot, because only this node knows
+ * exactly how much still fits. Returns the new holder, or undefined if every live node lacks space or is already a
+ * holder.
+ *
+ * If `mayOvercommit` agrees, the new holder may be a node whose pending pulls exceed its free space. Some of those
+ * pulls may never happen; if they do, that node hands this replica on again.
+ * @throws {DepositoError} what `propose` throws
+ */
+export async function reassignReplica(
+  { self, replication, gossip, limits }: Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "limits">,
+  record: FileRecord,
+  mayOvercommit: () => boolean,
+): Promise<NodeId | undefined> {
+  const others = placementMembers(replication.members()).filter(({ id }) => id !== self);
+  const capacity = { gossipOf: (node: NodeId) => gossip.of(node), totals: replication.totals(), limits };
+  const { fit, overcommitted } = rankCandidates(record, others, capacity);
+  const isNotHolder = (node: NodeId) => !record.holders.some((holder) => holder.node === node);
+  const target = fit.find(isNotHolder) ?? overcommitted.find((node) => isNotHolder(node) && mayOvercommit());
+  if (target === undefined) return undefined;
+  const { clientId, name, blob, holders } = record;
+  const otherPending = holders
+    .filter(({ node, state }) => state === "missing" && node !== self)
+    .map(({ node }) => node);
+  const files = [{ clientId, name, blobId: blob.blobId, ranking: [...otherPending, target] }];
+  const outcome = await replication.propose({ type: "reassign-replicas", files });
+  if (outcome.type === "refused") throw refusalError(outcome);
+  return target;
 }

@@ -17,8 +17,10 @@ import { steadyBackoff } from "../../base/flow/backoff.ts";
 import { ByteThrottle } from "../../base/flow/byte-throttle.ts";
 import type { Job } from "../../base/flow/job.ts";
 import type { BlobId } from "../../base/ids.ts";
-import type { BlobInfo } from "../../catalog/model/types.ts";
-import { blobRange } from "../../catalog/tables/keys.ts";
+import type { BlobInfo, CatalogReader } from "../../catalog/model/types.ts";
+import { type Digest, DigestAccumulator, digestHex } from "../../catalog/tables/digest.ts";
+import { allRowsRange, blobRange, keyAfter } from "../../catalog/tables/keys.ts";
+import { readMeta } from "../../catalog/tables/meta.ts";
 import { blobOfRow, type Row, readBlob, readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { CatalogSnapshot, ScrubProgress, ScrubProgressStore } from "../../storage/types.ts";
@@ -27,7 +29,6 @@ import { sourcesOf } from "../read-sources.ts";
 import { remoteBlobOf } from "../remote-replicas.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
 import { idFraction, roundRatio } from "../scrub-progress.ts";
-import { checkCatalog } from "./catalog-check.ts";
 import { createScrubMetrics } from "./metrics.ts";
 import { pullFromRemote } from "./remote-pulls.ts";
 import { throttledScan } from "./throttled-scan.ts";
@@ -254,4 +255,42 @@ export async function replaceUnreadableReplica(
       );
     return false;
   }
+}
+
+const catalogPageRows = 256;
+
+interface CatalogCheckOptions {
+  readonly throttle: Throttle;
+  readonly signal: AbortSignal;
+  /** Rate limit, awaited after each page. Resolving to false stops the check. */
+  readonly takeBytes: (bytes: number) => Promise<boolean>;
+}
+
+/**
+ * Reads a whole catalog snapshot. Verifies each row against its checksum, and all rows against the digest that was
+ * maintained as they were written. Returns the number of rows, or undefined if the check was stopped.
+ * @throws {DepositoError} `catalog-damaged`; the signal's reason
+ */
+export async function checkCatalog(
+  view: CatalogReader,
+  { throttle, signal, takeBytes }: CatalogCheckOptions,
+): Promise<number | undefined> {
+  const expected: Digest = readMeta(view).digest;
+  const digest = new DigestAccumulator();
+  let rows = 0;
+  for (let { from } = allRowsRange; ; ) {
+    const page = await throttle.run(signal, async () => {
+      const read = await view.range({ from, before: allRowsRange.before, limit: catalogPageRows });
+      for (const { key, value } of read) digest.add(key, value);
+      return read;
+    });
+    rows += page.length;
+    const last = page.at(-1);
+    if (last === undefined || page.length < catalogPageRows) break;
+    if (!(await takeBytes(page.reduce((sum, { key, value }) => sum + key.length + value.length, 0)))) return undefined;
+    from = keyAfter(last.key);
+  }
+  const found = digestHex(digest.value);
+  if (found === digestHex(expected)) return rows;
+  throw new DepositoError("catalog-damaged", `expected catalog digest ${digestHex(expected)}, found ${found}`);
 }

@@ -3,7 +3,7 @@
  * them once they are old enough. Each action is an ordinary conditional edit or removal, so it is idempotent.
  *
  *   clients with rules ──► their folders with such rules ──► pages of files ──► edit, remove
- *                      └─► their unfinished uploads (`upload-expiry.ts`)       ──► remove
+ *                      └─► their unfinished uploads                            ──► remove
  *
  * The job persists no state: the next leader finds the same work in the catalog. After a scan, a client's files are not
  * scanned again for an hour unless its rules change. A count is not lowered before the folder's remote has the file, so
@@ -15,6 +15,7 @@ import type { FileCommand } from "../../catalog/commands/command-types.ts";
 import { rulesOfClient } from "../../catalog/folders/read-folders.ts";
 import { dueRuleAction, type RuleAction } from "../../catalog/folders/rule-actions.ts";
 import { isLocked } from "../../catalog/model/locks.ts";
+import { partsFolder, uploadOfPart, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { fileTag, recordTag } from "../../catalog/model/preconditions.ts";
 import { ageStartOf } from "../../catalog/model/record-updates.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
@@ -25,7 +26,7 @@ import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
+import { clientOfRow, readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import type { FolderRules } from "../../catalog/tables/rules.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
 import type { Replication } from "../../consensus/types.ts";
@@ -35,7 +36,6 @@ import type { DiskFillOptions } from "./disk-fills.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
 import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
-import { expireUploads } from "./upload-expiry.ts";
 
 export interface LifecycleScannerOptions extends DiskFillOptions {
   readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;
@@ -168,4 +168,36 @@ function foldersToScan(rules: readonly FolderRules[]): readonly string[] {
     if (!isCovered && (replicas ?? later ?? removeAfterMs) !== undefined) folders.push(folder);
   }
   return folders;
+}
+
+/**
+ * Aborts the multipart uploads that have stayed unfinished for longer than their folder's rules allow.
+ *
+ * Removes the upload before its parts. After that no new part is accepted, and the remaining parts are recognizable as
+ * orphans, even to the next leader.
+ */
+async function* expireUploads(
+  cluster: Pick<Replication, "catalog" | "propose">,
+  { clientId, nowMs }: { readonly clientId: ClientId; readonly nowMs: WallMs },
+): AsyncGenerator<void, void> {
+  const isExpired = (upload: FileRecord) => {
+    const { endUploadsMs = 0 } = rulesOfClient(
+      cluster.catalog,
+      readClient(cluster.catalog, clientId),
+      uploadTargetName(upload),
+    );
+    return endUploadsMs > 0 && nowMs - ageStartOf(upload) >= endUploadsMs;
+  };
+  const isOrphanedPart = (part: FileRecord) => readFile(cluster.catalog, clientId, uploadOfPart(part)) === undefined;
+  for (const [folder, shouldRemove] of [[uploadsFolder, isExpired] as const, [partsFolder, isOrphanedPart] as const])
+    for await (const rows of rangePages(cluster, fileRange(clientId, folder, undefined))) {
+      const expired = rows.map((row) => listedFile(clientId, row)).filter(shouldRemove);
+      const removals = expired.map(({ name }) => removeCommand(clientId, name, nowMs));
+      yield* proposeInBatches(cluster, removals);
+      yield;
+    }
+}
+
+function removeCommand(clientId: ClientId, name: FileRecord["name"], at: WallMs): FileCommand {
+  return { type: "remove", clientId, name, preconditions: { ifMatch: undefined, ifNoneMatch: undefined }, at };
 }

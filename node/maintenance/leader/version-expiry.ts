@@ -11,19 +11,22 @@
 import type { BlobId, ClientId, Sha256 } from "../../base/ids.ts";
 import { isEvictable } from "../../catalog/apply/destruction-guards.ts";
 import type { FileCommand } from "../../catalog/commands/command-types.ts";
-import { readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
+import { type KeptPeriod, readKeptPeriods } from "../../catalog/folders/kept-periods.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import { dueAt } from "../../catalog/folders/rule-actions.ts";
 import { hasFeature, hasFolderAndVersionRows } from "../../catalog/model/level.ts";
 import { isLocked, lockedUntil } from "../../catalog/model/locks.ts";
+import { noncurrentPrefixOf } from "../../catalog/model/names.ts";
 import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
-import { migrationKey } from "../../catalog/tables/keys.ts";
+import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
+import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, ownPeriodMs, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
-import { expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
-import { expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
+import { eventRange, expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
+import { endedBy, expiresAt, periodOf } from "../../catalog/versions/expiry.ts";
 import {
+  eventOfRow,
   eventRefOfExpiryRow,
   type HistoryEvent,
   isS3Version,
@@ -36,7 +39,6 @@ import type { DiskFillOptions } from "./disk-fills.ts";
 import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
 import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { forgetUnusedPeriods } from "./kept-period-cleanup.ts";
 import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
 
@@ -265,4 +267,41 @@ function shortestRetentionMs(rules: readonly FolderRules[]): number {
     (min, row) => Math.min(min, row.keepFormerMs ?? min, ownPeriodMs(row) ?? min, row.removeAfterMs || min),
     atRoot,
   );
+}
+
+type ClusterView = Pick<Replication, "catalog" | "propose">;
+
+/** Keeps a command well below the size limit of a proposal. */
+const periodsPerCommand = 256;
+
+/** Has the kept periods (`catalog/folders/kept-periods.ts`) forgotten that apply to no entry any more. */
+async function* forgetUnusedPeriods(cluster: ClusterView): AsyncGenerator<void, void> {
+  for await (const rows of rangePages(cluster, keptPeriodsRange, 1))
+    for (const clientId of rows.map(({ key }) => parseKeptPeriodsKey(key))) {
+      const periods: KeptPeriod[] = [];
+      for (const period of readKeptPeriods(cluster.catalog, clientId)) {
+        if (!(yield* isUsed(cluster, clientId, period))) periods.push(period);
+        if (periods.length === periodsPerCommand)
+          await cluster.propose({ type: "forget-periods", clientId, periods: periods.splice(0) });
+        yield;
+      }
+      if (periods.length > 0) await cluster.propose({ type: "forget-periods", clientId, periods });
+    }
+}
+
+/**
+ * Entries that become noncurrent later are too new for the period. An S3 version that is old enough may still join the
+ * undo history, so the part of the history is ignored.
+ */
+async function* isUsed(cluster: ClusterView, clientId: ClientId, period: KeptPeriod): AsyncGenerator<void, boolean> {
+  const versions = fileRange(clientId, noncurrentPrefixOf(period.prefix), undefined);
+  for await (const rows of rangePages(cluster, versions, pageRows)) {
+    if (rows.some((row) => endedBy(listedFile(clientId, row)) <= period.upTo)) return true;
+    yield;
+  }
+  for await (const rows of rangePages(cluster, eventRange(clientId, period.prefix), pageRows)) {
+    if (rows.some((row) => endedBy(eventOfRow(row)) <= period.upTo)) return true;
+    yield;
+  }
+  return false;
 }

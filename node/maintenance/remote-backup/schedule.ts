@@ -1,13 +1,16 @@
 /** Decides when the leader backs up the metadata to one remote. A check that finds nothing to do sends no request. */
 
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { objectOfRow, readRemote, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { allRowsRange } from "../../catalog/tables/keys.ts";
+import { noPreviousOwner } from "../../remote/owner.ts";
 import { rangePages } from "../leader/range-pages.ts";
+import type { MaintenanceOptions } from "../options.ts";
+import { openOwned } from "../remote/ownership.ts";
 import { type BackupOptions, backUp, isFinished } from "./back-up.ts";
 import { Fingerprint } from "./fingerprint.ts";
-import { completeTakeOver } from "./take-over.ts";
 
 const pollMs = 1000;
 /** A backup costs as much as the catalog is large, so a trickle of uploads waits for the schedule. */
@@ -79,4 +82,23 @@ export class BackupSchedule {
     }
     return fingerprint.finish() !== newest;
   }
+}
+
+/**
+ * Completes a restored cluster's take-over of a remote.
+ *
+ * Claims the remote, and then gives up the right to replace its previous owner. If an operator hands the remote back,
+ * the two clusters would otherwise take it in turns. Does nothing in other clusters.
+ * @throws {DepositoError} as `openOwned` and `propose` do
+ */
+async function completeTakeOver(
+  { replication, remotes }: Pick<MaintenanceOptions, "replication" | "remotes">,
+  record: RemoteRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const { id: remoteId, changedBy: seen, takeOverFrom } = record;
+  if (takeOverFrom === undefined || takeOverFrom === noPreviousOwner) return;
+  await openOwned({ replication, remotes }, remoteId, signal);
+  const outcome = await replication.propose({ type: "set-remote", remoteId, seen, takeOverFrom: noPreviousOwner });
+  if (outcome.type === "refused") throw refusalError(outcome);
 }

@@ -8,7 +8,7 @@ import type { Limits } from "../../../node/base/settings.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
-import { reassignReplica } from "../../../node/maintenance/holder/reassign-replica.ts";
+import { reassignReplica } from "../../../node/maintenance/holder/reconciler.ts";
 import { PlacementScanner } from "../../../node/maintenance/leader/placement-scanner.ts";
 import type { MaintenanceOptions } from "../../../node/maintenance/options.ts";
 import { FakeFiles } from "../../consensus/support/fake-files.ts";
