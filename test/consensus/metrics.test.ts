@@ -4,9 +4,9 @@ import { logIndex, type NodeId, term } from "../../node/base/ids.ts";
 import { createMetrics, type Metrics } from "../../node/base/telemetry/metrics.ts";
 import { createReplicationMetrics } from "../../node/consensus/metrics.ts";
 import type { RaftStatus, Role } from "../../node/raft/types.ts";
+import { simulate } from "../simulator/scripted-world.ts";
 import { metricValue } from "../support/metric-value.ts";
 import { registerClient } from "./support/node-disk.ts";
-import { ReplicationGroup } from "./support/replication-group.ts";
 
 const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
 const status: RaftStatus = {
@@ -77,42 +77,39 @@ test("Metrics: the log size and the snapshot transfers in flight in both directi
   assert.equal(await valueOf(registry, "deposito_snapshot_installing"), 1);
 });
 
-test("Metrics: a real cluster reports term, role, commit, applied, log, followers, elections, queues and syncs", async (t) => {
-  const group = await ReplicationGroup.start(t, 3);
-  const leader = await group.leader();
-  for (let count = 0; count < 5; count++) await leader.replicated.propose(registerClient());
-  const { term: ofTerm, last } = leader.replicated.raft();
-  await group.until("all nodes have caught up", () =>
-    group.nodes.every(({ replicated }) => replicated.applied === last.index),
-  );
-  const wanted: readonly (readonly [string, number])[] = [
-    ["deposito_raft_term", ofTerm],
-    ["deposito_raft_is_leader", 1],
-    ["deposito_raft_commit_index", last.index],
-    ["deposito_raft_applied_index", last.index],
-    ["deposito_log_entries", last.index - leader.stores.log.recovered.base.index],
-    ["deposito_raft_elections_won_total", 1],
-    ["deposito_proposals_pending", 0],
-    ["deposito_apply_queue_entries", 0],
-    ["deposito_snapshots_serving", 0],
-    ["deposito_snapshot_installing", 0],
-  ];
-  const text = await leader.metrics.metrics();
-  assert.deepEqual(
-    wanted.map(([name]) => [name, metricValue(text, name)]),
-    wanted,
-  );
-  assert.ok((metricValue(text, "deposito_log_bytes") ?? 0) > 5 * 49);
-  assert.ok((metricValue(text, "deposito_log_sync_seconds_sum") ?? 0) > 0);
-  const followers = group.nodes.filter(({ id }) => id !== leader.id);
-  const report = leader.replicated.consensus();
-  assert.deepEqual([report.role, report.commitIndex, report.elections.won], ["leader", last.index, 1]);
-  assert.deepEqual(new Set(report.followers.map(({ node }) => node)), new Set(followers.map(({ id }) => id)));
-  assert.ok(report.syncs.longestMs >= report.syncs.meanMs && report.syncs.meanMs > 0);
-  assert.equal(followers[0]?.replicated.consensus().role, "follower");
-  for (const { id } of followers)
-    assert.equal(metricValue(text, `deposito_raft_peer_match_index{peer="${id}"}`), last.index);
-});
+test("Metrics: a cluster reports term, role, commit, applied, log, followers, elections, queues and syncs", () =>
+  simulate({}, async (world) => {
+    const [leader, ...followers] = world.roles;
+    for (let count = 0; count < 5; count++) await leader.replicated.propose(registerClient());
+    const { term: ofTerm, last } = leader.replicated.raft();
+    await world.caughtUp(leader);
+    const wanted: readonly (readonly [string, number])[] = [
+      ["deposito_raft_term", ofTerm],
+      ["deposito_raft_is_leader", 1],
+      ["deposito_raft_commit_index", last.index],
+      ["deposito_raft_applied_index", last.index],
+      ["deposito_log_entries", last.index - 1],
+      ["deposito_raft_elections_won_total", 1],
+      ["deposito_proposals_pending", 0],
+      ["deposito_apply_queue_entries", 0],
+      ["deposito_snapshots_serving", 0],
+      ["deposito_snapshot_installing", 0],
+    ];
+    const text = await leader.metrics.metrics();
+    assert.deepEqual(
+      wanted.map(([name]) => [name, metricValue(text, name)]),
+      wanted,
+    );
+    assert.ok((metricValue(text, "deposito_log_bytes") ?? 0) > 5 * 49);
+    assert.ok((metricValue(text, "deposito_log_sync_seconds_sum") ?? 0) > 0);
+    const report = leader.replicated.consensus();
+    assert.deepEqual([report.role, report.commitIndex, report.elections.won], ["leader", last.index, 1]);
+    assert.deepEqual(new Set(report.followers.map(({ node }) => node)), new Set(followers.map(({ id }) => id)));
+    assert.ok(report.syncs.longestMs >= report.syncs.meanMs && report.syncs.meanMs > 0);
+    assert.equal(followers[0].replicated.consensus().role, "follower");
+    for (const { id } of followers)
+      assert.equal(metricValue(text, `deposito_raft_peer_match_index{peer="${id}"}`), last.index);
+  }));
 
 test("Consensus report: it contains the gauge values and the duration of the last 64 log writes", () => {
   const { metrics } = counting();

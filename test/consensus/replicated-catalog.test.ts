@@ -1,200 +1,148 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { hasCode } from "../../node/base/errors.ts";
-import { type NodeId, newClientId, newIncarnation } from "../../node/base/ids.ts";
-import { type MemberInfo, type Outcome } from "../../node/catalog/model/types.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { type NodeId, newIncarnation, type Sha256 } from "../../node/base/ids.ts";
+import type { MemberInfo } from "../../node/catalog/model/types.ts";
+import { clientKey } from "../../node/catalog/tables/keys.ts";
 import { readClient } from "../../node/catalog/tables/read-rows.ts";
+import type { CatalogStore } from "../../node/storage/types.ts";
 import { ifMatch, remove } from "../catalog/support/fixture.ts";
-import { others, register, registerMany, rotate } from "./support/clients.ts";
+import type { Violation } from "../simulator/checkers/violation.ts";
+import { simulate } from "../simulator/scripted-world.ts";
+import { register, registerMany } from "./support/clients.ts";
 import { registerClient } from "./support/node-disk.ts";
-import { ReplicationGroup, type RunningNode } from "./support/replication-group.ts";
 
-/** Longer than any test, so code that waits for this timeout hangs the test. */
+/** Longer than any script may take, so code that waits for this timeout fails the test. */
 const hourMs = 3_600_000;
+const noQuorum = { code: "no-quorum" };
 
-describe("replicated catalog: three nodes", () => {
-  test("a change proposed on any node is visible on every node after a read barrier", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    for (const proposer of group.nodes) {
-      const clientId = await register(proposer);
-      for (const reader of group.nodes) {
-        await reader.replicated.barrier();
-        assert.ok(readClient(reader.replicated.catalog, clientId), `${proposer.id} → ${reader.id}`);
-      }
-    }
-    assert.deepEqual([...new Set(group.nodes.map(({ replicated }) => replicated.clusterName))], ["test"]);
-    for (const { replicated } of group.nodes) {
-      await group.until("the node is ready", () => replicated.readiness().ready);
-      assert.deepEqual(replicated.readiness().reasons, []);
-      const incarnations = (members: readonly MemberInfo[]) => members.map(({ id, incarnation }) => [id, incarnation]);
-      assert.deepEqual(incarnations(replicated.roster().members), incarnations(group.founding.members));
-      assert.equal(replicated.totals().files, 0);
-    }
-    assert.match(await (group.nodes[0] as RunningNode).metrics.metrics(), /deposito_log_sync_seconds_count [1-9]/);
-  });
+describe("replicated catalog: requests", () => {
+  test("a command that no node could decode is refused by its proposer, and dropped by a leader that receives it", () =>
+    simulate({}, async (world) => {
+      const [leader, follower] = world.roles;
+      const clientId = await register(leader);
+      for (const { replicated } of [leader, follower])
+        for (const tags of [["x".repeat(20_000)], Array(1200).fill("x".repeat(1000))]) {
+          const removal = remove({ clientId, preconditions: ifMatch(...tags) });
+          await assert.rejects(replicated.propose(removal), { code: "invalid-request" });
+          assert.ok((await replicated.proposeAll([removal]))[0] instanceof DepositoError);
+        }
+      leader.replicated.receive(follower.id, { type: "proposals", proposals: [Buffer.from("nonsense")] });
+      for (const node of world.nodes) await register(node);
+    }));
 
-  test("a command that no node could decode is refused by the proposing node, even if that is the leader", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const clientId = await register(group.nodes[0] as RunningNode);
-    for (const { replicated } of group.nodes)
-      for (const tags of [["x".repeat(20_000)], Array(1200).fill("x".repeat(1000))]) {
-        const removal = remove({ clientId, preconditions: ifMatch(...tags) });
-        await assert.rejects(replicated.propose(removal), { code: "invalid-request" });
-      }
-    for (const node of group.nodes) await register(node);
-  });
+  test("a proposal whose frame is lost is submitted again as soon as the leader reconnects", (t) =>
+    simulate({}, async (world) => {
+      const [leader, follower] = world.roles;
+      const { timeline } = world.world;
+      const receive = leader.replicated.receive.bind(leader.replicated);
+      let sent = 0;
+      t.mock.method(leader.replicated, "receive", (...[from, frame]: Parameters<typeof receive>) => {
+        if (frame.type !== "proposals" || sent++ > 0) receive(from, frame);
+      });
+      const registering = register(follower);
+      await world.until("the frame is lost", () => sent === 1);
+      const lostAtMs = timeline.nowMs;
+      follower.replicated.peerConnected(leader.id);
+      await registering;
+      assert.ok(timeline.nowMs - lostAtMs < 500, "the proposal did not wait for its own retry");
+    }));
 
-  test("a caught-up node is not ready until it is connected to a majority", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    group.isGossipEnabled = false;
-    const [{ id }] = group.nodes as [RunningNode];
-    await group.stop(id);
-    const { replicated } = await group.startNode(id);
-    await replicated.barrier();
-    assert.equal(replicated.readiness().ready, false);
-    await group.until(
-      "the node reports the reason",
-      () => replicated.readiness().reasons.join() === "too few other nodes are connected",
+  test("when the leader is partitioned the others continue, and it serves no read until it reconnects", () =>
+    simulate({}, async (world) => {
+      const [old, other] = world.roles;
+      world.disconnect(old);
+      const stale = assert.rejects(old.replicated.barrier(), noQuorum);
+      const clientId = await register(other);
+      await stale;
+      world.reconnect(old);
+      await world.ready();
+      await old.replicated.barrier();
+      assert.ok(readClient(old.replicated.catalog, clientId));
+    }));
+});
+
+describe("replicated catalog: readiness", () => {
+  test("a node that was added but never started does not keep other nodes from being ready", () =>
+    simulate({ nodes: 1 }, async (world) => {
+      const [node] = world.roles;
+      const [self] = node.replicated.roster().members;
+      const absent = { ...self, id: "n2" as NodeId, incarnation: newIncarnation(), peer: { host: "n2", port: 2 } };
+      const outcome = await node.replicated.propose({ type: "add-member", member: absent as MemberInfo });
+      assert.deepEqual(outcome, { type: "done" });
+      await world.stop(node);
+      await world.start(node);
+      await world.ready();
+    }));
+});
+
+describe("replicated catalog: stopping", () => {
+  test("a leader hands over without an election timeout, also if one peer has stopped and another has reconnected", () =>
+    simulate({}, async (world) => {
+      const [leader, one, two] = world.roles;
+      const { timeline, plan } = world.world;
+      leader.replicated.peerRefused(one.id);
+      leader.replicated.peerConnected(one.id);
+      leader.replicated.peerRefused(two.id);
+      const clientId = await register(leader);
+      const startMs = timeline.nowMs;
+      await leader.replicated.handOverLeadership(hourMs);
+      assert.ok(timeline.nowMs - startMs < plan.raft.electionTimeoutMs);
+      assert.notEqual(leader.replicated.raft().role, "leader");
+      await leader.replicated.barrier();
+      assert.ok(readClient(leader.replicated.catalog, clientId), "the node still serves reads");
+    }));
+
+  test("a leader whose majority has stopped skips the handover, and at once fails requests that need a majority", () =>
+    simulate({ tuning: { quorumTimeoutMs: hourMs } }, async (world) => {
+      const [{ replicated }, ...gone] = world.roles;
+      for (const node of gone) world.disconnect(node);
+      const waiting = [replicated.propose(registerClient()), replicated.barrier()];
+      const rejections = waiting.map((each) => assert.rejects(each, noQuorum));
+      const handedOver = replicated.handOverLeadership(hourMs);
+      for (const { id } of gone) replicated.peerRefused(id);
+      await Promise.all([handedOver, ...rejections]);
+      await replicated.handOverLeadership(hourMs);
+    }));
+
+  test("stopping fails every pending request instead of leaving it to time out", () =>
+    simulate({ tuning: { quorumTimeoutMs: hourMs } }, async (world) => {
+      const [leader] = world.roles;
+      world.disconnect(leader);
+      const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
+      await Promise.all([...waiting.map((each) => assert.rejects(each, noQuorum)), world.stop(leader)]);
+    }));
+
+  test("a lone node attempts no handover", () =>
+    simulate({ nodes: 1 }, async ({ roles: [{ replicated }] }) => {
+      await replicated.handOverLeadership(hourMs);
+      assert.equal(replicated.raft().role, "leader");
+    }));
+});
+
+test("replicated catalog: one that differs from the majority is detected by its digest and replaced from a peer", (t) =>
+  simulate({}, async (world) => {
+    // The simulator would notice the difference before the nodes do.
+    const fail = world.world.fail.bind(world.world);
+    t.mock.method(
+      world.world,
+      "fail",
+      (violation: Violation) => violation.check === "EqualCatalogs" || fail(violation),
     );
-    group.isGossipEnabled = true;
-    await group.until("the node is ready", () => replicated.readiness().ready);
-  });
-
-  test("a node that was added but never started does not keep other nodes from being ready", async (t) => {
-    const group = await ReplicationGroup.start(t, 1);
-    const { id, replicated } = await group.leader();
-    const absent = { ...group.founding.members[0], id: "n2" as NodeId, incarnation: newIncarnation() } as MemberInfo;
-    assert.deepEqual(await replicated.propose({ type: "add-member", member: absent }), { type: "done" });
-    await group.stop(id);
-    const again = await group.startNode(id);
-    await group.until("the node is ready", () => again.replicated.readiness().ready);
-  });
-
-  test("exactly once: duplicated and delayed proposals are applied once, with one outcome", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const [coordinator] = others(group, leader.id);
-    assert.ok(coordinator);
-    let sent = 0;
-    // The delayed copies arrive in reverse order, so the copy of the first rotation is the last of the rotations.
-    group.deliveryDelays = (_from, _to, { type }) => (type === "proposals" ? [0, 0, 800 - 150 * sent++] : [0]);
-    const start = leader.replicated.applied;
-    const outcomes: Outcome[] = [];
-    const clientId = newClientId();
-    // Registering the same client again would be refused, so the outcome shows whether it was applied twice.
-    outcomes.push(await coordinator.replicated.propose(registerClient(clientId)));
-    for (const digit of ["1", "2", "3"]) outcomes.push(await coordinator.replicated.propose(rotate(clientId, digit)));
-    await group.until("the delayed copies are applied too", () => leader.replicated.applied >= start + 3 * sent);
-    await group.caughtUp(leader.id);
-    assert.deepEqual(
-      outcomes.map(({ type }) => type),
-      ["done", "done", "done", "done"],
-    );
-    for (const { replicated } of group.nodes) {
-      await replicated.barrier();
-      // A delayed copy of an earlier rotation would have restored the old secret.
-      assert.equal(readClient(replicated.catalog, clientId)?.secretHash, "3".repeat(64));
-    }
-  });
-
-  test("a proposal whose frame is lost arrives when it is submitted again", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const [coordinator] = others(group, leader.id);
-    assert.ok(coordinator);
-    let lost = 0;
-    group.deliveryDelays = (_from, _to, { type }) => (type === "proposals" && lost++ === 0 ? [] : [0]);
-    const outcome = coordinator.replicated.propose(registerClient());
-    await group.until("the frame is lost", () => lost === 1);
-    coordinator.replicated.peerConnected(leader.id);
-    assert.equal((await outcome).type, "done");
-    assert.equal(lost, 2);
-  });
-
-  test("proposals that cannot be decoded are dropped without harming the leader or the log", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const [coordinator] = others(group, leader.id);
-    assert.ok(coordinator);
-    leader.replicated.receive(coordinator.id, { type: "proposals", proposals: [Buffer.from("nonsense")] });
-    await register(coordinator);
-    assert.deepEqual(
-      group.nodes.flatMap(({ fatal }) => fatal),
-      [],
-    );
-  });
-
-  test("when the leader is partitioned the others continue, and it serves no read or write until it reconnects", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: 2000 });
-    const old = await group.leader();
-    const clientId = await register(old);
-    group.disconnect(old.id);
-    const stale = assert.rejects(old.replicated.barrier(), (error) => hasCode(error, "no-quorum"));
-    const [other] = others(group, old.id);
-    assert.ok(other);
-    assert.equal((await other.replicated.propose(rotate(clientId, "1"))).type, "done");
-    await stale;
-    group.reconnect(old.id);
-    await old.replicated.barrier();
-    assert.equal(readClient(old.replicated.catalog, clientId)?.secretHash, "1".repeat(64));
-  });
-
-  test("a stopping leader hands over immediately, without waiting for an election timeout", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const old = await group.leader();
-    await old.replicated.handOverLeadership(10_000);
-    assert.notEqual(old.replicated.raft().role, "leader");
-    await group.stop(old.id);
-    await register(await group.leader());
-  });
-
-  test("a restarted node keeps its data and catches up on the changes that it missed", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const [down, coordinator] = others(group, leader.id);
-    assert.ok(down && coordinator);
-    const before = await register(coordinator);
-    await group.caughtUp(coordinator.id);
-    await group.stop(down.id);
-    const missed = await register(coordinator);
-    const back = await group.startNode(down.id);
-    assert.ok(readClient(back.replicated.catalog, before));
-    await back.replicated.barrier();
-    assert.ok(readClient(back.replicated.catalog, missed));
-  });
-
-  test("no data is lost when all nodes are stopped and restarted together", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    await registerMany(leader, 100);
+    const [leader, damaged, good] = world.roles;
     const clientId = await register(leader);
-    for (const id of group.ids) await group.stop(id);
-    for (const id of group.ids) await group.startNode(id);
-    for (const { replicated } of group.nodes) {
-      await replicated.barrier();
-      assert.ok(readClient(replicated.catalog, clientId));
-    }
-  });
-
-  test("stopping fails every pending request instead of leaving it to time out", async (t) => {
-    const group = await ReplicationGroup.start(t, 3, { quorumTimeoutMs: hourMs });
-    const leader = await group.leader();
-    for (const { id } of others(group, leader.id)) group.disconnect(id);
-    const waiting = [leader.replicated.propose(registerClient()), leader.replicated.barrier()];
-    const rejections = waiting.map((each) => assert.rejects(each, (error) => hasCode(error, "no-quorum")));
-    await group.stop(leader.id);
-    await Promise.all(rejections);
-  });
-});
-
-describe("replicated catalog: one node", () => {
-  test("the node elects itself, serves requests, and stops without attempting a handover", async (t) => {
-    const group = await ReplicationGroup.start(t, 1);
-    const [node] = group.nodes;
-    assert.ok(node);
-    await registerMany(node, 50);
-    await node.replicated.barrier();
-    await node.replicated.handOverLeadership(hourMs);
-    assert.equal(node.replicated.raft().role, "leader");
-  });
-});
+    await world.caughtUp(leader);
+    const before = [leader, damaged, good].map(({ replicated }) => replicated);
+    const store = damaged.replicated.catalog as CatalogStore;
+    const key = clientKey(clientId);
+    // Change the label in one node's row, with a valid checksum, so that only the digest can detect it.
+    const row = Buffer.from(store.get(key) ?? []).toString("latin1");
+    await store.write([{ key, value: Buffer.from(row.replace("a client", "b client"), "latin1") }], { sync: true });
+    // The digest is incremental: updating the row subtracts the old value as each node has it on disk.
+    await leader.replicated.propose({ type: "rotate-secret", clientId, secretHash: "1".repeat(64) as Sha256, at: 2 });
+    await registerMany(leader, 20);
+    await world.until("the node has restarted", () => damaged.replicated !== before[1]);
+    await world.ready();
+    assert.equal(readClient(damaged.replicated.catalog, clientId)?.label, "a client");
+    assert.ok(leader.replicated === before[0] && good.replicated === before[2], "one node does not outvote two");
+  }));

@@ -16,7 +16,7 @@ import { parseRecoveryKey } from "../../node/remote/format/recovery-key.ts";
 import { sealBlob } from "../../node/remote/format/sealed-blob.ts";
 import { dataKey } from "../../node/remote/layout.ts";
 import { readOwner } from "../../node/remote/owner.ts";
-import { collect, type InProcessCluster, type InProcessNode } from "../support/in-process-cluster.ts";
+import { collect, type InProcessCluster, type InProcessMember } from "../support/in-process-cluster.ts";
 import { nextPosition } from "../support/report-positions.ts";
 import { bytesOf, remoteName } from "./steps.ts";
 
@@ -56,7 +56,7 @@ export async function addRemote(cluster: InProcessCluster): Promise<() => Promis
 }
 
 /** Creates the node's missing replicas and deletes its surplus ones, so that a cold file is on no disk. */
-async function reconcile({ id: node, replication, holder }: InProcessNode): Promise<void> {
+async function reconcile({ id: node, replication, holder }: InProcessMember): Promise<void> {
   const rows = await replication.catalog.range({ ...taskRange(node, undefined), limit: 1000 });
   const reports: ReplicaReport[] = [];
   for (const { state, blob } of rows.map(taskOfRow)) {

@@ -4,9 +4,9 @@ import type { NodeId } from "../../node/base/ids.ts";
 import { isJoint } from "../../node/raft/configuration.ts";
 import type { Configuration } from "../../node/raft/types.ts";
 import { examples } from "../support/long-form.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import { configurationOf, electionTimeoutMs, n1, n2, n3, n4 } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 // Crashes nodes after each delivery and sync of a membership change, once with messages first and once with disks
 // first. Whatever the crash loses, the group ends up with the old or the new members and can complete the change.
@@ -48,52 +48,52 @@ const changes: readonly Change[] = [
 type Order = "messages first" | "disks first";
 
 /** Performs one delivery or one sync. Returns false if nothing is pending. */
-function act(cluster: Cluster, order: Order): boolean {
+function act(group: RaftGroup, order: Order): boolean {
   const deliver = (): boolean => {
-    const envelope = cluster.inFlight.shift();
-    if (envelope !== undefined) cluster.deliver(envelope);
+    const envelope = group.inFlight.shift();
+    if (envelope !== undefined) group.deliver(envelope);
     return envelope !== undefined;
   };
-  const sync = (): boolean => cluster.running.some((each) => each.sync());
+  const sync = (): boolean => group.running.some((each) => each.sync());
   return order === "messages first" ? deliver() || sync() : sync() || deliver();
 }
 
-function startChange({ from, outsiders, voters, learners }: Change, appliesImmediately: boolean): Cluster {
-  const cluster = clusterWithLeader({ configuration: configurationOf(from), nonMembers: outsiders ?? [] });
-  for (const each of cluster.nodes.values()) each.appliesImmediately = appliesImmediately;
-  assert.equal(cluster.change(n1, voters, learners), undefined);
-  cluster.propose(n1, "after the change");
-  return cluster;
+function startChange({ from, outsiders, voters, learners }: Change, appliesImmediately: boolean): RaftGroup {
+  const group = groupWithLeader({ configuration: configurationOf(from), nonMembers: outsiders ?? [] });
+  for (const each of group.nodes.values()) each.appliesImmediately = appliesImmediately;
+  assert.equal(group.change(n1, voters, learners), undefined);
+  group.propose(n1, "after the change");
+  return group;
 }
 
-function isComplete(cluster: Cluster, { voters, learners }: Change): boolean {
-  const { leader } = cluster;
+function isComplete(group: RaftGroup, { voters, learners }: Change): boolean {
+  const { leader } = group;
   if (leader === undefined) return false;
   const { configuration, commitIndex, last } = leader.alive.status();
   const isWanted = configuration.voters.join() === voters.join() && configuration.learners.join() === learners.join();
   if (isWanted && commitIndex === last.index) return true;
-  if (!isJoint(configuration)) cluster.change(leader.id, voters, learners);
+  if (!isJoint(configuration)) group.change(leader.id, voters, learners);
   return false;
 }
 
 function crashAndRecover(change: Change, victims: readonly NodeId[], order: Order, afterActs: number): boolean {
   const appliesImmediately = afterActs % 2 === 0;
-  const cluster = startChange(change, appliesImmediately);
-  for (let done = 0; done < afterActs; done += 1) if (!act(cluster, order)) return false;
-  for (const victim of victims) cluster.crash(victim);
-  if (victims.length < cluster.nodes.size) cluster.run(3 * electionTimeoutMs);
-  for (const victim of victims) cluster.restart(victim);
-  for (const each of cluster.nodes.values()) {
+  const group = startChange(change, appliesImmediately);
+  for (let done = 0; done < afterActs; done += 1) if (!act(group, order)) return false;
+  for (const victim of victims) group.crash(victim);
+  if (victims.length < group.nodes.size) group.run(3 * electionTimeoutMs);
+  for (const victim of victims) group.restart(victim);
+  for (const each of group.nodes.values()) {
     each.appliesImmediately = true;
     each.apply(Number.POSITIVE_INFINITY);
   }
-  for (let iteration = 0; !isComplete(cluster, change); iteration += 1) {
+  for (let iteration = 0; !isComplete(group, change); iteration += 1) {
     assert.ok(iteration < 400, "the change never completes");
-    cluster.run(50);
+    group.run(50);
   }
-  cluster.run(2 * electionTimeoutMs);
+  group.run(2 * electionTimeoutMs);
   for (const id of [...change.voters, ...change.learners]) {
-    const { configuration, commitIndex, last } = cluster.at(id).alive.status();
+    const { configuration, commitIndex, last } = group.at(id).alive.status();
     assert.deepEqual(configuration, configurationOf({ voters: change.voters, learners: change.learners }), id);
     assert.equal(commitIndex, last.index, id);
   }

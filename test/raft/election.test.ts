@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../node/base/ids.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import {
   at,
   configurationOf,
@@ -40,33 +40,33 @@ test("Raft: a single voter deposed by a higher term re-elects itself in a newer 
 });
 
 test("Raft: a stuck candidate with a higher term ends up following the same leader as the others", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n3);
+  const group = groupWithLeader();
+  group.cut(n3);
   // A failed transfer left n3 a candidate in term 2, so it rejects n1's heartbeats from term 1.
-  cluster.step(n3, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
-  cluster.settle();
-  assert.equal(cluster.at(n3).alive.status().term, 2);
-  cluster.heal();
-  cluster.runUntil(
-    () => new Set(cluster.running.map(({ alive }) => alive.status().leader)).size === 1 && cluster.leader !== undefined,
+  group.step(n3, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
+  group.settle();
+  assert.equal(group.at(n3).alive.status().term, 2);
+  group.heal();
+  group.runUntil(
+    () => new Set(group.running.map(({ alive }) => alive.status().leader)).size === 1 && group.leader !== undefined,
     10 * electionTimeoutMs,
   );
-  assert.ok((cluster.leader?.alive.status().term ?? 0) >= 2);
+  assert.ok((group.leader?.alive.status().term ?? 0) >= 2);
 });
 
 test("Raft: followers whose connection to the leader is refused elect a new leader within a fifth of a timeout", () => {
   const took: number[] = [];
   for (let seed = 1; seed <= 40; seed += 1) {
-    const cluster = clusterWithLeader({ seed });
-    cluster.run(70);
-    cluster.crash(n1);
-    cluster.step(n2, { type: "peer-refused", peer: n1 });
-    const startMs = cluster.nowMs;
+    const group = groupWithLeader({ seed });
+    group.run(70);
+    group.crash(n1);
+    group.step(n2, { type: "peer-refused", peer: n1 });
+    const startMs = group.nowMs;
     // n3 notices a little later, so it rejects the first pre-vote.
-    cluster.run(30);
-    cluster.step(n3, { type: "peer-refused", peer: n1 });
-    cluster.runUntil(() => cluster.leader !== undefined, 4 * electionTimeoutMs);
-    took.push(cluster.nowMs - startMs);
+    group.run(30);
+    group.step(n3, { type: "peer-refused", peer: n1 });
+    group.runUntil(() => group.leader !== undefined, 4 * electionTimeoutMs);
+    took.push(group.nowMs - startMs);
   }
   took.sort((a, b) => a - b);
   assert.ok((took[20] ?? Number.NaN) <= electionTimeoutMs / 5, `median ${took[20]} ms`);
@@ -74,11 +74,11 @@ test("Raft: followers whose connection to the leader is refused elect a new lead
 });
 
 test("Raft: one refused connection does not depose a leader that the other followers still hear from", () => {
-  const cluster = clusterWithLeader();
-  cluster.step(n2, { type: "peer-refused", peer: n1 });
-  cluster.run(3 * electionTimeoutMs);
-  assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
-  assert.equal(cluster.at(n2).alive.status().leader, n1);
+  const group = groupWithLeader();
+  group.step(n2, { type: "peer-refused", peer: n1 });
+  group.run(3 * electionTimeoutMs);
+  assert.deepEqual([group.leader?.id, group.leader?.alive.status().term], [n1, 1]);
+  assert.equal(group.at(n2).alive.status().leader, n1);
 });
 
 test("Raft: a refused connection ends the leader's lease, so the follower grants a vote immediately", () => {

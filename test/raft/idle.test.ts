@@ -1,39 +1,39 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import { electionTimeoutMs, heartbeatMs, messagesOf, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
-function idleCluster(setup: Parameters<typeof clusterWithLeader>[0] = {}): Cluster {
-  const cluster = clusterWithLeader(setup);
-  cluster.run(10 * heartbeatMs);
-  return cluster;
+function idleGroup(setup: Parameters<typeof groupWithLeader>[0] = {}): RaftGroup {
+  const group = groupWithLeader(setup);
+  group.run(10 * heartbeatMs);
+  return group;
 }
 
-function messagesDuring(cluster: Cluster, ms: number): number {
-  const before = cluster.sent.length;
-  cluster.run(ms);
-  return cluster.sent.length - before;
+function messagesDuring(group: RaftGroup, ms: number): number {
+  const before = group.sent.length;
+  group.run(ms);
+  return group.sent.length - before;
 }
 
 test("Idle: an idle group of three sends ten messages per second", () => {
-  const cluster = idleCluster();
-  const perSecond = messagesDuring(cluster, 60_000) / 60;
+  const group = idleGroup();
+  const perSecond = messagesDuring(group, 60_000) / 60;
   assert.equal(perSecond, 10);
-  assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
+  assert.deepEqual([group.leader?.id, group.leader?.alive.status().term], [n1, 1]);
 });
 
 test("Idle: a follower that is unresponsive, behind, or unaware of a commit gets every heartbeat", () => {
   for (const fault of ["silent", "behind", "untold"] as const) {
-    const cluster = idleCluster();
-    if (fault === "silent") cluster.cutOneWay(n2, n1);
-    if (fault === "behind") cluster.stalledDisks.add(n2);
-    if (fault === "untold") cluster.filter = ({ to, message }) => to !== n2 || message.type === "append-request";
-    if (fault !== "silent") cluster.propose(n1, "a");
-    cluster.run(2 * electionTimeoutMs);
-    const before = cluster.sent.length;
-    cluster.run(8 * heartbeatMs);
-    const beats = cluster.sent
+    const group = idleGroup();
+    if (fault === "silent") group.cutOneWay(n2, n1);
+    if (fault === "behind") group.stalledDisks.add(n2);
+    if (fault === "untold") group.filter = ({ to, message }) => to !== n2 || message.type === "append-request";
+    if (fault !== "silent") group.propose(n1, "a");
+    group.run(2 * electionTimeoutMs);
+    const before = group.sent.length;
+    group.run(8 * heartbeatMs);
+    const beats = group.sent
       .slice(before)
       .filter(({ to, message }) => to === n2 && message.type === "heartbeat-request");
     assert.equal(beats.length, 8, fault);
@@ -41,83 +41,83 @@ test("Idle: a follower that is unresponsive, behind, or unaware of a commit gets
 });
 
 test("Idle: followers hear from the leader at least every five heartbeat intervals", () => {
-  const cluster = idleCluster();
-  let heardMs = cluster.nowMs;
+  const group = idleGroup();
+  let heardMs = group.nowMs;
   let longestMs = 0;
   for (let iteration = 0; iteration < 800; iteration += 1) {
     // Commits at irregular times trigger additional heartbeats.
-    if (iteration % 29 === 0) cluster.propose(n1, `p${iteration}`);
-    const before = cluster.sent.length;
-    cluster.run(13);
-    const heard = cluster.sent.slice(before).some(({ from, to }) => from === n1 && to === n3);
-    if (heard) heardMs = cluster.nowMs;
-    longestMs = Math.max(longestMs, cluster.nowMs - heardMs);
+    if (iteration % 29 === 0) group.propose(n1, `p${iteration}`);
+    const before = group.sent.length;
+    group.run(13);
+    const heard = group.sent.slice(before).some(({ from, to }) => from === n1 && to === n3);
+    if (heard) heardMs = group.nowMs;
+    longestMs = Math.max(longestMs, group.nowMs - heardMs);
   }
   assert.ok(longestMs <= 5 * heartbeatMs + 13, `${longestMs} ms`);
 });
 
 test("Idle: a read does not wait for the next heartbeat", () => {
-  const cluster = idleCluster();
-  cluster.run(heartbeatMs / 2);
-  const position = cluster.read(n2);
-  cluster.settle();
+  const group = idleGroup();
+  group.run(heartbeatMs / 2);
+  const position = group.read(n2);
+  group.settle();
   assert.deepEqual(
-    cluster.at(n2).confirmedReads.map((read) => read.position),
+    group.at(n2).confirmedReads.map((read) => read.position),
     [position],
   );
 });
 
 test("Idle: with a short election timeout, no heartbeat is skipped", () => {
-  const cluster = idleCluster({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
-  const before = cluster.sent.length;
-  cluster.run(20 * heartbeatMs);
-  assert.equal(cluster.sent.slice(before).filter(({ to }) => to === n2).length, 20);
+  const group = idleGroup({ settings: { electionTimeoutMs: 3 * heartbeatMs } });
+  const before = group.sent.length;
+  group.run(20 * heartbeatMs);
+  assert.equal(group.sent.slice(before).filter(({ to }) => to === n2).length, 20);
 });
 
 test("Idle: an isolated leader steps down within three election timeouts, or within one if a request is pending", () => {
   for (const hasRequest of [false, true]) {
-    const cluster = idleCluster();
-    cluster.cut(n1);
-    if (hasRequest) cluster.read(n1);
-    cluster.run((hasRequest ? 1 : 3) * electionTimeoutMs + heartbeatMs);
-    assert.notEqual(cluster.at(n1).alive.status().role, "leader");
+    const group = idleGroup();
+    group.cut(n1);
+    if (hasRequest) group.read(n1);
+    group.run((hasRequest ? 1 : 3) * electionTimeoutMs + heartbeatMs);
+    assert.notEqual(group.at(n1).alive.status().role, "leader");
   }
 });
 
 test("Idle: a leader is replaced within two election timeouts if it is isolated, and within three if it only cannot receive", () => {
   for (const fault of ["silent", "deaf"] as const)
     for (let seed = 1; seed <= 20; seed += 1) {
-      const cluster = idleCluster({ seed });
-      cluster.run(seed * 53);
-      if (fault === "silent") cluster.cut(n1);
-      else for (const follower of [n2, n3]) cluster.cutOneWay(follower, n1);
+      const group = idleGroup({ seed });
+      group.run(seed * 53);
+      if (fault === "silent") group.cut(n1);
+      else for (const follower of [n2, n3]) group.cutOneWay(follower, n1);
       const limitMs = (fault === "silent" ? 2 : 3) * electionTimeoutMs + heartbeatMs;
-      cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, limitMs);
+      group.runUntil(() => group.leader !== undefined && group.leader.id !== n1, limitMs);
     }
 });
 
 test("Idle: a leader that steps down does not trigger an election by a follower in the same minority", () => {
-  const cluster = idleCluster({ voters: 5 });
+  const group = idleGroup({ voters: 5 });
   for (const near of [n1, n2])
     for (const far of [n3, n4, n5]) {
-      cluster.cutOneWay(near, far);
-      cluster.cutOneWay(far, near);
+      group.cutOneWay(near, far);
+      group.cutOneWay(far, near);
     }
-  cluster.run(10 * electionTimeoutMs);
+  group.run(10 * electionTimeoutMs);
   assert.deepEqual(
-    [n1, n2].map((id) => cluster.at(id).alive.status().term),
+    [n1, n2].map((id) => group.at(id).alive.status().term),
     [1, 1],
   );
 });
 
 test("Idle: after an idle period, followers get a full election timeout to respond", () => {
   for (let offsetMs = 0; offsetMs < 2 * electionTimeoutMs; offsetMs += 40) {
-    const cluster = idleCluster();
-    cluster.run(offsetMs);
-    cluster.cut(n1);
-    cluster.propose(n1, "a");
-    cluster.run(electionTimeoutMs - 1);
-    assert.equal(cluster.at(n1).alive.status().role, "leader", `${offsetMs} ms into the idle period`);
+    const group = idleGroup();
+    group.run(offsetMs);
+    group.cut(n1);
+    group.propose(n1, "a");
+    group.run(electionTimeoutMs - 1);
+    assert.equal(group.at(n1).alive.status().role, "leader", `${offsetMs} ms into the idle period`);
   }
 });
 
@@ -131,17 +131,15 @@ test("Idle: a leader that was itself paused contacts its followers before steppi
 });
 
 test("Idle: a follower with uncommitted entries gets every heartbeat", () => {
-  const cluster = idleCluster();
-  cluster.stalledDisks.add(n1);
-  cluster.cut(n3);
-  cluster.propose(n1, "n2 alone has it synced");
-  cluster.run(2 * heartbeatMs);
-  assert.equal(cluster.at(n1).alive.status().progress.get(n2)?.matchIndex, 2);
-  const before = cluster.sent.length;
-  cluster.run(6 * heartbeatMs);
-  const beats = cluster.sent
-    .slice(before)
-    .filter(({ to, message }) => to === n2 && message.type === "heartbeat-request");
+  const group = idleGroup();
+  group.stalledDisks.add(n1);
+  group.cut(n3);
+  group.propose(n1, "n2 alone has it synced");
+  group.run(2 * heartbeatMs);
+  assert.equal(group.at(n1).alive.status().progress.get(n2)?.matchIndex, 2);
+  const before = group.sent.length;
+  group.run(6 * heartbeatMs);
+  const beats = group.sent.slice(before).filter(({ to, message }) => to === n2 && message.type === "heartbeat-request");
   assert.equal(beats.length, 6);
 });
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, term } from "../../node/base/ids.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -19,64 +18,65 @@ import {
   SingleCore,
   voteRequest,
 } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 // Leaders that remove or demote themselves, and removed nodes that may not know they were removed (§6).
 
-function termsOf(cluster: Cluster, ...nodes: NodeId[]): number[] {
-  return nodes.map((id) => cluster.at(id).alive.status().term);
+function termsOf(group: RaftGroup, ...nodes: NodeId[]): number[] {
+  return nodes.map((id) => group.at(id).alive.status().term);
 }
 
 test("Removal: a leader that removes itself commits the change, transfers leadership immediately, and stops sending (§6)", () => {
-  const cluster = clusterWithLeader();
-  cluster.propose(n1, "a");
-  assert.equal(cluster.change(n1, [n2, n3]), undefined);
-  cluster.settle();
-  assert.ok(cluster.leader !== undefined && cluster.leader.id !== n1, "no election timeout passed");
-  assert.equal(cluster.at(n1).alive.status().role, "follower");
-  assert.deepEqual(cluster.configurationAt(n2), configurationOf({ voters: [n2, n3] }));
-  cluster.run(heartbeatMs);
-  const before = cluster.sent.length;
-  cluster.run(10 * electionTimeoutMs);
-  assert.ok(cluster.sent.slice(before).every(({ from, to }) => from !== n1 && to !== n1));
-  assert.deepEqual(termsOf(cluster, n2, n3), [2, 2]);
+  const group = groupWithLeader();
+  group.propose(n1, "a");
+  assert.equal(group.change(n1, [n2, n3]), undefined);
+  group.settle();
+  assert.ok(group.leader !== undefined && group.leader.id !== n1, "no election timeout passed");
+  assert.equal(group.at(n1).alive.status().role, "follower");
+  assert.deepEqual(group.configurationAt(n2), configurationOf({ voters: [n2, n3] }));
+  group.run(heartbeatMs);
+  const before = group.sent.length;
+  group.run(10 * electionTimeoutMs);
+  assert.ok(group.sent.slice(before).every(({ from, to }) => from !== n1 && to !== n1));
+  assert.deepEqual(termsOf(group, n2, n3), [2, 2]);
 });
 
 test("Removal: a leader that demotes itself to learner transfers leadership and keeps receiving entries (§6)", () => {
-  const cluster = clusterWithLeader();
-  assert.equal(cluster.change(n1, [n2, n3], [n1]), undefined);
-  cluster.settle();
-  const leader = cluster.leader?.id ?? n1;
+  const group = groupWithLeader();
+  assert.equal(group.change(n1, [n2, n3], [n1]), undefined);
+  group.settle();
+  const leader = group.leader?.id ?? n1;
   assert.notEqual(leader, n1);
-  cluster.propose(leader, "after");
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.at(n1).alive.status().leader, leader);
-  assert.ok(cluster.logOf(n1).at(-1)?.endsWith(":after"));
-  cluster.crash(leader);
-  cluster.run(10 * electionTimeoutMs);
-  assert.equal(cluster.leader, undefined, "n1 does not vote");
+  group.propose(leader, "after");
+  group.run(heartbeatMs);
+  assert.equal(group.at(n1).alive.status().leader, leader);
+  assert.ok(group.logOf(n1).at(-1)?.endsWith(":after"));
+  group.crash(leader);
+  group.run(10 * electionTimeoutMs);
+  assert.equal(group.leader, undefined, "n1 does not vote");
 });
 
 test("Removal: proposals and reads in flight when the leader removes itself are all completed or refused", () => {
-  const cluster = clusterWithLeader();
-  cluster.change(n1, [n2, n3]);
-  cluster.propose(n1, "in flight");
-  const position = cluster.read(n1);
-  cluster.settle();
-  assert.equal(cluster.propose(n1, "late").refusedProposals, "not-leader");
-  const { confirmedReads, refusedReads } = cluster.at(n1);
+  const group = groupWithLeader();
+  group.change(n1, [n2, n3]);
+  group.propose(n1, "in flight");
+  const position = group.read(n1);
+  group.settle();
+  assert.equal(group.propose(n1, "late").refusedProposals, "not-leader");
+  const { confirmedReads, refusedReads } = group.at(n1);
   assert.deepEqual([...confirmedReads.map((read) => read.position), ...refusedReads], [position]);
-  cluster.run(heartbeatMs);
-  assert.ok(cluster.logOf(n2).some((text) => text.endsWith(":in flight")));
+  group.run(heartbeatMs);
+  assert.ok(group.logOf(n2).some((text) => text.endsWith(":in flight")));
 });
 
 test("Removal: the leader transfers to the most up-to-date voter, and a normal election follows if that message is lost", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
-  cluster.filter = ({ message }) => message.type !== "timeout-now";
-  cluster.change(n1, [n2, n3], [n4]);
-  cluster.settle();
-  assert.deepEqual([cluster.leader, cluster.at(n1).alive.status().role], [undefined, "follower"]);
-  cluster.runUntil(() => cluster.leader !== undefined, 4 * electionTimeoutMs);
-  cluster.heal();
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  group.filter = ({ message }) => message.type !== "timeout-now";
+  group.change(n1, [n2, n3], [n4]);
+  group.settle();
+  assert.deepEqual([group.leader, group.at(n1).alive.status().role], [undefined, "follower"]);
+  group.runUntil(() => group.leader !== undefined, 4 * electionTimeoutMs);
+  group.heal();
   const solo = new SingleCore({ configuration: configurationOf({ voters: [n1, n2, n3, n5] }) });
   solo.lead(n2, n3);
   for (const voter of [n2, n3, n5]) solo.match(voter, 1);
@@ -101,72 +101,72 @@ test("Removal: a leader that has already sent timeout-now for a transfer does no
 });
 
 test("Removal: when two voters shrink to one, the remaining voter elects itself", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2] }) });
-  assert.equal(cluster.change(n1, [n2]), undefined);
-  cluster.settle();
-  assert.equal(cluster.leader?.id, n2);
-  cluster.crash(n1);
-  cluster.propose(n2, "alone");
-  cluster.settle();
-  assert.ok(cluster.logOf(n2).at(-1)?.endsWith(":alone"));
-  assert.equal(cluster.at(n2).alive.status().commitIndex, cluster.at(n2).alive.status().last.index);
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2] }) });
+  assert.equal(group.change(n1, [n2]), undefined);
+  group.settle();
+  assert.equal(group.leader?.id, n2);
+  group.crash(n1);
+  group.propose(n2, "alone");
+  group.settle();
+  assert.ok(group.logOf(n2).at(-1)?.endsWith(":alone"));
+  assert.equal(group.at(n2).alive.status().commitIndex, group.at(n2).alive.status().last.index);
 });
 
 test("Removal: a removed node is notified that its removal is committed, and gets no further messages", () => {
   for (const learners of [[n4], []]) {
-    const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+    const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
     const removedNode = learners.length > 0 ? n3 : n4;
     const voters = learners.length > 0 ? [n1, n2] : [n1, n2, n3];
-    cluster.change(n1, voters, learners);
-    cluster.settle();
-    const { commitIndex, configuration, leader } = cluster.at(removedNode).alive.status();
+    group.change(n1, voters, learners);
+    group.settle();
+    const { commitIndex, configuration, leader } = group.at(removedNode).alive.status();
     assert.deepEqual(configuration, configurationOf({ voters, learners }));
-    assert.equal(commitIndex, cluster.at(n1).alive.status().commitIndex);
+    assert.equal(commitIndex, group.at(n1).alive.status().commitIndex);
     assert.equal(leader, n1);
-    assert.equal(cluster.at(n1).alive.status().progress.has(removedNode), false);
-    const before = cluster.sent.length;
-    cluster.propose(n1, "not for all");
-    cluster.run(10 * electionTimeoutMs);
-    assert.ok(cluster.sent.slice(before).every(({ from, to }) => from !== removedNode && to !== removedNode));
-    assert.equal(cluster.at(n1).alive.status().term, 1);
+    assert.equal(group.at(n1).alive.status().progress.has(removedNode), false);
+    const before = group.sent.length;
+    group.propose(n1, "not for all");
+    group.run(10 * electionTimeoutMs);
+    assert.ok(group.sent.slice(before).every(({ from, to }) => from !== removedNode && to !== removedNode));
+    assert.equal(group.at(n1).alive.status().term, 1);
   }
 });
 
 test("Removal: the last message to a removed node carries as many of its missing entries as fit", () => {
-  const cluster = clusterWithLeader();
-  cluster.stalledDisks.add(n3);
-  cluster.change(n1, [n1, n2]);
-  cluster.settle();
-  const last = cluster.sent.findLast(({ to }) => to === n3)?.message;
+  const group = groupWithLeader();
+  group.stalledDisks.add(n3);
+  group.change(n1, [n1, n2]);
+  group.settle();
+  const last = group.sent.findLast(({ to }) => to === n3)?.message;
   assert.ok(last?.type === "append-request" && last.commitIndex === 3, JSON.stringify(last));
-  cluster.stalledDisks.clear();
-  cluster.settle();
-  assert.equal(cluster.at(n3).alive.status().commitIndex, 3);
+  group.stalledDisks.clear();
+  group.settle();
+  assert.equal(group.at(n3).alive.status().commitIndex, 3);
 });
 
 test("Removal: a removed node that is far behind gets only a final heartbeat", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n3);
-  for (let count = 0; count < 10; count += 1) cluster.propose(n1, `p${count}`);
-  cluster.run(heartbeatMs);
-  cluster.at(n1).trim(cluster.at(n1).alive.status().applied);
-  cluster.step(n1, { type: "peer-refused", peer: n3 });
-  cluster.change(n1, [n1, n2]);
-  cluster.settle();
-  assert.equal(cluster.sent.findLast(({ to }) => to === n3)?.message.type, "heartbeat-request");
-  assert.deepEqual([...cluster.at(n1).alive.status().progress.keys()], [n2]);
+  const group = groupWithLeader();
+  group.cut(n3);
+  for (let count = 0; count < 10; count += 1) group.propose(n1, `p${count}`);
+  group.run(heartbeatMs);
+  group.at(n1).trim(group.at(n1).alive.status().applied);
+  group.step(n1, { type: "peer-refused", peer: n3 });
+  group.change(n1, [n1, n2]);
+  group.settle();
+  assert.equal(group.sent.findLast(({ to }) => to === n3)?.message.type, "heartbeat-request");
+  assert.deepEqual([...group.at(n1).alive.status().progress.keys()], [n2]);
 });
 
 test("Removal: nodes with a live leader ignore all messages from a removed node with a higher term", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
-  cluster.cut(n4);
-  cluster.change(n1, [n1, n2, n3]);
-  cluster.run(heartbeatMs);
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4] }) });
+  group.cut(n4);
+  group.change(n1, [n1, n2, n3]);
+  group.run(heartbeatMs);
   // A transfer that was in flight during the removal makes n4 a candidate that may override the lease.
-  cluster.step(n4, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
-  cluster.heal();
-  cluster.settle();
-  assert.equal(cluster.at(n4).alive.status().term, 2);
+  group.step(n4, { type: "message", from: n1, message: { type: "timeout-now", term: term(1) } });
+  group.heal();
+  group.settle();
+  assert.equal(group.at(n4).alive.status().term, 2);
   const rest = [
     { type: "append-response", term: term(9), result: { type: "matched", matchIndex: at(1, 1).index } },
     { type: "heartbeat-response", term: term(9), round: 0 },
@@ -176,9 +176,9 @@ test("Removal: nodes with a live leader ignore all messages from a removed node 
     voteRequest({ term: 9, last: at(99, 9), transfer: true }),
     { type: "pre-vote-request", term: term(9), last: at(99, 9) },
   ] as const;
-  for (const message of rest) for (const to of [n1, n2, n3]) cluster.deliver({ from: n4, to, message });
-  cluster.run(10 * electionTimeoutMs);
-  assert.deepEqual([cluster.leader?.id, ...termsOf(cluster, n1, n2, n3)], [n1, 1, 1, 1]);
+  for (const message of rest) for (const to of [n1, n2, n3]) group.deliver({ from: n4, to, message });
+  group.run(10 * electionTimeoutMs);
+  assert.deepEqual([group.leader?.id, ...termsOf(group, n1, n2, n3)], [n1, 1, 1, 1]);
 });
 
 test("Removal: a node follows a leader that is missing from its configuration, which may be stale", () => {
@@ -191,13 +191,13 @@ test("Removal: a node follows a leader that is missing from its configuration, w
 });
 
 test("Removal: a transfer to a removed node changes nothing", () => {
-  const cluster = clusterWithLeader();
-  cluster.change(n1, [n1, n2]);
-  cluster.settle();
-  for (const recipient of [n1, n2]) cluster.step(recipient, { type: "transfer-leadership", to: n3 });
-  cluster.run(2 * electionTimeoutMs);
-  assert.deepEqual([cluster.leader?.id, termsOf(cluster, n1, n2, n3)], [n1, [1, 1, 1]]);
-  assert.equal(cluster.propose(n1, "a").refusedProposals, undefined);
+  const group = groupWithLeader();
+  group.change(n1, [n1, n2]);
+  group.settle();
+  for (const recipient of [n1, n2]) group.step(recipient, { type: "transfer-leadership", to: n3 });
+  group.run(2 * electionTimeoutMs);
+  assert.deepEqual([group.leader?.id, termsOf(group, n1, n2, n3)], [n1, [1, 1, 1]]);
+  assert.equal(group.propose(n1, "a").refusedProposals, undefined);
 });
 
 test("Removal: a node stops campaigning only once it knows that its removal is committed", () => {
@@ -214,16 +214,16 @@ test("Removal: a node stops campaigning only once it knows that its removal is c
 });
 
 test("Removal: a removed node that rejoins as a learner resumes from where its log matches", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n3);
-  cluster.change(n1, [n1, n2]);
-  for (let count = 0; count < 5; count += 1) cluster.propose(n1, `p${count}`);
-  cluster.run(20 * electionTimeoutMs);
-  cluster.heal();
-  assert.equal(cluster.change(n1, [n1, n2], [n3]), undefined);
-  cluster.run(3 * heartbeatMs);
-  assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.change(n1, [n1, n2, n3]), undefined);
-  cluster.run(heartbeatMs);
-  assert.deepEqual([cluster.leader?.id, termsOf(cluster, n1, n2, n3)], [n1, [1, 1, 1]]);
+  const group = groupWithLeader();
+  group.cut(n3);
+  group.change(n1, [n1, n2]);
+  for (let count = 0; count < 5; count += 1) group.propose(n1, `p${count}`);
+  group.run(20 * electionTimeoutMs);
+  group.heal();
+  assert.equal(group.change(n1, [n1, n2], [n3]), undefined);
+  group.run(3 * heartbeatMs);
+  assert.deepEqual(group.logOf(n3), group.logOf(n1));
+  assert.equal(group.change(n1, [n1, n2, n3]), undefined);
+  group.run(heartbeatMs);
+  assert.deepEqual([group.leader?.id, termsOf(group, n1, n2, n3)], [n1, [1, 1, 1]]);
 });

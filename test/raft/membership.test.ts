@@ -3,8 +3,7 @@ import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
 import { InvariantError } from "../../node/base/invariant.ts";
 import type { Configuration } from "../../node/raft/types.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import {
   appendRequest,
   configurationEntry,
@@ -18,34 +17,35 @@ import {
   n5,
   SingleCore,
 } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 const three = configurationOf({ voters: [n1, n2, n3] });
 
-function led(configuration: Configuration, nonMembers: readonly NodeId[] = []): Cluster {
-  return clusterWithLeader({ configuration, nonMembers });
+function led(configuration: Configuration, nonMembers: readonly NodeId[] = []): RaftGroup {
+  return groupWithLeader({ configuration, nonMembers });
 }
 
 test("Membership: only the leader accepts changes", () => {
-  const cluster = led(three, [n4]);
-  assert.equal(cluster.change(n2, [n1, n2, n3], [n4]), "not-leader");
-  assert.equal(cluster.change(n4, [n1, n2, n3], [n4]), "not-leader");
+  const group = led(three, [n4]);
+  assert.equal(group.change(n2, [n1, n2, n3], [n4]), "not-leader");
+  assert.equal(group.change(n4, [n1, n2, n3], [n4]), "not-leader");
 });
 
 test("Membership: requesting the current members, in any order, appends nothing", () => {
-  const cluster = led(configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }));
-  const before = cluster.at(n1).alive.status().last;
-  assert.equal(cluster.change(n1, [n3, n1, n2], [n5, n4]), undefined);
-  assert.deepEqual(cluster.at(n1).alive.status().last, before);
+  const group = led(configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }));
+  const before = group.at(n1).alive.status().last;
+  assert.equal(group.change(n1, [n3, n1, n2], [n5, n4]), undefined);
+  assert.deepEqual(group.at(n1).alive.status().last, before);
 });
 
 test("Membership: a change during a leadership transfer is refused as too-early", () => {
-  const cluster = led(three, [n4]);
-  cluster.cut(n2);
-  cluster.propose(n1, "n2 misses this");
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  assert.equal(cluster.change(n1, [n1, n2, n3], [n4]), "too-early");
-  cluster.run(electionTimeoutMs + 2 * heartbeatMs);
-  assert.equal(cluster.change(n1, [n1, n2, n3], [n4]), undefined);
+  const group = led(three, [n4]);
+  group.cut(n2);
+  group.propose(n1, "n2 misses this");
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  assert.equal(group.change(n1, [n1, n2, n3], [n4]), "too-early");
+  group.run(electionTimeoutMs + 2 * heartbeatMs);
+  assert.equal(group.change(n1, [n1, n2, n3], [n4]), undefined);
 });
 
 test("Membership: a change with no voters, or with a duplicate node, violates an invariant", () => {
@@ -54,8 +54,8 @@ test("Membership: a change with no voters, or with a duplicate node, violates an
     [[n1, n1], []],
     [[n1, n2], [n2]],
   ] as const) {
-    const cluster = led(three);
-    assert.throws(() => cluster.change(n1, voters, learners), InvariantError);
+    const group = led(three);
+    assert.throws(() => group.change(n1, voters, learners), InvariantError);
   }
 });
 

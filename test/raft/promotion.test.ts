@@ -1,41 +1,41 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../node/base/ids.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import { configurationOf, electionTimeoutMs, heartbeatMs, n1, n2, n3, n4, n5, SingleCore } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 // Only a learner that is responsive and nearly caught up becomes a voter (§6, dissertation §4.2.1).
 
 const withLearner = configurationOf({ voters: [n1, n2, n3], learners: [n4] });
 const withLearnerAsVoter = { type: "change-membership", voters: [n1, n2, n3, n4], learners: [] } as const;
 
-function proposeMany(cluster: Cluster, count: number): void {
-  cluster.propose(n1, ...Array.from({ length: count }, (_, at) => `${at}`));
+function proposeMany(group: RaftGroup, count: number): void {
+  group.propose(n1, ...Array.from({ length: count }, (_, at) => `${at}`));
 }
 
-function progressOf(cluster: Cluster, node: NodeId) {
-  return cluster.at(n1).alive.status().progress.get(node);
+function progressOf(group: RaftGroup, node: NodeId) {
+  return group.at(n1).alive.status().progress.get(node);
 }
 
 test("Promotion: an up-to-date learner becomes a voter and then counts towards the quorum", () => {
-  const cluster = clusterWithLeader({ configuration: withLearner });
-  assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
-  cluster.run(heartbeatMs);
-  cluster.cut(n2);
-  cluster.proposeFor(n4, n1, "three of four");
-  cluster.settle();
-  assert.equal(cluster.at(n4).alive.status().commitIndex, 4);
-  cluster.cut(n3);
-  cluster.propose(n1, "two of four");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 4);
+  const group = groupWithLeader({ configuration: withLearner });
+  assert.equal(group.change(n1, [n1, n2, n3, n4]), undefined);
+  group.run(heartbeatMs);
+  group.cut(n2);
+  group.proposeFor(n4, n1, "three of four");
+  group.settle();
+  assert.equal(group.at(n4).alive.status().commitIndex, 4);
+  group.cut(n3);
+  group.propose(n1, "two of four");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().commitIndex, 4);
 });
 
 test("Promotion: neither a non-member nor a learner that has never responded becomes a voter", () => {
-  const outsider = clusterWithLeader({ nonMembers: [n4] });
+  const outsider = groupWithLeader({ nonMembers: [n4] });
   assert.equal(outsider.change(n1, [n1, n2, n3, n4]), "learner-behind");
-  const silent = clusterWithLeader({ nonMembers: [n4] });
+  const silent = groupWithLeader({ nonMembers: [n4] });
   silent.cut(n4);
   silent.change(n1, [n1, n2, n3], [n4]);
   silent.run(3 * electionTimeoutMs);
@@ -43,16 +43,16 @@ test("Promotion: neither a non-member nor a learner that has never responded bec
 });
 
 test("Promotion: a learner that has been silent for an election timeout is not promoted until it responds", () => {
-  const cluster = clusterWithLeader({ configuration: withLearner });
-  cluster.cut(n4);
-  cluster.run(electionTimeoutMs - 3 * heartbeatMs);
-  assert.equal(progressOf(cluster, n4)?.isActive, true);
-  cluster.run(4 * heartbeatMs);
-  assert.equal(progressOf(cluster, n4)?.isActive, false);
-  assert.equal(cluster.change(n1, [n1, n2, n3, n4]), "learner-behind");
-  cluster.heal();
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
+  const group = groupWithLeader({ configuration: withLearner });
+  group.cut(n4);
+  group.run(electionTimeoutMs - 3 * heartbeatMs);
+  assert.equal(progressOf(group, n4)?.isActive, true);
+  group.run(4 * heartbeatMs);
+  assert.equal(progressOf(group, n4)?.isActive, false);
+  assert.equal(group.change(n1, [n1, n2, n3, n4]), "learner-behind");
+  group.heal();
+  group.run(heartbeatMs);
+  assert.equal(group.change(n1, [n1, n2, n3, n4]), undefined);
 });
 
 test("Promotion: a learner may be at most a thousand entries behind", () => {
@@ -60,15 +60,15 @@ test("Promotion: a learner may be at most a thousand entries behind", () => {
     [1000, undefined],
     [1001, "learner-behind"],
   ] as const) {
-    const cluster = clusterWithLeader({ configuration: withLearner });
-    cluster.stalledDisks.add(n4);
-    proposeMany(cluster, behind);
-    cluster.run(heartbeatMs);
-    assert.equal(progressOf(cluster, n4)?.isActive, true);
-    assert.equal(cluster.change(n1, [n1, n2, n3, n4]), refusal);
-    cluster.stalledDisks.clear();
-    cluster.run(2 * electionTimeoutMs);
-    assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined, "once it has caught up");
+    const group = groupWithLeader({ configuration: withLearner });
+    group.stalledDisks.add(n4);
+    proposeMany(group, behind);
+    group.run(heartbeatMs);
+    assert.equal(progressOf(group, n4)?.isActive, true);
+    assert.equal(group.change(n1, [n1, n2, n3, n4]), refusal);
+    group.stalledDisks.clear();
+    group.run(2 * electionTimeoutMs);
+    assert.equal(group.change(n1, [n1, n2, n3, n4]), undefined, "once it has caught up");
   }
 });
 
@@ -120,11 +120,11 @@ test("Promotion: fast rounds do not qualify a learner if they were small, or if 
 });
 
 test("Promotion: a learner that is being probed or is pulling a snapshot is not promoted", () => {
-  const probed = clusterWithLeader({ configuration: withLearner });
+  const probed = groupWithLeader({ configuration: withLearner });
   probed.step(n1, { type: "peer-refused", peer: n4 });
   assert.equal(progressOf(probed, n4)?.state, "probe");
   assert.equal(probed.change(n1, [n1, n2, n3, n4]), "learner-behind");
-  const pulling = clusterWithLeader({ configuration: withLearner });
+  const pulling = groupWithLeader({ configuration: withLearner });
   pulling.cut(n4);
   proposeMany(pulling, 5);
   pulling.run(heartbeatMs);
@@ -141,23 +141,23 @@ test("Promotion: a learner that is being probed or is pulling a snapshot is not 
 });
 
 test("Promotion: one lagging learner blocks a change that promotes several", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
-  cluster.cut(n3);
-  cluster.run(3 * electionTimeoutMs);
-  assert.equal(cluster.change(n1, [n1, n2, n3]), "learner-behind");
-  assert.equal(cluster.change(n1, [n1, n2], [n3]), undefined);
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1], learners: [n2, n3] }) });
+  group.cut(n3);
+  group.run(3 * electionTimeoutMs);
+  assert.equal(group.change(n1, [n1, n2, n3]), "learner-behind");
+  assert.equal(group.change(n1, [n1, n2], [n3]), undefined);
 });
 
 test("Promotion: a lagging or silent voter can stay a voter or be demoted to learner", () => {
-  const cluster = clusterWithLeader({ configuration: withLearner });
-  cluster.cut(n3);
-  proposeMany(cluster, 2000);
-  cluster.run(2 * electionTimeoutMs);
-  assert.equal(cluster.change(n1, [n1, n2, n3, n4]), undefined);
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.change(n1, [n1, n2, n4], [n3]), undefined);
-  cluster.run(heartbeatMs);
-  assert.deepEqual(cluster.configurationAt(n2), configurationOf({ voters: [n1, n2, n4], learners: [n3] }));
+  const group = groupWithLeader({ configuration: withLearner });
+  group.cut(n3);
+  proposeMany(group, 2000);
+  group.run(2 * electionTimeoutMs);
+  assert.equal(group.change(n1, [n1, n2, n3, n4]), undefined);
+  group.run(heartbeatMs);
+  assert.equal(group.change(n1, [n1, n2, n4], [n3]), undefined);
+  group.run(heartbeatMs);
+  assert.deepEqual(group.configurationAt(n2), configurationOf({ voters: [n1, n2, n4], learners: [n3] }));
 });
 
 test("Promotion: a node is active only after it has responded", () => {
@@ -178,7 +178,7 @@ test("Promotion: a node is active only after it has responded", () => {
 });
 
 test("Promotion: a group grows from one voter to three and shrinks back while accepting writes", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1] }), nonMembers: [n2, n3] });
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1] }), nonMembers: [n2, n3] });
   const steps: [NodeId[], NodeId[]][] = [
     [[n1], [n2]],
     [[n1, n2], [n3]],
@@ -187,30 +187,30 @@ test("Promotion: a group grows from one voter to three and shrinks back while ac
     [[n1], []],
   ];
   for (const [voters, learners] of steps) {
-    assert.equal(cluster.change(n1, voters, learners), undefined);
-    cluster.propose(n1, `with ${voters.length} voters`);
-    cluster.run(3 * heartbeatMs);
-    assert.deepEqual(cluster.configurationAt(n1), configurationOf({ voters, learners }));
-    const position = cluster.read(n1);
-    cluster.settle();
-    assert.equal(cluster.at(n1).confirmedReads.at(-1)?.position, position);
+    assert.equal(group.change(n1, voters, learners), undefined);
+    group.propose(n1, `with ${voters.length} voters`);
+    group.run(3 * heartbeatMs);
+    assert.deepEqual(group.configurationAt(n1), configurationOf({ voters, learners }));
+    const position = group.read(n1);
+    group.settle();
+    assert.equal(group.at(n1).confirmedReads.at(-1)?.position, position);
   }
-  const { commitIndex, last, term } = cluster.at(n1).alive.status();
+  const { commitIndex, last, term } = group.at(n1).alive.status();
   assert.deepEqual([commitIndex, term], [last.index, 1]);
-  for (const id of [n2, n3]) cluster.crash(id);
-  cluster.propose(n1, "alone");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().commitIndex, commitIndex + 1);
+  for (const id of [n2, n3]) group.crash(id);
+  group.propose(n1, "alone");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().commitIndex, commitIndex + 1);
 });
 
 test("Promotion: a crashed voter is replaced in one change, without waiting for it", () => {
-  const cluster = clusterWithLeader({ configuration: withLearner, nonMembers: [n5] });
-  cluster.crash(n3);
-  assert.equal(cluster.change(n1, [n1, n2, n4]), undefined);
-  cluster.run(heartbeatMs);
-  assert.deepEqual(cluster.configurationAt(n4), configurationOf({ voters: [n1, n2, n4] }));
-  cluster.crash(n2);
-  cluster.proposeFor(n4, n1, "by the new one");
-  cluster.settle();
-  assert.equal(cluster.at(n4).alive.status().commitIndex, 4);
+  const group = groupWithLeader({ configuration: withLearner, nonMembers: [n5] });
+  group.crash(n3);
+  assert.equal(group.change(n1, [n1, n2, n4]), undefined);
+  group.run(heartbeatMs);
+  assert.deepEqual(group.configurationAt(n4), configurationOf({ voters: [n1, n2, n4] }));
+  group.crash(n2);
+  group.proposeFor(n4, n1, "by the new one");
+  group.settle();
+  assert.equal(group.at(n4).alive.status().commitIndex, 4);
 });

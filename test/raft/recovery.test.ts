@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
-import { checkedCluster, clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { checkedGroup, groupWithLeader } from "./support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -114,36 +114,36 @@ test("Lost acks: a response to an earlier read, or from another term, does not b
 });
 
 test("Lost acks: a node with a damaged ack record does not disrupt the leader, and recovers after one read", () => {
-  const cluster = clusterWithLeader();
-  cluster.crash(n3);
-  cluster.at(n3).disk.isAckRecordLost = true;
-  cluster.restart(n3);
-  cluster.run(3 * heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().lostAcks, true);
-  cluster.read(n3);
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
-  assert.deepEqual([cluster.leader?.id, cluster.at(n1).alive.status().term], [n1, 1]);
+  const group = groupWithLeader();
+  group.crash(n3);
+  group.at(n3).disk.isAckRecordLost = true;
+  group.restart(n3);
+  group.run(3 * heartbeatMs);
+  assert.equal(group.at(n3).alive.status().lostAcks, true);
+  group.read(n3);
+  group.run(heartbeatMs);
+  assert.equal(group.at(n3).alive.status().lostAcks, false);
+  assert.deepEqual([group.leader?.id, group.at(n1).alive.status().term], [n1, 1]);
 });
 
 test("Lost acks: two voters with different kinds of damage both recover while the third leads", () => {
-  const cluster = clusterWithLeader();
-  cluster.propose(n1, "a", "b");
-  cluster.run(3 * heartbeatMs);
+  const group = groupWithLeader();
+  group.propose(n1, "a", "b");
+  group.run(3 * heartbeatMs);
   // n2 has not recovered yet when n3 restarts with a damaged ack record.
-  cluster.filter = ({ to, message }) => to !== n2 || message.type !== "append-request";
-  cluster.at(n2).appliesImmediately = false;
-  cluster.at(n2).crashAndLose(2);
-  cluster.restart(n2);
-  cluster.crash(n3);
-  cluster.at(n3).disk.isAckRecordLost = true;
-  cluster.restart(n3);
-  cluster.run(2 * electionTimeoutMs);
-  for (const id of [n2, n3]) cluster.read(id);
-  cluster.heal();
-  cluster.run(electionTimeoutMs);
+  group.filter = ({ to, message }) => to !== n2 || message.type !== "append-request";
+  group.at(n2).appliesImmediately = false;
+  group.at(n2).crashAndLose(2);
+  group.restart(n2);
+  group.crash(n3);
+  group.at(n3).disk.isAckRecordLost = true;
+  group.restart(n3);
+  group.run(2 * electionTimeoutMs);
+  for (const id of [n2, n3]) group.read(id);
+  group.heal();
+  group.run(electionTimeoutMs);
   assert.deepEqual(
-    cluster.running.map(({ alive }) => [alive.status().lostAcks, alive.status().leader, alive.status().term]),
+    group.running.map(({ alive }) => [alive.status().lostAcks, alive.status().leader, alive.status().term]),
     [n1, n1, n1].map((leader) => [false, leader, 1]),
   );
 });
@@ -158,16 +158,16 @@ test("Lost acks: the node still counts towards commits and reads for the entries
 });
 
 test("Lost acks: an idle leader resends entries that the node acknowledged and then lost", () => {
-  const cluster = clusterWithLeader();
-  cluster.at(n3).appliesImmediately = false;
-  for (let count = 0; count < 5; count += 1) cluster.propose(n1, `p${count}`);
-  cluster.run(2 * heartbeatMs);
-  cluster.at(n3).crashAndLose(3);
-  cluster.restart(n3);
-  assert.equal(cluster.at(n3).alive.status().lostAcks, true);
-  cluster.run(6 * heartbeatMs);
-  assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
+  const group = groupWithLeader();
+  group.at(n3).appliesImmediately = false;
+  for (let count = 0; count < 5; count += 1) group.propose(n1, `p${count}`);
+  group.run(2 * heartbeatMs);
+  group.at(n3).crashAndLose(3);
+  group.restart(n3);
+  assert.equal(group.at(n3).alive.status().lostAcks, true);
+  group.run(6 * heartbeatMs);
+  assert.deepEqual(group.logOf(n3), group.logOf(n1));
+  assert.equal(group.at(n3).alive.status().lostAcks, false);
 });
 
 test("Lost acks: older entries that reappear in place of lost ones are not treated as committed", () => {
@@ -185,41 +185,41 @@ test("Lost acks: older entries that reappear in place of lost ones are not treat
 });
 
 test("Lost acks: a node whose disk reverts an overwrite does not apply the older entries", () => {
-  const cluster = checkedCluster({ logs: [entriesOf([1]), entriesOf([1]), entriesOf([1, 1, 1, 1, 1])] });
-  cluster.at(n3).appliesImmediately = false;
-  cluster.elect(n1);
-  cluster.propose(n1, "acknowledged");
-  cluster.run(3 * heartbeatMs);
+  const group = checkedGroup({ logs: [entriesOf([1]), entriesOf([1]), entriesOf([1, 1, 1, 1, 1])] });
+  group.at(n3).appliesImmediately = false;
+  group.elect(n1);
+  group.propose(n1, "acknowledged");
+  group.run(3 * heartbeatMs);
   // n3 syncs the following entries, but crashes before its acknowledgements arrive.
-  cluster.cutOneWay(n3, n1);
-  for (const text of ["a", "b", "c"]) cluster.propose(n1, text);
-  cluster.settle();
-  assert.equal(cluster.at(n3).diskLast.index, 6);
-  assert.ok(cluster.at(n3).crashAndRevert());
-  assert.deepEqual([cluster.at(n3).diskLast.index, cluster.at(n3).diskTermAt(5)], [5, 1]);
-  cluster.heal();
-  cluster.restart(n3);
-  cluster.run(6 * heartbeatMs);
-  assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.at(n3).alive.status().lostAcks, false);
+  group.cutOneWay(n3, n1);
+  for (const text of ["a", "b", "c"]) group.propose(n1, text);
+  group.settle();
+  assert.equal(group.at(n3).diskLast.index, 6);
+  assert.ok(group.at(n3).crashAndRevert());
+  assert.deepEqual([group.at(n3).diskLast.index, group.at(n3).diskTermAt(5)], [5, 1]);
+  group.heal();
+  group.restart(n3);
+  group.run(6 * heartbeatMs);
+  assert.deepEqual(group.logOf(n3), group.logOf(n1));
+  assert.equal(group.at(n3).alive.status().lostAcks, false);
 });
 
 test("Lost acks: a committed entry survives when a node of its quorum loses it", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n2);
-  cluster.at(n3).appliesImmediately = false;
-  cluster.propose(n1, "acked");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 2);
+  const group = groupWithLeader();
+  group.cut(n2);
+  group.at(n3).appliesImmediately = false;
+  group.propose(n1, "acked");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().commitIndex, 2);
   // n3 loses the only other copy, n1 is down, and n2, which never received the entry, campaigns.
-  cluster.at(n3).crashAndLose(1);
-  cluster.crash(n1);
-  cluster.heal();
-  cluster.at(n3).appliesImmediately = true;
-  cluster.restart(n3);
-  cluster.run(10 * electionTimeoutMs);
-  assert.equal(cluster.leader, undefined);
-  cluster.restart(n1);
-  cluster.runUntil(() => cluster.running.every(({ alive }) => alive.status().applied >= 3), 20 * electionTimeoutMs);
-  assert.ok(cluster.running.every(({ id }) => cluster.logOf(id)[1] === "2@1:acked"));
+  group.at(n3).crashAndLose(1);
+  group.crash(n1);
+  group.heal();
+  group.at(n3).appliesImmediately = true;
+  group.restart(n3);
+  group.run(10 * electionTimeoutMs);
+  assert.equal(group.leader, undefined);
+  group.restart(n1);
+  group.runUntil(() => group.running.every(({ alive }) => alive.status().applied >= 3), 20 * electionTimeoutMs);
+  assert.ok(group.running.every(({ id }) => group.logOf(id)[1] === "2@1:acked"));
 });

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -22,6 +21,7 @@ import {
   only,
   SingleCore,
 } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof SingleCore>[0] = {}): SingleCore {
   const solo = new SingleCore({ terms, ...setup });
@@ -168,13 +168,13 @@ test("Raft: a node that is not the leader refuses proposals", () => {
 });
 
 test("Raft: a lost append is detected from the next heartbeat response and resent", () => {
-  const cluster = clusterWithLeader();
-  cluster.filter = ({ to, message }) => !(to === n3 && message.type === "append-request");
-  for (let count = 0; count < 20; count += 1) cluster.propose(n1, `p${count}`);
-  cluster.settle();
-  cluster.filter = () => true;
-  cluster.run(4 * heartbeatMs);
-  assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
+  const group = groupWithLeader();
+  group.filter = ({ to, message }) => !(to === n3 && message.type === "append-request");
+  for (let count = 0; count < 20; count += 1) group.propose(n1, `p${count}`);
+  group.settle();
+  group.filter = () => true;
+  group.run(4 * heartbeatMs);
+  assert.deepEqual(group.logOf(n3), group.logOf(n1));
 });
 
 test("Raft: only the response to a later heartbeat marks an append as possibly lost, and the leader probes before resending", () => {
@@ -192,37 +192,37 @@ test("Raft: only the response to a later heartbeat marks an append as possibly l
   assert.deepEqual([again.previous, again.entries.length], [at(2, 1), 1], "the lost entry is resent");
 });
 
-const appliedIn = (cluster: Cluster): number[] => cluster.running.map(({ alive }) => alive.status().applied);
+const appliedIn = (group: RaftGroup): number[] => group.running.map(({ alive }) => alive.status().applied);
 
 test("Raft: the proposer learns of a commit immediately and other followers within a heartbeat, even after an idle period", () => {
-  const cluster = clusterWithLeader();
-  cluster.run(20 * heartbeatMs);
-  cluster.proposeFor(n2, n1, "a");
-  cluster.settle();
-  assert.deepEqual(appliedIn(cluster), [2, 2, 1]);
-  cluster.run(heartbeatMs);
-  assert.deepEqual(appliedIn(cluster), [2, 2, 2]);
+  const group = groupWithLeader();
+  group.run(20 * heartbeatMs);
+  group.proposeFor(n2, n1, "a");
+  group.settle();
+  assert.deepEqual(appliedIn(group), [2, 2, 1]);
+  group.run(heartbeatMs);
+  assert.deepEqual(appliedIn(group), [2, 2, 2]);
 });
 
 test("Raft: a follower that reads learns immediately of the commits up to its read index", () => {
-  const cluster = clusterWithLeader();
-  cluster.propose(n1, "a");
-  cluster.settle();
-  cluster.read(n3);
-  cluster.settle();
-  assert.deepEqual(appliedIn(cluster), [2, 1, 2]);
+  const group = groupWithLeader();
+  group.propose(n1, "a");
+  group.settle();
+  group.read(n3);
+  group.settle();
+  assert.deepEqual(appliedIn(group), [2, 1, 2]);
 });
 
 test("Raft: a follower that proposes or reads while its disk is behind is notified as soon as it has the entry", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
-  for (const slow of [n2, n3]) cluster.stalledDisks.add(slow);
-  cluster.proposeFor(n2, n1, "a");
-  cluster.settle();
-  cluster.read(n3);
-  cluster.settle();
-  cluster.stalledDisks.clear();
-  cluster.settle();
-  assert.deepEqual(appliedIn(cluster).slice(0, 3), [2, 2, 2]);
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3, n4, n5] }) });
+  for (const slow of [n2, n3]) group.stalledDisks.add(slow);
+  group.proposeFor(n2, n1, "a");
+  group.settle();
+  group.read(n3);
+  group.settle();
+  group.stalledDisks.clear();
+  group.settle();
+  assert.deepEqual(appliedIn(group).slice(0, 3), [2, 2, 2]);
 });
 
 test("Raft: a follower responds to a commit notice only if it lacks the entry", () => {

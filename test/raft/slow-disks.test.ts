@@ -1,25 +1,25 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import { electionTimeoutMs, n1, n2, n3 } from "./support/fixtures.ts";
+import { RaftGroup } from "./support/raft-group.ts";
 
 /** Returns how long two of three voters need to elect a leader if each disk write takes `syncMs`. */
 function electionMs(seed: number, syncMs: number): number {
-  const cluster = new Cluster({ seed });
-  cluster.crash(n3);
-  const disks = cluster.running.map((node) => ({ node, dueMs: 0 }));
-  for (const { node } of disks) cluster.stalledDisks.add(node.id);
+  const group = new RaftGroup({ seed });
+  group.crash(n3);
+  const disks = group.running.map((node) => ({ node, dueMs: 0 }));
+  for (const { node } of disks) group.stalledDisks.add(node.id);
   const syncDue = () => {
     for (const disk of disks) {
-      if (disk.dueMs > cluster.nowMs) continue;
+      if (disk.dueMs > group.nowMs) continue;
       // All pending writes are synced as one batch.
       while (disk.node.sync());
-      disk.dueMs = cluster.nowMs + syncMs;
+      disk.dueMs = group.nowMs + syncMs;
     }
-    return cluster.leader !== undefined;
+    return group.leader !== undefined;
   };
-  return cluster.runUntil(syncDue, 200 * electionTimeoutMs);
+  return group.runUntil(syncDue, 200 * electionTimeoutMs);
 }
 
 test("Election: voters elect a leader even if their disk writes take longer than the election timeout", () => {
@@ -31,62 +31,62 @@ test("Election: voters elect a leader even if their disk writes take longer than
 });
 
 /** Leaves n1 and n2 running, n1 with the longer log, after a long stall of both disks. */
-function afterStall(seed: number): Cluster {
-  const cluster = new Cluster({ seed });
-  cluster.elect(n3);
-  cluster.crash(n2);
-  cluster.propose(n3, "a");
-  cluster.settle();
-  cluster.crash(n3);
-  cluster.restart(n2);
-  for (const id of [n1, n2]) cluster.stalledDisks.add(id);
-  cluster.run(20 * electionTimeoutMs);
-  return cluster;
+function afterStall(seed: number): RaftGroup {
+  const group = new RaftGroup({ seed });
+  group.elect(n3);
+  group.crash(n2);
+  group.propose(n3, "a");
+  group.settle();
+  group.crash(n3);
+  group.restart(n2);
+  for (const id of [n1, n2]) group.stalledDisks.add(id);
+  group.run(20 * electionTimeoutMs);
+  return group;
 }
 
-const hasLeader = (cluster: Cluster) => () => cluster.leader !== undefined;
+const hasLeader = (group: RaftGroup) => () => group.leader !== undefined;
 
 test("Election: a leader is elected promptly once stalled disks resume", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
-    const cluster = afterStall(seed);
-    cluster.stalledDisks.clear();
-    cluster.runUntil(hasLeader(cluster), 2 * electionTimeoutMs);
+    const group = afterStall(seed);
+    group.stalledDisks.clear();
+    group.runUntil(hasLeader(group), 2 * electionTimeoutMs);
   }
 });
 
 test("Election: a long disk stall does not delay the election after a voter restarts", () => {
   for (let seed = 1; seed <= 50; seed += 1) {
-    const cluster = afterStall(seed);
-    cluster.crash(n2);
-    cluster.run(20 * electionTimeoutMs);
-    cluster.stalledDisks.clear();
-    cluster.restart(n2);
-    cluster.runUntil(hasLeader(cluster), 3 * electionTimeoutMs);
+    const group = afterStall(seed);
+    group.crash(n2);
+    group.run(20 * electionTimeoutMs);
+    group.stalledDisks.clear();
+    group.restart(n2);
+    group.runUntil(hasLeader(group), 3 * electionTimeoutMs);
   }
 });
 
 test("Leader: a leader transfers leadership if only its own disk stalls", () => {
-  const cluster = clusterWithLeader();
-  cluster.stalledDisks.add(n1);
-  cluster.propose(n1, "a");
-  cluster.run(9 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1, "a short stall is tolerated");
-  cluster.run(2 * electionTimeoutMs);
-  const next = cluster.leader?.id;
+  const group = groupWithLeader();
+  group.stalledDisks.add(n1);
+  group.propose(n1, "a");
+  group.run(9 * electionTimeoutMs);
+  assert.equal(group.leader?.id, n1, "a short stall is tolerated");
+  group.run(2 * electionTimeoutMs);
+  const next = group.leader?.id;
   assert.ok(next === n2 || next === n3, `${next} leads`);
-  cluster.propose(next, "b");
-  cluster.run(10 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, next);
-  assert.equal(cluster.at(next).alive.status().applied, cluster.at(next).alive.status().last.index);
+  group.propose(next, "b");
+  group.run(10 * electionTimeoutMs);
+  assert.equal(group.leader?.id, next);
+  assert.equal(group.at(next).alive.status().applied, group.at(next).alive.status().last.index);
 });
 
 test("Leader: if all disks stall, the leader stays and keeps serving reads", () => {
-  const cluster = clusterWithLeader();
-  for (const id of [n1, n2, n3]) cluster.stalledDisks.add(id);
-  cluster.propose(n1, "a");
-  cluster.run(50 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1);
-  const position = cluster.read(n1);
-  cluster.settle();
-  assert.ok(cluster.at(n1).confirmedReads.some((read) => read.position === position));
+  const group = groupWithLeader();
+  for (const id of [n1, n2, n3]) group.stalledDisks.add(id);
+  group.propose(n1, "a");
+  group.run(50 * electionTimeoutMs);
+  assert.equal(group.leader?.id, n1);
+  const position = group.read(n1);
+  group.settle();
+  assert.ok(group.at(n1).confirmedReads.some((read) => read.position === position));
 });

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, term } from "../../node/base/ids.ts";
 import type { LogPosition } from "../../node/raft/types.ts";
-import type { Cluster } from "./support/cluster.ts";
-import { clusterWithLeader } from "./support/cluster-with-leader.ts";
+import { groupWithLeader } from "./support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -20,6 +19,7 @@ import {
   only,
   SingleCore,
 } from "./support/fixtures.ts";
+import type { RaftGroup } from "./support/raft-group.ts";
 
 const configuration = configurationOf({ voters: [n1, n2, n3] });
 
@@ -30,83 +30,83 @@ function startedOn(position: LogPosition, inTerm: number) {
 }
 
 /** n1 leads; n3 was cut off while `count` entries were committed, applied and trimmed. */
-function behindTheTrimmedLog(count = 10): Cluster {
-  const cluster = clusterWithLeader();
-  cluster.cut(n3);
-  for (let proposed = 0; proposed < count; proposed += 1) cluster.propose(n1, `p${proposed}`);
-  cluster.run(heartbeatMs);
-  for (const id of [n1, n2]) cluster.at(id).trim(logIndex(count));
-  cluster.heal();
-  return cluster;
+function behindTheTrimmedLog(count = 10): RaftGroup {
+  const group = groupWithLeader();
+  group.cut(n3);
+  for (let proposed = 0; proposed < count; proposed += 1) group.propose(n1, `p${proposed}`);
+  group.run(heartbeatMs);
+  for (const id of [n1, n2]) group.at(id).trim(logIndex(count));
+  group.heal();
+  return group;
 }
 
 test("Snapshot: a follower behind the trimmed log is asked to pull one, installs it, and resumes replication", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(4 * heartbeatMs);
-  assert.deepEqual(cluster.at(n3).snapshotNeeded, { from: n1, position: at(10, 1) });
-  assert.equal(cluster.at(n1).alive.status().progress.get(n3)?.state, "snapshot");
-  cluster.at(n3).installSnapshotOf(cluster.at(n1));
-  cluster.propose(n1, "after");
-  cluster.run(electionTimeoutMs);
-  assert.equal(cluster.at(n1).alive.status().progress.get(n3)?.state, "replicate");
-  assert.deepEqual([cluster.at(n3).alive.status().applied, cluster.at(n3).disk.base], [12, at(11, 1)]);
+  const group = behindTheTrimmedLog();
+  group.run(4 * heartbeatMs);
+  assert.deepEqual(group.at(n3).snapshotNeeded, { from: n1, position: at(10, 1) });
+  assert.equal(group.at(n1).alive.status().progress.get(n3)?.state, "snapshot");
+  group.at(n3).installSnapshotOf(group.at(n1));
+  group.propose(n1, "after");
+  group.run(electionTimeoutMs);
+  assert.equal(group.at(n1).alive.status().progress.get(n3)?.state, "replicate");
+  assert.deepEqual([group.at(n3).alive.status().applied, group.at(n3).disk.base], [12, at(11, 1)]);
 });
 
 test("Snapshot: a peer that is unreachable, or never installs its snapshot, does not block the others", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(4 * heartbeatMs);
-  cluster.proposeFor(n2, n1, "a");
-  cluster.settle();
-  assert.equal(cluster.at(n2).alive.status().applied, 12);
+  const group = behindTheTrimmedLog();
+  group.run(4 * heartbeatMs);
+  group.proposeFor(n2, n1, "a");
+  group.settle();
+  assert.equal(group.at(n2).alive.status().applied, 12);
 });
 
 test("Snapshot: the request is repeated once per election timeout, not with every heartbeat", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(10 * electionTimeoutMs);
-  const requested = cluster.sent.filter(({ to, message }) => to === n3 && message.type === "install-snapshot-request");
+  const group = behindTheTrimmedLog();
+  group.run(10 * electionTimeoutMs);
+  const requested = group.sent.filter(({ to, message }) => to === n3 && message.type === "install-snapshot-request");
   assert.ok(requested.length >= 8 && requested.length <= 11, `${requested.length} times`);
-  assert.equal(cluster.leader?.id, n1, "the follower still gets heartbeats while it pulls");
+  assert.equal(group.leader?.id, n1, "the follower still gets heartbeats while it pulls");
 });
 
 test("Snapshot: a follower that crashes while receiving starts again", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(4 * heartbeatMs);
-  cluster.crash(n3);
-  cluster.restart(n3);
-  cluster.run(2 * electionTimeoutMs);
-  cluster.at(n3).installSnapshotOf(cluster.at(n1));
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().applied, 11);
+  const group = behindTheTrimmedLog();
+  group.run(4 * heartbeatMs);
+  group.crash(n3);
+  group.restart(n3);
+  group.run(2 * electionTimeoutMs);
+  group.at(n3).installSnapshotOf(group.at(n1));
+  group.run(heartbeatMs);
+  assert.equal(group.at(n3).alive.status().applied, 11);
 });
 
 test("Snapshot: after a crash between the install and the log reset, the node starts from the snapshot", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(4 * heartbeatMs);
-  cluster.at(n3).installSnapshotOf(cluster.at(n1));
-  cluster.crash(n3);
-  cluster.restart(n3);
-  assert.deepEqual(cluster.at(n3).alive.status().last, at(11, 1));
-  cluster.run(2 * electionTimeoutMs);
-  cluster.proposeFor(n3, n1, "after");
-  cluster.settle();
-  assert.equal(cluster.at(n3).alive.status().applied, 12);
+  const group = behindTheTrimmedLog();
+  group.run(4 * heartbeatMs);
+  group.at(n3).installSnapshotOf(group.at(n1));
+  group.crash(n3);
+  group.restart(n3);
+  assert.deepEqual(group.at(n3).alive.status().last, at(11, 1));
+  group.run(2 * electionTimeoutMs);
+  group.proposeFor(n3, n1, "after");
+  group.settle();
+  assert.equal(group.at(n3).alive.status().applied, 12);
 });
 
 test("Snapshot: a second request before the first snapshot is installed wins, if the log no longer covers the first", () => {
-  const cluster = behindTheTrimmedLog();
-  cluster.run(4 * heartbeatMs);
+  const group = behindTheTrimmedLog();
+  group.run(4 * heartbeatMs);
   const older = { applied: at(11, 1), configuration, term: term(1) } as const;
-  for (let proposed = 0; proposed < 5; proposed += 1) cluster.propose(n1, `q${proposed}`);
-  cluster.run(heartbeatMs);
-  cluster.at(n1).trim(logIndex(13));
-  cluster.run(2 * electionTimeoutMs);
-  assert.deepEqual(cluster.at(n3).snapshotNeeded?.position, at(13, 1));
-  cluster.at(n3).install(older);
-  cluster.run(2 * electionTimeoutMs);
-  assert.deepEqual(cluster.at(n3).snapshotNeeded?.position, at(13, 1), "11 is trimmed at the leader");
-  cluster.at(n3).installSnapshotOf(cluster.at(n1));
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().applied, 16);
+  for (let proposed = 0; proposed < 5; proposed += 1) group.propose(n1, `q${proposed}`);
+  group.run(heartbeatMs);
+  group.at(n1).trim(logIndex(13));
+  group.run(2 * electionTimeoutMs);
+  assert.deepEqual(group.at(n3).snapshotNeeded?.position, at(13, 1));
+  group.at(n3).install(older);
+  group.run(2 * electionTimeoutMs);
+  assert.deepEqual(group.at(n3).snapshotNeeded?.position, at(13, 1), "11 is trimmed at the leader");
+  group.at(n3).installSnapshotOf(group.at(n1));
+  group.run(heartbeatMs);
+  assert.equal(group.at(n3).alive.status().applied, 16);
 });
 
 test("Snapshot: a request for a position that the log already has is acknowledged without a pull", () => {

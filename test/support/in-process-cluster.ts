@@ -19,6 +19,7 @@ import {
   writeSequence,
 } from "../../node/base/ids.ts";
 import { systemRandom } from "../../node/base/random-source.ts";
+import type { ClusterSecrets } from "../../node/base/sealing.ts";
 import type { RepairSettings } from "../../node/base/settings.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { createMetrics, type Metrics } from "../../node/base/telemetry/metrics.ts";
@@ -49,7 +50,7 @@ import type { BlobStore } from "../../node/storage/types.ts";
 import type { UploadHolder } from "../../node/storage/uploads/upload-holder.ts";
 import { UploadStore } from "../../node/storage/uploads/upload-store.ts";
 import { MemoryRemote } from "../remote/support/memory-remote.ts";
-import { createTestRemotes } from "../remote/support/test-remotes.ts";
+import { createTestRemotes, deriveKeysQuickly } from "../remote/support/test-remotes.ts";
 import { hangTimeoutMs } from "./cluster-options.ts";
 import { DiskActivity } from "./disk-activity.ts";
 import { byClientId, grantOf } from "./grants.ts";
@@ -64,7 +65,7 @@ export const minFreeBytes = 1_000_000;
 export const noPreconditions = { ifMatch: undefined, ifNoneMatch: undefined };
 
 /** One node without consensus or network. Its catalog, blobs on disk, holder and service are real. */
-export interface InProcessNode {
+export interface InProcessMember {
   readonly id: NodeId;
   readonly dataDir: string;
   readonly replication: InProcessReplication;
@@ -82,7 +83,7 @@ export type TestDeposit = FileMetadata &
 /** Several nodes in one process, with one client registered. */
 export class InProcessCluster implements TestNetwork {
   readonly clock = new ManualClock();
-  readonly nodes: InProcessNode[] = [];
+  readonly nodes: InProcessMember[] = [];
   readonly calls: HolderCall[] = [];
   readonly fatal: unknown[] = [];
   readonly readFailureOffsets = new Map<NodeId, number>();
@@ -125,8 +126,7 @@ export class InProcessCluster implements TestNetwork {
 
   private constructor(folder: string, options: InProcessClusterOptions) {
     const { clusterSecret: secret, otherClusterSecret: otherSecret } = options;
-    this.#sealedSecrets =
-      secret === undefined ? undefined : new SealedSecrets({ secret, otherSecret, random: systemRandom });
+    this.#sealedSecrets = secret === undefined ? undefined : quickSealedSecrets({ secret, otherSecret });
     this.#folder = folder;
     this.#options = options;
     this.#nodeClock = options.clock ?? this.clock;
@@ -154,7 +154,7 @@ export class InProcessCluster implements TestNetwork {
     assert.deepEqual(this.fatal, []);
   }
 
-  node(at: number): InProcessNode {
+  node(at: number): InProcessMember {
     const node = this.nodes[at];
     assert.ok(node, `no node ${at}`);
     return node;
@@ -332,7 +332,7 @@ export class InProcessCluster implements TestNetwork {
     }, `${name} with ${count} replicas`);
   }
 
-  async #startNode(id: NodeId): Promise<InProcessNode> {
+  async #startNode(id: NodeId): Promise<InProcessMember> {
     const { path: dataDir, disk } = this.#options.newLocation?.() ?? {
       path: join(this.#folder, id),
       disk: this.#disks.track(systemDisk),
@@ -472,6 +472,12 @@ export interface InProcessClusterOptions {
   readonly clock?: Clock;
   /** Creates a data directory for each node. Default: in a temporary folder on the real disk. */
   readonly newLocation?: () => { readonly path: string; readonly disk: StorageDisk };
+}
+
+/** Seals as the nodes of an `InProcessCluster` do: without scrypt, which would take 100 ms for each cluster. */
+export function quickSealedSecrets(secrets: ClusterSecrets): SealedSecrets {
+  const sealingKeys = () => deriveKeysQuickly(secrets, "clients' secrets");
+  return Object.assign(new SealedSecrets({ ...secrets, random: systemRandom }), { sealingKeys });
 }
 
 export async function* chunksOf(bytes: Uint8Array, size = 64 * 1024): AsyncGenerator<Uint8Array> {

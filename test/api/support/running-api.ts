@@ -21,7 +21,7 @@ import type { TrafficSample } from "../../../node/service/cluster/traffic-histor
 import type { Service } from "../../../node/service/service.ts";
 import type { ClusterStatus } from "../../../node/service/types.ts";
 import { simulatedLocation } from "../../storage/test-disks.ts";
-import { collect, InProcessCluster, type InProcessNode } from "../../support/in-process-cluster.ts";
+import { collect, InProcessCluster, type InProcessMember } from "../../support/in-process-cluster.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { SteadyClock } from "../../support/steady-clock.ts";
 import { watchUndocumented } from "./undocumented-responses.ts";
@@ -184,7 +184,7 @@ export function basicOf(clientId: string, secret: string): string {
 }
 
 /** Wraps the node's service with the `Script` hooks. It behaves like the real service until a test sets a hook. */
-function scriptedService({ service: real, replication }: InProcessNode): ScriptedService {
+function scriptedService({ service: real, replication }: InProcessMember): ScriptedService {
   const failing =
     <Args extends unknown[], Result>(operation: (...args: Args) => Promise<Result>) =>
     async (...args: Args): Promise<Result> => {

@@ -1,208 +1,150 @@
 import assert from "node:assert/strict";
-import { cpSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { describe, type TestContext, test } from "node:test";
-import { type NodeId, newClientId } from "../../../node/base/ids.ts";
+import { describe, test } from "node:test";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { damage, levelDbFolder } from "../../support/disk-faults.ts";
-import { registerClient, temporaryFolder } from "../support/node-disk.ts";
-import { ReplicationGroup, type RunningNode } from "../support/replication-group.ts";
+import { ReplicatedCatalog } from "../../../node/consensus/replicated-catalog.ts";
+import { copyDirectory, type DirectoryCopy, writeDirectoryCopy } from "../../simulator/scenarios/directory-copy.ts";
+import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
+import { register, registerMany } from "../support/clients.ts";
+import { registerClient } from "../support/node-disk.ts";
 
-const [n1, n2, n3] = ["n1", "n2", "n3"] as [NodeId, NodeId, NodeId];
+/** The log stays whole, so that lost entries come back from a log and not in a snapshot. */
+const options = { tuning: { syncEveryEntries: 1024, keepEntries: 1024 } };
 
-/**
- * Stops the nodes, copies their catalogs, and restarts them. Call the returned function once they are stopped again: it
- * rolls the catalogs back to the copies, as a power cut would, and destroys the logs that hold the later changes.
- */
-async function prepareDataLoss(t: TestContext, group: ReplicationGroup, ids: readonly NodeId[]): Promise<() => void> {
-  const earlier = temporaryFolder(t);
-  const catalogOf = (id: NodeId) => levelDbFolder(group.folderOf(id), "catalog");
-  for (const id of ids) {
-    await group.stop(id);
-    cpSync(catalogOf(id), join(earlier, id), { recursive: true });
-    await group.startNode(id);
-  }
-  return () => {
-    for (const id of ids) {
-      const catalog = catalogOf(id);
-      rmSync(catalog, { recursive: true });
-      cpSync(join(earlier, id), catalog, { recursive: true });
-      writeFileSync(join(levelDbFolder(group.folderOf(id), "log"), "CURRENT"), "");
-    }
-  };
+/** Kills the node and destroys its log. The power cut may take the unsynced changes of its catalog too. */
+async function loseLog({ world }: ScriptedWorld, { id, machine }: ScriptedNode, earlier: DirectoryCopy): Promise<void> {
+  const isCatalog = ({ path }: DirectoryCopy[number]) => path.startsWith(`/${id}/catalog-`);
+  const kept = copyDirectory(machine.disk).filter((item) => !isCatalog(item));
+  machine.crash("kill");
+  machine.replaceDisk();
+  await writeDirectoryCopy(machine.disk.boot(), `/${id}`, [...kept, ...earlier.filter(isCatalog)]);
+  machine.disk.crash("kill");
+  for (const log of machine.disk.levelDbsIn(`/${id}`, "log-")) assert.ok(machine.disk.flip(log, 0, 0));
+  machine.isDamaged = true;
+  world.checks.forget(id);
 }
 
-/** A stopped group whose `lost` nodes have lost all acknowledged entries, including the one that adds `clientId`. */
-async function stoppedGroup(t: TestContext, lost: readonly NodeId[]) {
-  const group = await ReplicationGroup.start(t, 3);
-  const loseData = await prepareDataLoss(t, group, lost);
-  const leader = await group.leader();
-  const clientId = newClientId();
-  for (let count = 0; count < 30; count++) await leader.replicated.propose(registerClient());
-  await leader.replicated.propose(registerClient(clientId));
-  await group.caughtUp(leader.id);
-  for (const id of group.ids) await group.stop(id);
-  loseData();
-  return { group, clientId };
+function hasLostAcks({ replicated }: ScriptedNode): boolean {
+  return replicated.raft().lostAcks;
 }
 
-/** Resolves when `voter` has refused `count` pre-votes. */
-function refusals(group: ReplicationGroup, voter: NodeId, count: number): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  let seen = 0;
-  group.deliveryDelays = (from, _to, frame) => {
-    if (frame.type === "raft" && frame.message.type === "pre-vote-response" && from === voter) {
-      assert.equal(frame.message.granted, false);
-      if (++seen === count) resolve();
-    }
-    return [0];
-  };
-  return promise;
-}
+describe("a voter whose log lost acknowledged entries", () => {
+  test("it votes for no node that lacks one of the entries, recovers them from a node that has all, and rejoins the quorum", () =>
+    simulate(options, async (world) => {
+      const [leader, damaged, lacking] = world.roles;
+      const earlier = copyDirectory(damaged.machine.disk);
+      await world.stop(lacking);
+      const clientId = await register(leader);
+      await world.caughtUp(leader);
+      leader.machine.crash("kill");
+      await loseLog(world, damaged, earlier);
 
-async function assertWritable(node: RunningNode): Promise<void> {
-  assert.equal((await node.replicated.propose(registerClient())).type, "done");
-}
+      await world.start(lacking, damaged);
+      await world.world.timeline.sleep(5000);
+      assert.deepEqual([hasLostAcks(damaged), lacking.replicated.raft().leader], [true, undefined]);
 
-describe("a voter whose log lost acknowledged entries, on real stores", () => {
-  test("it votes for no node that lacks one of the entries, recovers them from a node that has all, and rejoins the quorum", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const [damagedId, lackingId] = group.ids.filter((id) => id !== leader.id) as [NodeId, NodeId];
-    const loseData = await prepareDataLoss(t, group, [damagedId]);
-    await group.caughtUp(leader.id);
-    await group.stop(lackingId);
-    const clientId = newClientId();
-    await leader.replicated.propose(registerClient(clientId));
-    await group.caughtUp(leader.id);
-    for (const id of [leader.id, damagedId]) await group.stop(id);
-    loseData();
+      await world.start(leader);
+      await world.until("the lost entries are recovered", () => !hasLostAcks(damaged));
+      await damaged.replicated.barrier();
+      assert.ok(readClient(damaged.replicated.catalog, clientId));
+      leader.machine.crash("kill");
+      await register(damaged);
+    }));
 
-    const refused = refusals(group, damagedId, 5);
-    const lacking = await group.startNode(lackingId);
-    const damaged = await group.startNode(damagedId);
-    assert.equal(damaged.replicated.raft().lostAcks, true);
-    await refused;
-    group.deliveryDelays = () => [0];
-    assert.equal(lacking.replicated.raft().leader, undefined);
+  test("if a majority lost entries, both voters report what to do, until the intact third restores their logs", () =>
+    simulate(options, async (world) => {
+      const [intact, ...damaged] = world.roles;
+      const earlier = damaged.map(({ machine }) => copyDirectory(machine.disk));
+      const clientId = await register(intact);
+      await world.caughtUp(intact);
+      intact.machine.crash("kill");
+      for (const [at, node] of damaged.entries()) await loseLog(world, node, earlier[at] ?? []);
 
-    await group.startNode(leader.id);
-    await group.until("the lost entries are recovered", () => !damaged.replicated.raft().lostAcks);
-    await damaged.replicated.barrier();
-    assert.ok(readClient(damaged.replicated.catalog, clientId));
-    await group.stop((await group.leader()).id);
-    await assertWritable(await group.leader());
-  });
+      await world.start(...damaged);
+      const advice = /no node can be elected: n\d, n\d lost log entries.*docs\/recovery\.md/;
+      await world.until("both nodes report the problem", () =>
+        damaged.every(({ replicated }) => advice.test(replicated.readiness().reasons.join())),
+      );
+      for (const { replicated } of damaged) {
+        assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);
+        assert.equal(replicated.raft().leader, undefined);
+      }
 
-  test("with two such voters, the intact third is elected with their votes and restores both logs", async (t) => {
-    const { group, clientId } = await stoppedGroup(t, [n2, n3]);
-    for (const id of group.ids) await group.startNode(id);
-    assert.equal((await group.leader()).id, n1);
-    await group.until("both logs are recovered", () => group.nodes.every((each) => !each.replicated.raft().lostAcks));
-    await group.stop(n1);
-    const next = await group.leader();
-    await assertWritable(next);
-    assert.ok(readClient(next.replicated.catalog, clientId));
-  });
+      await world.start(intact);
+      await world.until("both logs are recovered", () => !damaged.some(hasLostAcks));
+      assert.equal(world.roles[0], intact);
+      await world.stop(intact);
+      await register(damaged[0]);
+      assert.ok(readClient(damaged[0].replicated.catalog, clientId));
+    }));
 
-  test("in an idle group, losing entries that no other node had is harmless once an entry of a later term arrives", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const oldLeader = await group.leader();
-    await assertWritable(oldLeader);
-    await group.caughtUp(oldLeader.id);
-    const others = group.nodes.filter(({ id }) => id !== oldLeader.id);
-    group.deliveryDelays = (from, to) => (from === oldLeader.id || to === oldLeader.id ? [] : [0]);
-    const before = oldLeader.replicated.raft().last.index;
-    for (let count = 0; count < 40; count++) oldLeader.replicated.propose(registerClient()).catch(() => undefined);
-    await group.until(
-      "the old leader has entries that no other node has",
-      () => oldLeader.stores.log.size.entries > before + 20,
-    );
-    const leads = ({ replicated }: RunningNode) => replicated.raft().role === "leader";
-    await group.until("another node leads", () => others.some(leads));
-    const leader = others.find(leads) ?? assert.fail();
-    await group.stop(oldLeader.id);
-    writeFileSync(join(levelDbFolder(group.folderOf(oldLeader.id), "log"), "CURRENT"), "");
+  test("in an idle cluster, losing entries that no other node had is harmless once an entry of a later term arrives", () =>
+    simulate(options, async (world) => {
+      const [old] = world.roles;
+      const earlier = copyDirectory(old.machine.disk);
+      world.disconnect(old);
+      for (let count = 0; count < 40; count++) old.replicated.propose(registerClient()).catch(() => undefined);
+      await world.ready();
+      const [leader] = world.roles;
+      const { term } = leader.replicated.raft();
+      await loseLog(world, old, earlier);
+      await world.start(old);
+      assert.equal(hasLostAcks(old), true);
+      world.reconnect(old);
+      await world.until("the lost entries are recovered", () => !hasLostAcks(old));
+      assert.equal(leader.replicated.raft().term, term, "the recovery deposed no leader");
+      leader.machine.crash("kill");
+      await register(old);
+    }));
 
-    // The node learns of the new term, and is restarted before an entry of that term arrives.
-    group.deliveryDelays = (_from, to, frame) =>
-      to === oldLeader.id && frame.type === "raft" && frame.message.type === "append-request" ? [] : [0];
-    const first = await group.startNode(oldLeader.id);
-    const { term } = leader.replicated.raft();
-    await group.until("the node knows the new leader", () => first.replicated.raft().leader === leader.id);
-    assert.equal(first.replicated.raft().lostAcks, true);
-    await group.stop(oldLeader.id);
-    group.deliveryDelays = () => [0];
-    const second = await group.startNode(oldLeader.id);
-    await group.until("the lost entries are recovered", () => !second.replicated.raft().lostAcks);
-    assert.equal(leader.replicated.raft().term, term, "the recovery deposed no leader");
-    await group.stop(leader.id);
-    await assertWritable(await group.leader());
-  });
+  test("with a damaged hard-state slot, the leader stays in office and reports how much the voter may have acknowledged", () =>
+    simulate(options, async (world) => {
+      const [leader, damaged] = world.roles;
+      const { term } = leader.replicated.raft();
+      await world.stop(damaged);
+      assert.ok(damaged.machine.disk.flip(`/${damaged.id}/hard-state`, 20, 0));
+      damaged.machine.isDamaged = true;
+      world.disconnect(damaged);
+      await world.start(damaged);
+      assert.equal(hasLostAcks(damaged), true);
+      world.reconnect(damaged);
+      await world.until("the voter has recovered", () => !hasLostAcks(damaged));
+      assert.deepEqual([leader.replicated.raft().role, leader.replicated.raft().term], ["leader", term]);
+      await world.stop(damaged);
+      world.disconnect(damaged);
+      await world.start(damaged);
+      assert.equal(hasLostAcks(damaged), false, "the recovery survives a restart");
+    }));
 
-  test("with a damaged hard-state slot, the leader stays in office and reports how much the voter may have acknowledged", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    await assertWritable(leader);
-    const id = leader.id === n3 ? n2 : n3;
-    await group.stop(id);
-    const { term } = leader.replicated.raft();
-    damage(join(group.folderOf(id), "hard-state"), 100);
-    const damaged = await group.startNode(id);
-    await group.until("the voter has recovered", () => !damaged.replicated.raft().lostAcks);
-    assert.deepEqual([leader.replicated.raft().role, leader.replicated.raft().term], ["leader", term]);
-    await group.stop(id);
-    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false, "the recovery survives a restart");
-  });
+  test("the loss is remembered across a restart until all entries are recovered, and not after that", (t) =>
+    simulate(options, async (world) => {
+      const [leader, damaged] = world.roles;
+      const earlier = copyDirectory(damaged.machine.disk);
+      await registerMany(leader, 30);
+      await world.caughtUp(leader);
+      await loseLog(world, damaged, earlier);
 
-  test("the loss is remembered across a restart until all entries are recovered, and not after that", async (t) => {
-    const group = await ReplicationGroup.start(t, 3);
-    const leader = await group.leader();
-    const id = n3 === leader.id ? n2 : n3;
-    const loseData = await prepareDataLoss(t, group, [id]);
-    for (let count = 0; count < 30; count++) await assertWritable(leader);
-    await group.caughtUp(leader.id);
-    await group.stop(id);
-    loseData();
-
-    // Only the first of the missing entries arrives.
-    const refilling = Promise.withResolvers<void>();
-    let from = 0;
-    group.onArrival = (to, frame) => {
-      if (to !== id || frame.type !== "raft" || frame.message.type !== "append-request") return frame;
-      const { entries } = frame.message;
-      from ||= entries[0]?.index ?? 0;
-      if (entries.length > 0) refilling.resolve();
-      return { ...frame, message: { ...frame.message, entries: entries.filter(({ index }) => index === from) } };
-    };
-    const before = await group.startNode(id);
-    await refilling.promise;
-    assert.equal(before.replicated.raft().lostAcks, true);
-    await group.stop(id);
-    const after = await group.startNode(id);
-    assert.equal(after.replicated.raft().lostAcks, true, "the loss survives a restart");
-    group.onArrival = (_to, frame) => frame;
-    await group.until("the lost entries are recovered", () => !after.replicated.raft().lostAcks);
-    const clientId = newClientId();
-    await leader.replicated.propose(registerClient(clientId));
-    await after.replicated.barrier();
-    assert.ok(readClient(after.replicated.catalog, clientId));
-    await group.stop(id);
-    assert.equal((await group.startNode(id)).replicated.raft().lostAcks, false);
-  });
-
-  test("if a majority lost entries and the intact node is down, no leader is elected, and both voters report what to do", async (t) => {
-    const { group } = await stoppedGroup(t, [n2, n3]);
-    for (const id of [n2, n3]) await group.startNode(id);
-    const reasonsOf = ({ replicated }: RunningNode) => replicated.readiness().reasons.join();
-    await group.until("both nodes report the problem", () =>
-      group.nodes.every((node) =>
-        /no node can be elected: n2, n3 lost log entries.*docs\/recovery\.md/.test(reasonsOf(node)),
-      ),
-    );
-    for (const { replicated } of group.nodes) {
-      assert.equal(replicated.operatorAlert(), replicated.readiness().reasons[0]);
-      assert.equal(replicated.raft().leader, undefined);
-    }
-  });
+      // Only the first of the missing entries arrives.
+      const { receive } = ReplicatedCatalog.prototype;
+      let first = 0;
+      const thinned: typeof receive = function (this: ReplicatedCatalog, from, frame) {
+        if (frame.type !== "raft" || frame.message.type !== "append-request" || !this.raft().lostAcks)
+          return receive.call(this, from, frame);
+        first ||= frame.message.entries[0]?.index ?? 0;
+        const entries = frame.message.entries.filter(({ index }) => index === first);
+        receive.call(this, from, { ...frame, message: { ...frame.message, entries } });
+      };
+      const { mock } = t.mock.method(ReplicatedCatalog.prototype, "receive", thinned);
+      await world.start(damaged);
+      await world.until("an entry has arrived", () => first > 0);
+      await world.stop(damaged);
+      await world.start(damaged);
+      assert.equal(hasLostAcks(damaged), true, "the loss survives a restart");
+      mock.restore();
+      await world.until("the lost entries are recovered", () => !hasLostAcks(damaged));
+      await register(damaged);
+      await world.stop(damaged);
+      world.disconnect(damaged);
+      await world.start(damaged);
+      assert.equal(hasLostAcks(damaged), false);
+    }));
 });

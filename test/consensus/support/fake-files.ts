@@ -19,7 +19,6 @@ import { readFile, taskOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import type { Replication } from "../../../node/consensus/types.ts";
 import { nextPosition } from "../../support/report-positions.ts";
 import { registerClient } from "./node-disk.ts";
-import type { ReplicationGroup } from "./replication-group.ts";
 
 /** The parts of a node that `FakeFiles` uses. */
 interface CatalogNode {
@@ -95,23 +94,6 @@ export class FakeFiles {
     return texts.sort().join(" ");
   }
 
-  /**
-   * Waits until `node` has only pending deletions, then forgets them. At the end of a real removal the service does
-   * this, since it can verify replicas.
-   */
-  async forgetPendingDeletions(group: Pick<ReplicationGroup, "until">, node: NodeId): Promise<void> {
-    const { replicated } = this.#coordinator;
-    await group.until(`${node} has only pending deletions`, () => {
-      const rows = replicated.totals().nodes.get(node);
-      return rows !== undefined && rows.pendingDeletion > 0 && rows.present + rows.missing === 0;
-    });
-    const epoch = replicated.members().find(({ id }) => id === node)?.membershipEpoch;
-    assert.ok(epoch, `${node} is not a member`);
-    const rows = await replicated.catalog.range({ ...taskRange(node, undefined), limit: 10_000 });
-    const blobIds = rows.map((row) => taskOfRow(row).blob.blobId);
-    await replicated.propose({ type: "forget-replicas", node, membershipEpoch: epoch, blobIds });
-  }
-
   /** Makes `node` report every replica that is assigned to it as created. */
   serveTasksOn(node: CatalogNode): void {
     const { replicated } = node;
@@ -129,7 +111,7 @@ export class FakeFiles {
         position: nextPosition(),
         reports: [report],
       });
-      made.catch(() => undefined); // the group may stop while this is in flight
+      made.catch(() => undefined); // the test may stop while this is in flight
     };
     replicated.onLocalTasks((rows) => rows.forEach(reportMade));
     // Also handle the replicas that were assigned earlier.

@@ -5,7 +5,12 @@ import type { BlobId } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { readLastReport, readReplica } from "../../../node/catalog/tables/read-rows.ts";
-import { InProcessCluster, type InProcessNode, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
+import {
+  InProcessCluster,
+  type InProcessMember,
+  noPreconditions,
+  someBytes,
+} from "../../support/in-process-cluster.ts";
 
 let cluster: InProcessCluster;
 beforeEach(async (t) => {
@@ -19,7 +24,7 @@ function startNodes(): void {
 
 test("Reconcile: a node announces each start, even with nothing else to report", async () => {
   startNodes();
-  const isReported = ({ id, replication }: InProcessNode) =>
+  const isReported = ({ id, replication }: InProcessMember) =>
     readLastReport(replication.catalog, id)?.membershipEpoch === replication.epoch;
   await cluster.until(() => cluster.nodes.every(isReported), "every start is in the catalog");
 });

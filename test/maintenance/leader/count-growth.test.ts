@@ -3,12 +3,10 @@ import { describe, type TestContext, test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { FileRecord } from "../../../node/catalog/model/types.ts";
 import { countFilesToRaise } from "../../../node/catalog/placement/replica-count.ts";
-import { allFilesRange, migrationKey } from "../../../node/catalog/tables/keys.ts";
+import { allFilesRange } from "../../../node/catalog/tables/keys.ts";
 import { fileOfRow } from "../../../node/catalog/tables/read-rows.ts";
 import { CountGrowth, type CountGrowthOptions } from "../../../node/maintenance/leader/count-growth.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
-import { FakeFiles } from "../../consensus/support/fake-files.ts";
-import { fastTimings, ReplicationGroup } from "../../consensus/support/replication-group.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 import { nodeStatus } from "../../support/node-status.ts";
 
@@ -132,45 +130,5 @@ describe("count growth: the leader's job", () => {
     assert.deepEqual(await readsOfStep(), [true, 1]);
     await raiseAll();
     assert.deepEqual(await readsOfStep(), [false, 0]);
-  });
-});
-
-describe("count growth: with Raft", () => {
-  test("a node of the last release is grown and upgraded, and a new leader finishes the work", async (t) => {
-    const group = await ReplicationGroup.start(t, 1, {}, fastTimings, undefined, (prepared) => {
-      Object.assign(prepared.founding, { level: 3 });
-    });
-    const first = await group.leader();
-    const files = await FakeFiles.open(first);
-    await Promise.all(Array.from({ length: 400 }, (_, at) => files.deposit(`f${at}`, [first.id], undefined)));
-    await files.deposit("explicit", [first.id], 1);
-    const second = await group.addNode(first, "n2");
-    await group.until(
-      "n2 votes",
-      () =>
-        first.replicated.configuration().voters.length === 2 && first.replicated.configuration().outgoing.length === 0,
-    );
-    for (const node of [first, second]) files.serveTasksOn(node);
-
-    await first.replicated.propose({ type: "raise-level", level: 4 });
-    await group.until("the first files are raised", () => first.replicated.totals().wanted > 401);
-    await group.until("n2 leads", () => {
-      if (first.replicated.raft().role === "leader") first.replicated.transferLeadership(second.id);
-      return second.replicated.raft().role === "leader";
-    });
-
-    await group.until("the upgrade has ended", () => first.replicated.catalog.get(migrationKey) === undefined);
-    assert.equal(first.replicated.totals().wanted, 801);
-    assert.deepEqual([files.record("f0").replicas, files.record("explicit").replicas], [2, 1]);
-  });
-
-  test("the files of one node are replicated when a second one joins", async (t) => {
-    const group = await ReplicationGroup.start(t, 1);
-    const first = await group.leader();
-    const files = await FakeFiles.open(first);
-    await Promise.all(Array.from({ length: 100 }, (_, at) => files.deposit(`f${at}`, [first.id], undefined)));
-    files.serveTasksOn(await group.addNode(first, "n2"));
-    await group.until("all files have two replicas", () => first.replicated.totals().present === 200);
-    assert.equal(files.holders("f99"), "n1 n2");
   });
 });

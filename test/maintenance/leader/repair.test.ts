@@ -1,140 +1,86 @@
+/** The leader's jobs on whole nodes. The tests of each job cover its cases; these show that they outlive a leader. */
+
 import assert from "node:assert/strict";
-import { describe, test } from "node:test";
-import type { NodeId } from "../../../node/base/ids.ts";
-import type { MemberRecord } from "../../../node/catalog/model/types.ts";
-import { FakeFiles } from "../../consensus/support/fake-files.ts";
-import { fastTimings, ReplicationGroup, type RunningNode } from "../../consensus/support/replication-group.ts";
+import { test } from "node:test";
+import { currentLevel } from "../../../node/catalog/model/level.ts";
+import { parseFileName } from "../../../node/catalog/model/names.ts";
+import { migrationKey } from "../../../node/catalog/tables/keys.ts";
+import { type ScriptedNode, simulate } from "../../simulator/scripted-world.ts";
+import { grantOf } from "../../support/grants.ts";
+import { chunksOf, noPreconditions } from "../../support/in-process-cluster.ts";
 
-const graceMs = 1500;
-
-/** Starts a cluster, and returns its leader, three other nodes, and a client's files. */
-async function start(t: Parameters<typeof ReplicationGroup.start>[0], count = 4, grace = graceMs) {
-  const cluster = await ReplicationGroup.start(t, count, {}, fastTimings, grace);
-  const leader = await cluster.leader();
-  const files = await FakeFiles.open(leader);
-  const [one, other, third] = cluster.nodes.filter(({ id }) => id !== leader.id);
-  assert.ok(one && other && third);
-  return { cluster, leader, files, one, other, third };
+/** Deposits files with the default count of 2. */
+async function depositFiles({ service, replicated }: ScriptedNode, count: number): Promise<void> {
+  const { client } = await service.registerClient("tests");
+  const depositing = Array.from({ length: count }, (_, at) =>
+    service.deposit({
+      grant: grantOf(replicated.catalog, client.clientId),
+      name: parseFileName(`f${at}`),
+      body: chunksOf(Buffer.of(at)),
+      declaredBytes: 1,
+      declaredSha256: undefined,
+      metadata: {},
+      preconditions: noPreconditions,
+      expectsContinue: false,
+      sendContinue: () => undefined,
+    }),
+  );
+  await Promise.all(depositing);
 }
 
-function memberBy({ replicated }: RunningNode, node: NodeId): MemberRecord {
-  const member = replicated.members().find(({ id }) => id === node);
-  assert.ok(member);
-  return member;
-}
-
-function rowsOf({ replicated }: RunningNode, node: NodeId): number {
-  const { present = 0, missing = 0 } = replicated.totals().nodes.get(node) ?? {};
+function replicasOn({ replicated }: ScriptedNode, { id }: ScriptedNode): number {
+  const { present = 0, missing = 0 } = replicated.totals().nodes.get(id) ?? {};
   return present + missing;
 }
 
-async function drain(coordinator: RunningNode, node: NodeId, cancel = false): Promise<void> {
-  const { membershipEpoch } = memberBy(coordinator, node);
-  const outcome = await coordinator.replicated.propose({ type: "drain-member", node, membershipEpoch, cancel });
-  assert.deepEqual(outcome, { type: "done" });
-}
+test("Repair: the replicas of a dead leader are rebuilt after the grace period, and are surplus when it returns", () =>
+  simulate({}, async (world) => {
+    const [gone, other] = world.roles;
+    await depositFiles(gone, 10);
+    await world.caughtUp(gone);
+    const held = replicasOn(other, gone);
+    assert.ok(held > 0);
+    gone.machine.crash("kill");
+    await world.world.timeline.sleep(gone.machine.config.repair.graceMs - 1000);
+    assert.equal(other.replicated.totals().missing, 0, "nothing moves within the grace period");
+    await world.until("all replicas are on other nodes", () => replicasOn(other, gone) === 0);
+    const { present, nodes } = other.replicated.totals();
+    assert.deepEqual([present, nodes.get(gone.id)?.pendingDeletion], [20, held]);
+    await world.start(gone);
+    await world.until("it has deleted them", () => !other.replicated.totals().nodes.get(gone.id)?.pendingDeletion);
+  }));
 
-describe("repair: nodes that are away", () => {
-  test("an unreachable node's replicas are rebuilt on other nodes, until all files are fully replicated", async (t) => {
-    const { cluster, leader, files, one: gone, other } = await start(t);
-    for (let file = 0; file < 150; file++) await files.deposit(`f${file}`, [gone.id, other.id], 2);
-    for (const node of cluster.nodes) if (node !== gone) files.serveTasksOn(node);
-    await cluster.stop(gone.id);
-    await cluster.until("the node is away", () => memberBy(leader, gone.id).away);
-    await cluster.until("all replicas are on other nodes", () => rowsOf(leader, gone.id) === 0);
-    const { wanted, present, missing, short, nodes } = leader.replicated.totals();
-    assert.deepEqual({ present, missing, short }, { present: wanted, missing: 0, short: 0 });
-    assert.equal(nodes.get(gone.id)?.pendingDeletion, 150, "its replicas are surplus when it returns");
-    assert.equal(memberBy(leader, gone.id).state, "member");
-  });
+test("Drain: a new leader continues it, and the empty node remains a voter", () =>
+  simulate({}, async (world) => {
+    const [first, ...others] = world.roles;
+    await depositFiles(first, 10);
+    const drained = others.find((node) => replicasOn(first, node) > 0) ?? assert.fail();
+    await first.service.drainMember(drained.id, { cancel: false });
+    assert.ok(replicasOn(first, drained) > 0);
+    first.machine.crash("kill");
+    await world.ready();
+    await world.start(first);
+    await world.until("all replicas are on other nodes", () => replicasOn(drained, drained) === 0);
+    assert.equal(drained.replicated.totals().present, 20);
+    assert.ok(drained.replicated.configuration().voters.includes(drained.id));
+  }));
 
-  test("a restart within the grace period moves nothing", async (t) => {
-    const { cluster, leader, files, one: restarted, other } = await start(t, 4, 3_600_000);
-    await files.deposit("f", [restarted.id, other.id], 2);
-    const proposed: string[] = [];
-    const propose = leader.replicated.propose.bind(leader.replicated);
-    leader.replicated.propose = (command) => {
-      proposed.push(command.type);
-      return propose(command);
-    };
-    await cluster.stop(restarted.id);
-    const isActive = () => leader.replicated.raft().progress.get(restarted.id)?.isActive === true;
-    await cluster.until("the leader marks the node inactive", () => !isActive());
-    await cluster.startNode(restarted.id);
-    await cluster.until("the leader marks the node active", isActive);
-    assert.deepEqual(proposed, []);
-    assert.equal(files.holders("f"), [restarted.id, other.id].sort().join(" "));
-  });
-
-  test("a node that returns before its replicas are rebuilt keeps them, and the replacements are cancelled", async (t) => {
-    const { cluster, leader, files, one: back, other } = await start(t);
-    await files.deposit("f", [back.id, other.id], 2);
-    await cluster.stop(back.id);
-    await cluster.until("the replica is reassigned", () => files.holders("f").includes("?"));
-    await cluster.startNode(back.id);
-    await cluster.until("the node is back", () => !memberBy(leader, back.id).away);
-    await cluster.until("the replacement is cancelled", () => !files.holders("f").includes("?"));
-    assert.equal(files.holders("f"), [back.id, other.id].sort().join(" "));
-  });
-
-  test("a new leader waits for the grace period itself, and then continues the repair", async (t) => {
-    const { cluster, leader: first, files, one: gone, other } = await start(t, 5);
-    await files.deposit("f", [gone.id, other.id], 2);
-    cluster.hasSpace = (node) => node === first.id;
-    await cluster.stop(gone.id);
-    await cluster.until("the replica is reassigned to the leader", () => rowsOf(first, first.id) === 1);
-    await cluster.stop(first.id);
-    const second = await cluster.leader();
-    await cluster.until("the previous leader is away", () => memberBy(second, first.id).away);
-    await cluster.until("the previous leader's assignment is cancelled", () => rowsOf(second, first.id) === 0);
-    assert.equal(rowsOf(second, gone.id), 1, "the away node stays a holder until its replica is rebuilt");
-  });
-
-  test("a leaving member that is away is still removed once other nodes have its replicas", async (t) => {
-    const { cluster, leader, files, one: gone, other } = await start(t);
-    await files.deposit("f", [gone.id, other.id], 2);
-    await cluster.stop(gone.id);
-    await cluster.until("the node is away", () => memberBy(leader, gone.id).away);
-    for (const node of cluster.nodes) files.serveTasksOn(node);
-    await leader.replicated.propose({ type: "remove-member", node: gone.id, acceptLoss: false });
-    await files.forgetPendingDeletions(cluster, gone.id);
-    await cluster.until("the node is forgotten", () => !leader.replicated.members().some(({ id }) => id === gone.id));
-    assert.equal(files.record("f").holders.filter(({ state }) => state === "present").length, 2);
-  });
-});
-
-describe("repair: nodes that are drained", () => {
-  test("all replicas move to other nodes, and the empty node remains a voter", async (t) => {
-    const { cluster, leader, files, one: drained, other } = await start(t);
-    for (let file = 0; file < 150; file++) await files.deposit(`f${file}`, [drained.id, other.id], 2);
-    for (const node of cluster.nodes) files.serveTasksOn(node);
-    await drain(leader, drained.id);
-    await cluster.until("all replicas are on other nodes", () => rowsOf(leader, drained.id) === 0);
-    const { wanted, present, missing } = leader.replicated.totals();
-    assert.deepEqual([present, missing], [wanted, 0]);
-    assert.equal(memberBy(leader, drained.id).state, "draining");
-    assert.ok(leader.replicated.configuration().voters.includes(drained.id));
-  });
-
-  test("cancelling a drain keeps the replicas that have not moved, and cancels their replacements", async (t) => {
-    const { cluster, leader, files, one: drained, other } = await start(t);
-    await files.deposit("f", [drained.id, other.id], 2);
-    await drain(leader, drained.id);
-    await cluster.until("the replica is reassigned", () => files.holders("f").includes("?"));
-    await drain(leader, drained.id, true);
-    await cluster.until("the replacement is cancelled", () => !files.holders("f").includes("?"));
-    assert.equal(files.holders("f"), [drained.id, other.id].sort().join(" "));
-  });
-
-  test("a new leader continues the drain", async (t) => {
-    const { cluster, leader: first, files, one: drained, other, third } = await start(t);
-    await files.deposit("f", [drained.id, other.id], 2);
-    for (const node of cluster.nodes) files.serveTasksOn(node);
-    await first.supervisor.stop();
-    await drain(first, drained.id);
-    await cluster.stop(first.id);
-    const second = await cluster.leader();
-    await cluster.until("the replica is on another node", () => rowsOf(second, drained.id) === 0);
-    assert.equal(rowsOf(second, third.id), 1);
-  });
-});
+test("Count growth: a node of an older release is upgraded and grown, and a new leader finishes the work", () =>
+  simulate({ nodes: 1, level: 3 }, async (world) => {
+    const [first] = world.roles;
+    const { spare } = world;
+    await depositFiles(first, 20);
+    await world.stop(first);
+    for (const { machine } of [first, spare]) machine.installedLevel = currentLevel;
+    await world.start(first);
+    await world.add(first);
+    await world.until("both vote", () => first.replicated.configuration().voters.length === 2);
+    await world.ready();
+    await first.replicated.propose({ type: "raise-level", level: currentLevel });
+    await world.until("the new node leads", () => {
+      if (first.replicated.raft().role === "leader") first.replicated.transferLeadership(spare.id);
+      return spare.replicated.raft().role === "leader";
+    });
+    await world.until("all files have two replicas", () => first.replicated.totals().present === 40);
+    await world.until("the upgrade has ended", () => first.replicated.catalog.get(migrationKey) === undefined);
+  }));

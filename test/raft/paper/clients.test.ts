@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import { at, electionTimeoutMs, heartbeat, messagesOf, n1, n2, n3, only, SingleCore } from "../support/fixtures.ts";
 
 // Raft §8: what clients can rely on. Idempotent retries are the catalog's job, and are tested in test/catalog/.
@@ -17,16 +17,16 @@ test("Raft §8: a new leader appends a no-op entry and sends it to all nodes", (
 });
 
 test("Raft §8: entries committed by earlier leaders are committed again without any new proposal", () => {
-  const cluster = clusterWithLeader();
-  cluster.propose(n1, "a");
-  cluster.settle();
+  const group = groupWithLeader();
+  group.propose(n1, "a");
+  group.settle();
   for (const id of [n1, n2, n3]) {
-    cluster.crash(id);
+    group.crash(id);
     // Simulates a catalog whose applied entries were not synced.
-    cluster.at(id).disk.applied = at(0, 0);
+    group.at(id).disk.applied = at(0, 0);
   }
-  for (const id of [n1, n2, n3]) cluster.restart(id);
-  cluster.runUntil(() => cluster.running.every(({ alive }) => alive.status().applied === 3), 10 * electionTimeoutMs);
+  for (const id of [n1, n2, n3]) group.restart(id);
+  group.runUntil(() => group.running.every(({ alive }) => alive.status().applied === 3), 10 * electionTimeoutMs);
 });
 
 test("Raft §8: a follower refuses proposals and knows which node leads", () => {

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { Cluster } from "../support/cluster.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -21,6 +20,7 @@ import {
   seeded,
   voteRequest,
 } from "../support/fixtures.ts";
+import { RaftGroup } from "../support/raft-group.ts";
 
 // Raft §5.2: leader election. Every election starts with a pre-vote (see pre-vote.test.ts), which does not affect these
 // claims.
@@ -116,15 +116,15 @@ test("Raft §5.2: a candidate does not vote for another candidate in its term", 
 });
 
 test("Raft §5.2: a vote survives a restart", () => {
-  const cluster = new Cluster();
-  cluster.run(1);
-  cluster.step(n1, { type: "message", from: n2, message: voteRequest({ term: 1, last: at(0, 0) }) });
-  cluster.settle();
-  cluster.crash(n1);
-  cluster.restart(n1);
-  cluster.step(n1, { type: "message", from: n3, message: voteRequest({ term: 1, last: at(0, 0) }) });
-  cluster.settle();
-  const granted = cluster.sent.flatMap(({ from, to, message }) =>
+  const group = new RaftGroup();
+  group.run(1);
+  group.step(n1, { type: "message", from: n2, message: voteRequest({ term: 1, last: at(0, 0) }) });
+  group.settle();
+  group.crash(n1);
+  group.restart(n1);
+  group.step(n1, { type: "message", from: n3, message: voteRequest({ term: 1, last: at(0, 0) }) });
+  group.settle();
+  const granted = group.sent.flatMap(({ from, to, message }) =>
     from === n1 && message.type === "vote-response" && message.granted ? [to] : [],
   );
   assert.deepEqual(granted, [n2]);
@@ -134,10 +134,10 @@ test("Raft §5.2: a new leader announces itself immediately, and its heartbeats 
   const solo = new SingleCore();
   const led = solo.lead(n2);
   for (const to of [n2, n3]) assert.equal(messagesOf(led, "append-request", to).length, 1);
-  const cluster = clusterWithLeader({ voters: 5 });
-  cluster.run(20 * electionTimeoutMs);
+  const group = groupWithLeader({ voters: 5 });
+  group.run(20 * electionTimeoutMs);
   assert.deepEqual(
-    cluster.running.map(({ alive }) => [alive.status().leader, alive.status().term]),
+    group.running.map(({ alive }) => [alive.status().leader, alive.status().term]),
     Array.from({ length: 5 }, () => [n1, 1]),
   );
 });
@@ -164,22 +164,22 @@ test("Raft §5.2: a candidate rejects a leader of an older term and remains a ca
 });
 
 test("Raft §5.2: a split vote elects no leader, and the next election uses a new term", () => {
-  const cluster = new Cluster();
-  cluster.run(1);
-  cluster.crash(n1);
+  const group = new RaftGroup();
+  group.run(1);
+  group.crash(n1);
   // Each node gets the other's pre-vote before either becomes a candidate, so each votes for itself.
-  cluster.nowMs = 1000;
+  group.nowMs = 1000;
   const both = [n2, n3] as const;
-  for (const id of both) cluster.step(id, { type: "tick" });
+  for (const id of both) group.step(id, { type: "tick" });
   const granted = { type: "pre-vote-response", term: term(1), granted: true } as const;
-  for (const id of both) cluster.step(id, { type: "message", from: id === n2 ? n3 : n2, message: granted });
-  cluster.settle();
+  for (const id of both) group.step(id, { type: "message", from: id === n2 ? n3 : n2, message: granted });
+  group.settle();
   assert.deepEqual(
-    both.map((id) => cluster.at(id).alive.status().role),
+    both.map((id) => group.at(id).alive.status().role),
     ["candidate", "candidate"],
   );
-  cluster.runUntil(() => cluster.leader !== undefined, 10 * electionTimeoutMs);
-  assert.ok((cluster.leader?.alive.status().term ?? 0) > 1);
+  group.runUntil(() => group.leader !== undefined, 10 * electionTimeoutMs);
+  assert.ok((group.leader?.alive.status().term ?? 0) > 1);
 });
 
 test("Raft §5.2: each election draws a new timeout from [T, 2T)", () => {
@@ -198,10 +198,10 @@ test("Raft §5.2: each election draws a new timeout from [T, 2T)", () => {
 test("Raft §5.2: randomized timeouts make split votes rare and resolve them quickly", () => {
   let terms = 0;
   for (let seed = 1; seed <= 100; seed += 1) {
-    const cluster = new Cluster({ voters: 5, seed });
-    const tookMs = cluster.runUntil(() => cluster.leader !== undefined, 10 * electionTimeoutMs);
+    const group = new RaftGroup({ voters: 5, seed });
+    const tookMs = group.runUntil(() => group.leader !== undefined, 10 * electionTimeoutMs);
     assert.ok(tookMs < 3 * electionTimeoutMs, `seed ${seed}: ${tookMs} ms`);
-    terms += cluster.leader?.alive.status().term ?? 0;
+    terms += group.leader?.alive.status().term ?? 0;
   }
   assert.ok(terms < 110, `${terms} terms for 100 elections`);
 });
@@ -210,19 +210,19 @@ test("Raft §5.2: at most one leader is elected in a term (Election Safety)", ()
   const leaders = new Map<string, string>();
   for (let seed = 1; seed <= 300; seed += 1) {
     const random = seeded(seed);
-    const cluster = new Cluster({ voters: 5, seed });
+    const group = new RaftGroup({ voters: 5, seed });
     for (let step = 0; step < 150; step += 1) {
       // Any node may time out at any time. Messages may be reordered, duplicated or lost.
       const timedOut = [n1, n2, n3, n4, n5][Math.floor(random() * 5)] ?? n1;
       if (random() < 0.1) {
-        cluster.nowMs = Math.max(cluster.nowMs, cluster.at(timedOut).alive.deadlineMs);
-        cluster.step(timedOut, { type: "tick" });
+        group.nowMs = Math.max(group.nowMs, group.at(timedOut).alive.deadlineMs);
+        group.step(timedOut, { type: "tick" });
       }
-      const index = Math.floor(random() * cluster.inFlight.length);
-      const [envelope] = random() < 0.2 ? cluster.inFlight.slice(index, index + 1) : cluster.inFlight.splice(index, 1);
-      if (envelope !== undefined && random() < 0.9) cluster.deliver(envelope);
-      if (random() < 0.5) cluster.at(timedOut).sync();
-      for (const { id, alive } of cluster.running) {
+      const index = Math.floor(random() * group.inFlight.length);
+      const [envelope] = random() < 0.2 ? group.inFlight.slice(index, index + 1) : group.inFlight.splice(index, 1);
+      if (envelope !== undefined && random() < 0.9) group.deliver(envelope);
+      if (random() < 0.5) group.at(timedOut).sync();
+      for (const { id, alive } of group.running) {
         const { role, term: ofTerm } = alive.status();
         if (role !== "leader") continue;
         const key = `seed ${seed}, term ${ofTerm}`;

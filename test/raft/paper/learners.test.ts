@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -72,17 +72,17 @@ test("Learner §4.2.1: a learner does not count towards read confirmation or Che
     const response = { type: "heartbeat-response", term: solo.term, round: 1 } as const;
     assert.equal(solo.receive(learner, response).confirmedReads.length, 0);
   }
-  const cluster = clusterWithLeader({ configuration });
-  for (const voter of [n2, n3]) cluster.cut(voter);
-  cluster.run(electionTimeoutMs + 2 * heartbeatMs);
-  assert.notEqual(cluster.at(n1).alive.status().role, "leader");
+  const group = groupWithLeader({ configuration });
+  for (const voter of [n2, n3]) group.cut(voter);
+  group.run(electionTimeoutMs + 2 * heartbeatMs);
+  assert.notEqual(group.at(n1).alive.status().role, "leader");
 });
 
 test("Learner §4.2.1: a slow or crashed learner does not block other nodes", () => {
-  const cluster = clusterWithLeader({ configuration });
-  cluster.crash(n4);
-  cluster.stalledDisks.add(n5);
-  cluster.proposeFor(n2, n1, "a");
-  cluster.settle();
-  assert.equal(cluster.at(n2).alive.status().applied, 2);
+  const group = groupWithLeader({ configuration });
+  group.crash(n4);
+  group.stalledDisks.add(n5);
+  group.proposeFor(n2, n1, "a");
+  group.settle();
+  assert.equal(group.at(n2).alive.status().applied, 2);
 });

@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type LogIndex, logIndex, term } from "../../../node/base/ids.ts";
 import type { Entry } from "../../../node/raft/types.ts";
-import { Cluster } from "../support/cluster.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -20,6 +19,7 @@ import {
   SingleCore,
   seeded,
 } from "../support/fixtures.ts";
+import { RaftGroup } from "../support/raft-group.ts";
 
 // Raft §5.3: log replication.
 
@@ -30,14 +30,14 @@ function leaderOf(terms: readonly number[], setup: ConstructorParameters<typeof 
   return solo;
 }
 
-/** A cluster whose logs have the given terms, n1 first. Every node has seen term 7. */
-function clusterOf(logs: readonly (readonly number[])[]): Cluster {
-  const cluster = new Cluster({ voters: logs.length, logs: logs.map((terms) => entriesOf(terms)) });
-  for (const each of cluster.nodes.values()) {
+/** A group whose logs have the given terms, n1 first. Every node has seen term 7. */
+function groupOf(logs: readonly (readonly number[])[]): RaftGroup {
+  const group = new RaftGroup({ voters: logs.length, logs: logs.map((terms) => entriesOf(terms)) });
+  for (const each of group.nodes.values()) {
     each.disk.hardState = { term: term(7), votedFor: undefined };
     each.start(0);
   }
-  return cluster;
+  return group;
 }
 
 test("Raft §5.3: a leader appends a command to its log and sends it to all followers immediately", () => {
@@ -111,15 +111,15 @@ test("Raft §5.3: a follower commits no further than the leader's commit index o
 });
 
 test("Raft §5.3: the leader retries indefinitely until a follower that was down has all entries", () => {
-  const cluster = clusterWithLeader();
-  cluster.crash(n3);
-  cluster.propose(n1, "a", "b");
-  cluster.run(20 * electionTimeoutMs);
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 3, "committed without n3");
-  cluster.restart(n3);
-  cluster.run(electionTimeoutMs);
-  assert.deepEqual(cluster.logOf(n3), cluster.logOf(n1));
-  assert.equal(cluster.at(n3).alive.status().applied, 3);
+  const group = groupWithLeader();
+  group.crash(n3);
+  group.propose(n1, "a", "b");
+  group.run(20 * electionTimeoutMs);
+  assert.equal(group.at(n1).alive.status().commitIndex, 3, "committed without n3");
+  group.restart(n3);
+  group.run(electionTimeoutMs);
+  assert.deepEqual(group.logOf(n3), group.logOf(n1));
+  assert.equal(group.at(n3).alive.status().applied, 3);
 });
 
 test("Raft §5.3: an append whose previous entry is missing or different is rejected (consistency check)", () => {
@@ -185,11 +185,11 @@ test("Raft §5.3: logs that diverge by sixty entries across two terms converge a
       [1, 1, 1, ...repeated(3, 70)],
     ],
   ] as const) {
-    const cluster = clusterOf([leader, follower, leader]);
-    cluster.elect(n1);
-    cluster.run(2 * heartbeatMs);
-    assert.deepEqual(cluster.logOf(n2), cluster.logOf(n1));
-    const rejections = cluster.sent.filter(
+    const group = groupOf([leader, follower, leader]);
+    group.elect(n1);
+    group.run(2 * heartbeatMs);
+    assert.deepEqual(group.logOf(n2), group.logOf(n1));
+    const rejections = group.sent.filter(
       ({ from, message }) => from === n2 && message.type === "append-response" && message.result.type === "rejected",
     );
     assert.ok(rejections.length <= 3, `${rejections.length} rejections`);
@@ -207,11 +207,11 @@ const figure7 = [
 test("Raft §5.3: all followers in figure 7 converge to the leader's log", () => {
   for (const { name, terms } of figure7) {
     const leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
-    const cluster = clusterOf([leader, terms, leader]);
-    cluster.elect(n1);
-    cluster.run(2 * heartbeatMs);
-    assert.deepEqual(cluster.logOf(n2), cluster.logOf(n1), `follower (${name})`);
-    assert.equal(cluster.at(n2).alive.status().commitIndex, 11, `follower (${name})`);
+    const group = groupOf([leader, terms, leader]);
+    group.elect(n1);
+    group.run(2 * heartbeatMs);
+    assert.deepEqual(group.logOf(n2), group.logOf(n1), `follower (${name})`);
+    assert.equal(group.at(n2).alive.status().commitIndex, 11, `follower (${name})`);
   }
 });
 
@@ -285,10 +285,10 @@ test("Raft §5.3: two logs that share an entry's index and term are identical up
 });
 
 test("Raft §5.3: the majority commits without waiting for a slow follower", () => {
-  const cluster = clusterWithLeader({ voters: 5 });
-  for (const slow of [n2, n3]) cluster.stalledDisks.add(slow);
-  cluster.propose(n1, "a");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 2);
-  for (const slow of [n2, n3]) assert.equal(cluster.at(slow).alive.status().applied, 1);
+  const group = groupWithLeader({ voters: 5 });
+  for (const slow of [n2, n3]) group.stalledDisks.add(slow);
+  group.propose(n1, "a");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().commitIndex, 2);
+  for (const slow of [n2, n3]) assert.equal(group.at(slow).alive.status().applied, 1);
 });

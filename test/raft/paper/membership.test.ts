@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
 import type { Effects, Entry } from "../../../node/raft/types.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -151,20 +151,20 @@ test("Raft §6: the new configuration is committed under its own rules: the old 
 });
 
 test("Raft §6: a joint configuration that did not reach a majority of the old servers may be lost when the leader fails", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) });
-  cluster.cut(n1, n2, n3);
-  cluster.change(n1, [n1, n4, n5]);
-  cluster.run(heartbeatMs);
-  assert.deepEqual(cluster.at(n4).alive.status().configuration, joint);
-  cluster.crash(n1);
-  cluster.heal();
-  cluster.nowMs = Math.max(cluster.nowMs + electionTimeoutMs, cluster.at(n2).alive.deadlineMs);
-  cluster.step(n2, { type: "tick" });
-  cluster.settle();
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4, n5] }) });
+  group.cut(n1, n2, n3);
+  group.change(n1, [n1, n4, n5]);
+  group.run(heartbeatMs);
+  assert.deepEqual(group.at(n4).alive.status().configuration, joint);
+  group.crash(n1);
+  group.heal();
+  group.nowMs = Math.max(group.nowMs + electionTimeoutMs, group.at(n2).alive.deadlineMs);
+  group.step(n2, { type: "tick" });
+  group.settle();
   // n2 and n3 lack the entry, and as a majority of the old servers they need no vote from a node that has it.
-  assert.equal(cluster.at(n2).alive.status().role, "leader");
-  cluster.run(electionTimeoutMs);
-  for (const id of allNodes) assert.deepEqual(cluster.at(id).alive.status().configuration.voters, [n1, n2, n3], id);
+  assert.equal(group.at(n2).alive.status().role, "leader");
+  group.run(electionTimeoutMs);
+  for (const id of allNodes) assert.deepEqual(group.at(id).alive.status().configuration.voters, [n1, n2, n3], id);
 });
 
 test("Raft §6: new servers join as non-voting members first, and vote once they have caught up", () => {
@@ -231,17 +231,17 @@ test("Raft §6: a leader with a quorum does not adopt the term of a vote request
 });
 
 test("Raft §6: a server that is unaware of its removal cannot disrupt the others", () => {
-  const cluster = clusterWithLeader({ voters: 4 });
-  cluster.cut(n4);
-  assert.equal(cluster.change(n1, [n1, n2, n3]), undefined);
-  cluster.run(2 * heartbeatMs);
-  cluster.heal();
-  cluster.run(10 * electionTimeoutMs);
+  const group = groupWithLeader({ voters: 4 });
+  group.cut(n4);
+  assert.equal(group.change(n1, [n1, n2, n3]), undefined);
+  group.run(2 * heartbeatMs);
+  group.heal();
+  group.run(10 * electionTimeoutMs);
   // Skips the pre-vote, as another Raft implementation might.
-  for (const to of [n1, n2, n3]) cluster.send({ from: n4, to, message: voteRequest({ term: 50, last: at(99, 99) }) });
-  cluster.run(electionTimeoutMs);
+  for (const to of [n1, n2, n3]) group.send({ from: n4, to, message: voteRequest({ term: 50, last: at(99, 99) }) });
+  group.run(electionTimeoutMs);
   assert.deepEqual(
-    [n1, n2, n3].map((id) => [cluster.at(id).alive.status().term, cluster.at(id).alive.status().leader]),
+    [n1, n2, n3].map((id) => [group.at(id).alive.status().term, group.at(id).alive.status().leader]),
     [
       [1, n1],
       [1, n1],

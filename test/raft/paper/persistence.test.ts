@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   appendRequest,
   at,
@@ -60,29 +60,29 @@ test("Raft figure 2: a single voter announces its leadership only after syncing 
 });
 
 test("Raft figure 2: if all nodes crash before a sync, only unacknowledged entries are lost", () => {
-  const cluster = clusterWithLeader();
-  cluster.propose(n1, "acked");
-  cluster.settle();
-  for (const id of [n1, n2, n3]) cluster.stalledDisks.add(id);
-  cluster.propose(n1, "unsynced");
-  cluster.settle();
-  for (const id of [n1, n2, n3]) cluster.crash(id);
-  cluster.stalledDisks.clear();
-  for (const id of [n1, n2, n3]) cluster.restart(id);
-  cluster.runUntil(() => cluster.leader !== undefined, 10 * electionTimeoutMs);
-  cluster.run(2 * heartbeatMs);
-  for (const id of [n1, n2, n3]) assert.deepEqual(cluster.logOf(id), ["1@1:", "2@1:acked", "3@2:"]);
+  const group = groupWithLeader();
+  group.propose(n1, "acked");
+  group.settle();
+  for (const id of [n1, n2, n3]) group.stalledDisks.add(id);
+  group.propose(n1, "unsynced");
+  group.settle();
+  for (const id of [n1, n2, n3]) group.crash(id);
+  group.stalledDisks.clear();
+  for (const id of [n1, n2, n3]) group.restart(id);
+  group.runUntil(() => group.leader !== undefined, 10 * electionTimeoutMs);
+  group.run(2 * heartbeatMs);
+  for (const id of [n1, n2, n3]) assert.deepEqual(group.logOf(id), ["1@1:", "2@1:acked", "3@2:"]);
 });
 
 test("Raft figure 2: after a restart, the commit and applied indexes start at the catalog's position and catch up from the leader", () => {
-  const cluster = clusterWithLeader();
-  cluster.at(n3).appliesImmediately = false;
-  cluster.propose(n1, "a", "b");
-  cluster.run(3 * heartbeatMs);
-  cluster.crash(n3);
-  cluster.at(n3).appliesImmediately = true;
-  cluster.restart(n3);
-  assert.equal(cluster.at(n3).alive.status().commitIndex, 1);
-  cluster.run(3 * heartbeatMs);
-  assert.equal(cluster.at(n3).alive.status().applied, 3);
+  const group = groupWithLeader();
+  group.at(n3).appliesImmediately = false;
+  group.propose(n1, "a", "b");
+  group.run(3 * heartbeatMs);
+  group.crash(n3);
+  group.at(n3).appliesImmediately = true;
+  group.restart(n3);
+  assert.equal(group.at(n3).alive.status().commitIndex, 1);
+  group.run(3 * heartbeatMs);
+  assert.equal(group.at(n3).alive.status().applied, 3);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   at,
   configurationOf,
@@ -107,15 +107,15 @@ test("PreVote §9.6: a node with a stale term learns the current term from a rej
 });
 
 test("PreVote §9.6: nodes cut off only from the leader do not depose it while it has a quorum (bridge)", () => {
-  const cluster = clusterWithLeader({ voters: 5 });
-  for (const id of [n2, n3]) cluster.cut(n1, id);
-  cluster.run(10 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1, "n1 still has a quorum");
+  const group = groupWithLeader({ voters: 5 });
+  for (const id of [n2, n3]) group.cut(n1, id);
+  group.run(10 * electionTimeoutMs);
+  assert.equal(group.leader?.id, n1, "n1 still has a quorum");
   assert.deepEqual(
-    cluster.running.map(({ alive }) => alive.status().term),
+    group.running.map(({ alive }) => alive.status().term),
     [1, 1, 1, 1, 1],
   );
-  cluster.propose(n1, "a");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 2);
+  group.propose(n1, "a");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().commitIndex, 2);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   at,
   configurationOf,
@@ -110,13 +110,13 @@ test("ReadIndex §6.4: a single voter confirms reads immediately", () => {
 });
 
 test("ReadIndex §6.4: followers and learners read through the leader", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
-  cluster.propose(n1, "a");
-  cluster.settle();
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  group.propose(n1, "a");
+  group.settle();
   for (const reader of [n2, n4]) {
-    const position = cluster.read(reader);
-    cluster.settle();
-    assert.deepEqual(cluster.at(reader).confirmedReads, [{ position, readIndex: 2 }]);
+    const position = group.read(reader);
+    group.settle();
+    assert.deepEqual(group.at(reader).confirmedReads, [{ position, readIndex: 2 }]);
   }
 });
 
@@ -241,25 +241,25 @@ test("ReadIndex §6.4: a duplicate request gets one response per round, and a du
 });
 
 test("ReadIndex §6.4: a leader that was paused while another was elected confirms no read", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n1);
-  for (const other of [n2, n3]) cluster.step(other, { type: "peer-refused", peer: n1 });
-  cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== n1, electionTimeoutMs);
-  cluster.propose(cluster.leader?.id ?? n1, "newer");
-  cluster.settle();
-  assert.equal(cluster.at(n1).alive.status().role, "leader", "n1 does not know yet that it was deposed");
-  const position = cluster.read(n1);
-  cluster.run(2 * electionTimeoutMs);
-  assert.deepEqual([cluster.at(n1).confirmedReads, cluster.at(n1).refusedReads], [[], [position]]);
+  const group = groupWithLeader();
+  group.cut(n1);
+  for (const other of [n2, n3]) group.step(other, { type: "peer-refused", peer: n1 });
+  group.runUntil(() => group.leader !== undefined && group.leader.id !== n1, electionTimeoutMs);
+  group.propose(group.leader?.id ?? n1, "newer");
+  group.settle();
+  assert.equal(group.at(n1).alive.status().role, "leader", "n1 does not know yet that it was deposed");
+  const position = group.read(n1);
+  group.run(2 * electionTimeoutMs);
+  assert.deepEqual([group.at(n1).confirmedReads, group.at(n1).refusedReads], [[], [position]]);
 });
 
 test("ReadIndex §6.4: every read during a leadership transfer is either confirmed or refused", () => {
-  const cluster = clusterWithLeader();
-  const positions = [cluster.read(n1), cluster.read(n2), cluster.read(n3)];
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  cluster.run(2 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n2);
-  const results = cluster.running.flatMap(({ confirmedReads, refusedReads }) => [
+  const group = groupWithLeader();
+  const positions = [group.read(n1), group.read(n2), group.read(n3)];
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  group.run(2 * electionTimeoutMs);
+  assert.equal(group.leader?.id, n2);
+  const results = group.running.flatMap(({ confirmedReads, refusedReads }) => [
     ...confirmedReads.map(({ position }) => position),
     ...refusedReads,
   ]);

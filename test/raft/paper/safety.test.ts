@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type NodeId, term } from "../../../node/base/ids.ts";
-import { Cluster } from "../support/cluster.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   at,
   electionTimeoutMs,
@@ -18,6 +17,7 @@ import {
   SingleCore,
   voteRequest,
 } from "../support/fixtures.ts";
+import { RaftGroup } from "../support/raft-group.ts";
 
 // Raft §5.4: the rules that keep all state machines identical.
 
@@ -38,22 +38,22 @@ test("Raft §5.4.1: a candidate whose log is less up to date gets no vote and no
 });
 
 test("Raft §5.4.1: a node that lacks a committed entry is not elected, however often it tries", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n3);
-  cluster.propose(n1, "committed");
-  cluster.settle();
-  cluster.crash(n1);
-  cluster.heal();
+  const group = groupWithLeader();
+  group.cut(n3);
+  group.propose(n1, "committed");
+  group.settle();
+  group.crash(n1);
+  group.heal();
   // Only n3's timer fires. n2 has the entry, so it rejects n3.
   for (let attempt = 0; attempt < 5; attempt += 1) {
-    cluster.nowMs = cluster.at(n3).alive.deadlineMs;
-    cluster.step(n3, { type: "tick" });
-    cluster.settle();
-    assert.notEqual(cluster.at(n3).alive.status().role, "leader");
+    group.nowMs = group.at(n3).alive.deadlineMs;
+    group.step(n3, { type: "tick" });
+    group.settle();
+    assert.notEqual(group.at(n3).alive.status().role, "leader");
   }
-  cluster.elect(n2);
-  cluster.run(2 * heartbeatMs);
-  assert.deepEqual(cluster.logOf(n3)[1], "2@1:committed");
+  group.elect(n2);
+  group.run(2 * heartbeatMs);
+  assert.deepEqual(group.logOf(n3)[1], "2@1:committed");
 });
 
 test("Raft §5.4.1: a new leader has every committed entry (Leader Completeness)", () => {
@@ -63,21 +63,18 @@ test("Raft §5.4.1: a new leader has every committed entry (Leader Completeness)
     for (const alsoAway of voters.filter((id) => id > away)) {
       const present = voters.filter((id) => id !== away && id !== alsoAway);
       const [leader = n1, ...followers] = present;
-      const cluster = new Cluster({ voters: 5 });
-      cluster.elect(leader);
-      cluster.run(3 * heartbeatMs);
-      for (const id of [away, alsoAway]) cluster.cut(id);
-      cluster.propose(leader, "committed");
-      cluster.settle();
-      assert.equal(cluster.at(leader).alive.status().commitIndex, 2);
-      cluster.crash(leader);
-      cluster.heal();
-      cluster.runUntil(() => cluster.leader !== undefined, 20 * electionTimeoutMs);
-      assert.ok(
-        followers.includes(cluster.leader?.id ?? leader),
-        `${cluster.leader?.id} leads, away: ${away} ${alsoAway}`,
-      );
-      assert.equal(cluster.logOf(cluster.leader?.id ?? leader)[1], "2@1:committed");
+      const group = new RaftGroup({ voters: 5 });
+      group.elect(leader);
+      group.run(3 * heartbeatMs);
+      for (const id of [away, alsoAway]) group.cut(id);
+      group.propose(leader, "committed");
+      group.settle();
+      assert.equal(group.at(leader).alive.status().commitIndex, 2);
+      group.crash(leader);
+      group.heal();
+      group.runUntil(() => group.leader !== undefined, 20 * electionTimeoutMs);
+      assert.ok(followers.includes(group.leader?.id ?? leader), `${group.leader?.id} leads, away: ${away} ${alsoAway}`);
+      assert.equal(group.logOf(group.leader?.id ?? leader)[1], "2@1:committed");
     }
 });
 
@@ -91,58 +88,56 @@ test("Raft §5.4.2: an entry from an older term is committed only through a late
 });
 
 /** Figure 8 (c): n1 leads term 4 and has replicated its term 2 entry to n3 and n4. n5 has a term 3 entry there. */
-function figure8(): Cluster {
+function figure8(): RaftGroup {
   const logs = [[1, 2], [1, 2], [1], [1], [1, 3]].map((terms) => entriesOf(terms));
-  const cluster = new Cluster({ voters: 5, logs, settings: { maxAppendBytes: 1 } });
-  for (const each of cluster.nodes.values()) {
+  const group = new RaftGroup({ voters: 5, logs, settings: { maxAppendBytes: 1 } });
+  for (const each of group.nodes.values()) {
     each.disk.hardState = { term: term(3), votedFor: undefined };
     each.start(0);
   }
-  cluster.cut(n5);
+  group.cut(n5);
   // Drops the term 4 entry on its way to the nodes that could store it.
-  cluster.filter = ({ to, message }) =>
-    message.type !== "append-request" ||
-    message.entries.every(({ index }) => index <= 2) ||
-    cluster.logOf(to).length < 2;
-  cluster.elect(n1);
-  cluster.run(5 * heartbeatMs);
-  const matches = [n3, n4].map((id) => cluster.at(n1).alive.status().progress.get(id)?.matchIndex);
+  group.filter = ({ to, message }) =>
+    message.type !== "append-request" || message.entries.every(({ index }) => index <= 2) || group.logOf(to).length < 2;
+  group.elect(n1);
+  group.run(5 * heartbeatMs);
+  const matches = [n3, n4].map((id) => group.at(n1).alive.status().progress.get(id)?.matchIndex);
   assert.deepEqual(matches, [2, 2], "n1 knows that three of five hold it");
-  return cluster;
+  return group;
 }
 
 test("Raft §5.4.2: figure 8 (d): an older term's entry on a majority is not committed and can be overwritten", () => {
-  const cluster = figure8();
-  assert.ok(cluster.running.every(({ alive }) => alive.status().commitIndex === 0));
-  cluster.crash(n1);
-  cluster.heal();
-  cluster.run(electionTimeoutMs);
-  cluster.elect(n5);
-  cluster.restart(n1);
-  cluster.run(5 * heartbeatMs);
-  assert.ok(cluster.running.every(({ id }) => cluster.logOf(id)[1] === "2@3:2@3"));
+  const group = figure8();
+  assert.ok(group.running.every(({ alive }) => alive.status().commitIndex === 0));
+  group.crash(n1);
+  group.heal();
+  group.run(electionTimeoutMs);
+  group.elect(n5);
+  group.restart(n1);
+  group.run(5 * heartbeatMs);
+  assert.ok(group.running.every(({ id }) => group.logOf(id)[1] === "2@3:2@3"));
 });
 
 test("Raft §5.4.2: figure 8 (e): once an entry from the leader's term is committed, no node without it is elected", () => {
-  const cluster = figure8();
-  cluster.filter = () => true;
-  cluster.run(5 * heartbeatMs);
-  assert.equal(cluster.at(n1).alive.status().commitIndex, 3);
-  cluster.crash(n1);
-  cluster.heal();
-  cluster.run(electionTimeoutMs);
-  cluster.nowMs = Math.max(cluster.nowMs, cluster.at(n5).alive.deadlineMs);
-  cluster.step(n5, { type: "tick" });
-  cluster.settle();
-  assert.notEqual(cluster.at(n5).alive.status().role, "leader");
-  cluster.runUntil(() => cluster.leader !== undefined, 20 * electionTimeoutMs);
-  cluster.run(5 * heartbeatMs);
-  assert.ok(cluster.running.every(({ id }) => cluster.logOf(id)[1] === "2@2:2@2"));
+  const group = figure8();
+  group.filter = () => true;
+  group.run(5 * heartbeatMs);
+  assert.equal(group.at(n1).alive.status().commitIndex, 3);
+  group.crash(n1);
+  group.heal();
+  group.run(electionTimeoutMs);
+  group.nowMs = Math.max(group.nowMs, group.at(n5).alive.deadlineMs);
+  group.step(n5, { type: "tick" });
+  group.settle();
+  assert.notEqual(group.at(n5).alive.status().role, "leader");
+  group.runUntil(() => group.leader !== undefined, 20 * electionTimeoutMs);
+  group.run(5 * heartbeatMs);
+  assert.ok(group.running.every(({ id }) => group.logOf(id)[1] === "2@2:2@2"));
 });
 
 test("Raft §5.4.3: two nodes never apply different entries at one index (State Machine Safety)", () => {
   const applied = new Map<number, string>();
-  const cluster = new Cluster({
+  const group = new RaftGroup({
     voters: 5,
     stepped: ({ id }, _, { committed }) => {
       for (const { index, term: ofTerm, data } of committed) {
@@ -154,25 +149,25 @@ test("Raft §5.4.3: two nodes never apply different entries at one index (State 
   });
   // Each leader in turn is cut off with unreplicated entries, which are overwritten when it returns.
   for (let round = 0; round < 8; round += 1) {
-    cluster.runUntil(() => cluster.leader !== undefined, 20 * electionTimeoutMs);
-    const leader = cluster.leader?.id ?? n1;
-    cluster.propose(leader, `kept ${round}`);
-    cluster.run(heartbeatMs);
-    cluster.cut(leader);
-    cluster.propose(leader, `lost ${round}`);
-    cluster.runUntil(() => cluster.leader !== undefined && cluster.leader.id !== leader, 20 * electionTimeoutMs);
-    cluster.propose(cluster.leader?.id ?? n1, `instead ${round}`);
-    cluster.run(heartbeatMs);
-    cluster.heal();
-    cluster.run(2 * heartbeatMs);
+    group.runUntil(() => group.leader !== undefined, 20 * electionTimeoutMs);
+    const leader = group.leader?.id ?? n1;
+    group.propose(leader, `kept ${round}`);
+    group.run(heartbeatMs);
+    group.cut(leader);
+    group.propose(leader, `lost ${round}`);
+    group.runUntil(() => group.leader !== undefined && group.leader.id !== leader, 20 * electionTimeoutMs);
+    group.propose(group.leader?.id ?? n1, `instead ${round}`);
+    group.run(heartbeatMs);
+    group.heal();
+    group.run(2 * heartbeatMs);
   }
-  cluster.run(2 * electionTimeoutMs);
+  group.run(2 * electionTimeoutMs);
   const texts = [...applied.values()].join();
   for (let round = 0; round < 8; round += 1) {
     assert.ok(texts.includes(`kept ${round}`) && texts.includes(`instead ${round}`), `round ${round}`);
     assert.ok(!texts.includes(`lost ${round}`), `round ${round}`);
   }
-  for (const { id } of cluster.running) assert.deepEqual(cluster.logOf(id), cluster.logOf(n1), id);
+  for (const { id } of group.running) assert.deepEqual(group.logOf(id), group.logOf(n1), id);
 });
 
 test("Raft §5.4.3: an entry that conflicts with a committed entry is reported and changes nothing", () => {

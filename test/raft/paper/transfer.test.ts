@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { term } from "../../../node/base/ids.ts";
-import { clusterWithLeader } from "../support/cluster-with-leader.ts";
+import { groupWithLeader } from "../support/checked-group.ts";
 import {
   at,
   configurationOf,
@@ -19,12 +19,12 @@ import {
 } from "../support/fixtures.ts";
 
 test("Transfer §3.10: a transfer to an up-to-date voter is immediate, despite the lease", () => {
-  const cluster = clusterWithLeader();
-  cluster.step(n1, { type: "transfer-leadership", to: n3 });
-  cluster.settle();
-  assert.equal(cluster.leader?.id, n3);
+  const group = groupWithLeader();
+  group.step(n1, { type: "transfer-leadership", to: n3 });
+  group.settle();
+  assert.equal(group.leader?.id, n3);
   assert.deepEqual(
-    cluster.running.map(({ alive }) => alive.status().leader),
+    group.running.map(({ alive }) => alive.status().leader),
     [n3, n3, n3],
   );
 });
@@ -95,72 +95,72 @@ test("Transfer §3.10: timeout-now is sent only once the target is known to have
 });
 
 test("Transfer §3.10: a slow target is brought up to date first, including proposals in flight", () => {
-  const cluster = clusterWithLeader();
-  cluster.stalledDisks.add(n2);
-  cluster.propose(n1, "a", "b");
-  cluster.settle();
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  cluster.settle();
-  assert.equal(cluster.leader?.id, n1);
-  cluster.stalledDisks.clear();
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.leader?.id, n2);
-  assert.deepEqual(cluster.logOf(n2).slice(0, 3), ["1@1:", "2@1:a", "3@1:b"]);
+  const group = groupWithLeader();
+  group.stalledDisks.add(n2);
+  group.propose(n1, "a", "b");
+  group.settle();
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  group.settle();
+  assert.equal(group.leader?.id, n1);
+  group.stalledDisks.clear();
+  group.run(heartbeatMs);
+  assert.equal(group.leader?.id, n2);
+  assert.deepEqual(group.logOf(n2).slice(0, 3), ["1@1:", "2@1:a", "3@1:b"]);
 });
 
 test("Transfer §3.10: proposals are refused during a transfer", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n2);
-  cluster.propose(n1, "before");
-  cluster.settle();
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  assert.equal(cluster.propose(n1, "during").refusedProposals, "not-leader");
+  const group = groupWithLeader();
+  group.cut(n2);
+  group.propose(n1, "before");
+  group.settle();
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  assert.equal(group.propose(n1, "during").refusedProposals, "not-leader");
 });
 
 test("Transfer §3.10: a transfer to a crashed node is abandoned after an election timeout, and the leader continues", () => {
-  const cluster = clusterWithLeader();
-  cluster.crash(n2);
-  cluster.propose(n1, "a");
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  cluster.run(electionTimeoutMs + 2 * heartbeatMs);
-  assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
-  assert.equal(cluster.propose(n1, "b").refusedProposals, undefined);
+  const group = groupWithLeader();
+  group.crash(n2);
+  group.propose(n1, "a");
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  group.run(electionTimeoutMs + 2 * heartbeatMs);
+  assert.deepEqual([group.leader?.id, group.leader?.alive.status().term], [n1, 1]);
+  assert.equal(group.propose(n1, "b").refusedProposals, undefined);
 });
 
 test("Transfer §3.10: a lost timeout-now is resent", () => {
-  const cluster = clusterWithLeader();
+  const group = groupWithLeader();
   let lost = 0;
-  cluster.filter = ({ message }) => message.type !== "timeout-now" || lost++ > 0;
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  cluster.run(2 * heartbeatMs);
-  assert.equal(cluster.leader?.id, n2);
+  group.filter = ({ message }) => message.type !== "timeout-now" || lost++ > 0;
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  group.run(2 * heartbeatMs);
+  assert.equal(group.leader?.id, n2);
 });
 
 test("Transfer §3.10: a transfer to a learner, a non-member or the leader itself changes nothing", () => {
   for (const to of [n4, "n9" as typeof n4, n1]) {
-    const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
-    cluster.step(n1, { type: "transfer-leadership", to });
-    assert.equal(cluster.propose(n1, "a").refusedProposals, undefined, to);
-    cluster.run(2 * electionTimeoutMs);
-    assert.deepEqual([cluster.leader?.id, cluster.leader?.alive.status().term], [n1, 1]);
+    const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+    group.step(n1, { type: "transfer-leadership", to });
+    assert.equal(group.propose(n1, "a").refusedProposals, undefined, to);
+    group.run(2 * electionTimeoutMs);
+    assert.deepEqual([group.leader?.id, group.leader?.alive.status().term], [n1, 1]);
   }
 });
 
 test("Transfer §3.10: a second transfer replaces the first", () => {
-  const cluster = clusterWithLeader();
-  cluster.cut(n2);
-  cluster.propose(n1, "a");
-  cluster.step(n1, { type: "transfer-leadership", to: n2 });
-  cluster.step(n1, { type: "transfer-leadership", to: n3 });
-  cluster.run(heartbeatMs);
-  assert.equal(cluster.leader?.id, n3);
+  const group = groupWithLeader();
+  group.cut(n2);
+  group.propose(n1, "a");
+  group.step(n1, { type: "transfer-leadership", to: n2 });
+  group.step(n1, { type: "transfer-leadership", to: n3 });
+  group.run(heartbeatMs);
+  assert.equal(group.leader?.id, n3);
 });
 
 test("Transfer §3.10: a follower forwards a transfer request to its leader", () => {
-  const cluster = clusterWithLeader();
-  cluster.step(n2, { type: "transfer-leadership", to: n3 });
-  cluster.settle();
-  assert.equal(cluster.leader?.id, n3);
+  const group = groupWithLeader();
+  group.step(n2, { type: "transfer-leadership", to: n3 });
+  group.settle();
+  assert.equal(group.leader?.id, n3);
 });
 
 test("Transfer §3.10: a follower with no known leader ignores a transfer request", () => {
@@ -169,16 +169,16 @@ test("Transfer §3.10: a follower with no known leader ignores a transfer reques
 });
 
 test("Transfer §3.10: a lost transfer request changes nothing, and a retry succeeds", () => {
-  const cluster = clusterWithLeader();
-  cluster.filter = ({ message }) => message.type !== "transfer-request";
-  cluster.step(n2, { type: "transfer-leadership", to: n2 });
-  cluster.run(2 * electionTimeoutMs);
-  assert.equal(cluster.leader?.id, n1);
-  assert.equal(cluster.propose(n1, "a").refusedProposals, undefined);
-  cluster.heal();
-  cluster.step(n2, { type: "transfer-leadership", to: n2 });
-  cluster.settle();
-  assert.equal(cluster.leader?.id, n2);
+  const group = groupWithLeader();
+  group.filter = ({ message }) => message.type !== "transfer-request";
+  group.step(n2, { type: "transfer-leadership", to: n2 });
+  group.run(2 * electionTimeoutMs);
+  assert.equal(group.leader?.id, n1);
+  assert.equal(group.propose(n1, "a").refusedProposals, undefined);
+  group.heal();
+  group.step(n2, { type: "transfer-leadership", to: n2 });
+  group.settle();
+  assert.equal(group.leader?.id, n2);
 });
 
 test("Transfer §3.10: a request that reaches a non-leader, has a stale term, or comes from a non-member is ignored", () => {
@@ -197,11 +197,11 @@ test("Transfer §3.10: a request that reaches a non-leader, has a stale term, or
 });
 
 test("Transfer §3.10: a learner ignores timeout-now", () => {
-  const cluster = clusterWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
-  cluster.step(n4, {
+  const group = groupWithLeader({ configuration: configurationOf({ voters: [n1, n2, n3], learners: [n4] }) });
+  group.step(n4, {
     type: "message",
     from: n1,
-    message: { type: "timeout-now", term: cluster.at(n1).alive.status().term },
+    message: { type: "timeout-now", term: group.at(n1).alive.status().term },
   });
-  assert.equal(cluster.at(n4).alive.status().role, "follower");
+  assert.equal(group.at(n4).alive.status().role, "follower");
 });

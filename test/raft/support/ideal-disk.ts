@@ -1,4 +1,4 @@
-/** The default disk model of the simulated Raft cluster. */
+/** The default disk model of the simulated Raft group. */
 
 import type { Term } from "../../../node/base/ids.ts";
 import { isUpToDateWith } from "../../../node/raft/log-position.ts";

@@ -1,12 +1,12 @@
-/** The cluster, faults, actions and final checks that the randomized Raft tests share. */
+/** The group, faults, actions and final checks that the randomized Raft tests share. */
 
 import assert from "node:assert/strict";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import { isJoint, membersOf } from "../../../node/raft/configuration.ts";
 import type { Configuration, DesiredMembers } from "../../../node/raft/types.ts";
-import { Cluster } from "./cluster.ts";
 import { configurationOf, n1, node, seeded } from "./fixtures.ts";
 import { LogStoreDiskWrites } from "./log-store-disk.ts";
+import { RaftGroup } from "./raft-group.ts";
 import { SafetyChecker } from "./safety-checker.ts";
 import type { Disk, SimNode } from "./sim-node.ts";
 
@@ -39,7 +39,7 @@ export interface HistorySetup {
 /** One random history: a group, its faults, and the possible actions. The seed determines everything. */
 export class RandomHistory {
   readonly checker = new SafetyChecker();
-  readonly cluster: Cluster;
+  readonly group: RaftGroup;
   readonly faults: Faults;
   readonly random: () => number;
   losses = 0;
@@ -64,7 +64,7 @@ export class RandomHistory {
     const nodes = Array.from({ length: voters + spares }, (_, index) => node(index + 1));
     const others = nodes.slice(voters);
     const areLearners = random() < 0.5;
-    this.cluster = new Cluster({
+    this.group = new RaftGroup({
       configuration: configurationOf({ voters: nodes.slice(0, voters), learners: areLearners ? others : [] }),
       nonMembers: areLearners ? [] : others,
       seed,
@@ -73,15 +73,15 @@ export class RandomHistory {
       onSent: (envelope) => this.checker.sent(envelope),
       stepped: (each, input, effects) => this.checker.stepped(each, input, effects),
     });
-    this.checker.nodes = this.cluster.nodes;
+    this.checker.nodes = this.group.nodes;
     this.#isChanging = spares > 0;
     this.#diskLoss = diskLoss;
-    for (const each of this.cluster.nodes.values()) each.appliesImmediately = !isLazy;
+    for (const each of this.group.nodes.values()) each.appliesImmediately = !isLazy;
     // A node that was never a member may start with an empty configuration.
     if (!areLearners && random() < 0.5)
       for (const other of others) {
-        this.cluster.at(other).disk.configuration = configurationOf({});
-        this.cluster.restart(other);
+        this.group.at(other).disk.configuration = configurationOf({});
+        this.group.restart(other);
       }
   }
 
@@ -99,21 +99,21 @@ export class RandomHistory {
   }
 
   get ids(): NodeId[] {
-    return [...this.cluster.nodes.keys()];
+    return [...this.group.nodes.keys()];
   }
 
   get dead(): SimNode[] {
-    return [...this.cluster.nodes.values()].filter(({ core }) => core === undefined);
+    return [...this.group.nodes.values()].filter(({ core }) => core === undefined);
   }
 
   /** All nodes that consider themselves leader, including deposed ones. */
   get leaders(): SimNode[] {
-    return this.cluster.running.filter(({ alive }) => alive.status().role === "leader");
+    return this.group.running.filter(({ alive }) => alive.status().role === "leader");
   }
 
   propose(target: SimNode): void {
     const texts = Array.from({ length: 1 + this.randomInt(4) }, () => `p${this.#proposed++}`);
-    this.cluster.propose(target.id, ...texts);
+    this.group.propose(target.id, ...texts);
   }
 
   #createDisk(node: NodeId, disk: Disk): LogStoreDiskWrites {
@@ -124,7 +124,7 @@ export class RandomHistory {
 
   /** Crashes a node whose disk writes as the real stores do, possibly losing synced data. */
   #crashWithLoss(victim: SimNode, writes: LogStoreDiskWrites): void {
-    const areOthersIntact = [...this.cluster.nodes.values()].every(
+    const areOthersIntact = [...this.group.nodes.values()].every(
       (each) => each === victim || (each.hasAcknowledgedLog && !each.disk.isAckRecordLost),
     );
     const mayLose = this.#diskLoss === "many" || areOthersIntact;
@@ -153,11 +153,11 @@ export class RandomHistory {
 
   /** Installs each needed snapshot from any node that has applied enough. The leader only says that one is needed. */
   installSnapshots(): void {
-    for (const each of this.cluster.running) {
+    for (const each of this.group.running) {
       const { snapshotNeeded } = each;
       if (snapshotNeeded === undefined) continue;
       const isReady = ({ disk }: SimNode) => disk.applied.index >= snapshotNeeded.position.index;
-      const source = this.pick(this.cluster.running.filter(isReady));
+      const source = this.pick(this.group.running.filter(isReady));
       if (source !== undefined) each.installSnapshotOf(source);
     }
   }
@@ -170,7 +170,7 @@ export class RandomHistory {
       const { voters, learners } = this.#drawMembers(configuration);
       // With a lossy disk, a group of fewer than three voters may never elect a leader again.
       if (voters.length < (this.faults.lossyNode === undefined ? 1 : 3)) continue;
-      this.cluster.change(target.id, voters, learners);
+      this.group.change(target.id, voters, learners);
       if (target.alive.status().last.index > last.index) return;
     }
   }
@@ -194,11 +194,11 @@ export class RandomHistory {
 
   /** Clears all faults. */
   #heal(): void {
-    const { cluster } = this;
-    cluster.heal();
+    const { group } = this;
+    group.heal();
     for (const writes of this.#logStoreDisks.values()) writes.hasCapacity = true;
-    for (const each of this.dead) cluster.restart(each.id);
-    for (const each of cluster.running) {
+    for (const each of this.dead) group.restart(each.id);
+    for (const each of group.running) {
       each.appliesImmediately = true;
       each.apply(Number.POSITIVE_INFINITY);
     }
@@ -206,20 +206,20 @@ export class RandomHistory {
 
   /** Clears all faults, and asserts that without proposals a leader emerges and every node recovers its lost acks. */
   assertRecoversIdle(): void {
-    const { cluster } = this;
+    const { group } = this;
     this.#heal();
     const isRecovered = ({ alive }: SimNode) => {
       const { lostAcks, leader } = alive.status();
-      return !lostAcks && leader !== undefined && leader === cluster.leader?.id;
+      return !lostAcks && leader !== undefined && leader === group.leader?.id;
     };
-    for (let iteration = 0; !cluster.running.every(isRecovered); iteration += 1) {
+    for (let iteration = 0; !group.running.every(isRecovered); iteration += 1) {
       assert.ok(iteration < 1000, `the idle group does not recover: ${this.#describeNodes()}`);
       // A real node retries a read until it succeeds before it reports itself ready.
-      for (const { id, alive } of cluster.running) if (alive.status().lostAcks) cluster.read(id);
-      cluster.run(20);
+      for (const { id, alive } of group.running) if (alive.status().lostAcks) group.read(id);
+      group.run(20);
       this.installSnapshots();
     }
-    this.checker.checkLogs(cluster.running);
+    this.checker.checkLogs(group.running);
   }
 
   /** Clears all faults, and asserts only safety, because the disks may have lost every copy of an entry. */
@@ -227,15 +227,15 @@ export class RandomHistory {
     this.#heal();
     for (let iteration = 0; iteration < 100; iteration += 1) {
       for (const each of this.leaders) this.propose(each);
-      for (const { id } of this.cluster.running) this.cluster.read(id);
-      this.cluster.run(50);
+      for (const { id } of this.group.running) this.group.read(id);
+      this.group.run(50);
       this.installSnapshots();
     }
-    this.checker.checkLogs(this.cluster.running);
+    this.checker.checkLogs(this.group.running);
   }
 
   #describeNodes(): string {
-    return this.cluster.running
+    return this.group.running
       .map(({ id, alive, disk }) => {
         const { role, term, last, lostAcks } = alive.status();
         const lost = lostAcks ? `, acknowledged ${disk.acknowledged.index}@${disk.acknowledged.term}` : "";
@@ -249,19 +249,19 @@ export class RandomHistory {
    * a read on every member.
    */
   assertRecovers(): void {
-    const { cluster } = this;
+    const { group } = this;
     this.#heal();
     for (let iteration = 0; !this.#isHealthy(); iteration += 1) {
       assert.ok(iteration < 1000, "the group does not recover");
-      cluster.run(20);
-      if (cluster.leader !== undefined) cluster.propose(cluster.leader.id, goal);
+      group.run(20);
+      if (group.leader !== undefined) group.propose(group.leader.id, goal);
       this.installSnapshots();
     }
-    cluster.run(200);
-    this.checker.checkLogs(cluster.running);
+    group.run(200);
+    this.checker.checkLogs(group.running);
     for (const each of this.#members()) {
-      const position = cluster.read(each.id);
-      cluster.run(100);
+      const position = group.read(each.id);
+      group.run(100);
       const isRead = each.confirmedReads.some((read) => read.position === position);
       assert.ok(isRead, `${each.id} cannot read`);
       assert.equal(each.alive.status().lostAcks, false, `${each.id} has not recovered its lost entries`);
@@ -269,7 +269,7 @@ export class RandomHistory {
   }
 
   #isHealthy(): boolean {
-    const { leader } = this.cluster;
+    const { leader } = this.group;
     if (leader === undefined || isJoint(leader.alive.status().configuration)) return false;
     return this.#members().every(
       (each) =>
@@ -279,9 +279,9 @@ export class RandomHistory {
   }
 
   #members(): SimNode[] {
-    const { leader } = this.cluster;
+    const { leader } = this.group;
     assert.ok(leader !== undefined, "no node leads");
-    return membersOf(leader.alive.status().configuration).map((id) => this.cluster.at(id));
+    return membersOf(leader.alive.status().configuration).map((id) => this.group.at(id));
   }
 }
 

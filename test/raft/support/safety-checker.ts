@@ -1,10 +1,10 @@
-/** Checks Raft's safety properties against the steps of a simulated cluster. */
+/** Checks Raft's safety properties against the steps of a simulated group. */
 
 import assert from "node:assert/strict";
 import type { LogIndex, NodeId, Term } from "../../../node/base/ids.ts";
 import type { ConsensusCore, Effects, Entry, Input } from "../../../node/raft/types.ts";
-import type { InFlightMessage } from "./cluster.ts";
 import { assertQuorum, configurationBefore } from "./quorum-checks.ts";
+import type { InFlightMessage } from "./raft-group.ts";
 import type { SimNode } from "./sim-node.ts";
 
 /** What has been observed of one core since it started. */

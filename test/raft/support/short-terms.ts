@@ -2,8 +2,8 @@
 
 import type { NodeId } from "../../../node/base/ids.ts";
 import { isVoter } from "../../../node/raft/configuration.ts";
-import type { InFlightMessage } from "./cluster.ts";
 import { n1 } from "./fixtures.ts";
+import type { InFlightMessage } from "./raft-group.ts";
 import type { RandomHistory } from "./random-history.ts";
 import type { SimNode } from "./sim-node.ts";
 
@@ -18,7 +18,7 @@ export function runShortTerms(history: RandomHistory, count: number): void {
   for (let termNumber = 0; termNumber < count; termNumber += 1) {
     if (history.happens(0.1)) phase = drawPhase(history);
     previousCandidate = new ShortTerm(history, phase, previousCandidate).run();
-    history.checker.checkLogs(history.cluster.running);
+    history.checker.checkLogs(history.group.running);
   }
 }
 
@@ -49,8 +49,8 @@ class ShortTerm {
   constructor(history: RandomHistory, phase: Phase, previousCandidate: NodeId | undefined) {
     this.#history = history;
     this.#phase = phase;
-    for (const each of history.dead) if (history.happens(0.7)) history.cluster.restart(each.id);
-    this.#earlierMessages = new Set(history.cluster.inFlight);
+    for (const each of history.dead) if (history.happens(0.7)) history.group.restart(each.id);
+    this.#earlierMessages = new Set(history.group.inFlight);
     this.#candidate = this.#drawCandidate();
     const presence = 0.5 + 0.5 * history.random();
     const absent = history.happens(0.5) ? previousCandidate : undefined;
@@ -60,7 +60,7 @@ class ShortTerm {
 
   #drawCandidate(): SimNode | undefined {
     const history = this.#history;
-    const { running } = history.cluster;
+    const { running } = history.group;
     if (history.happens(0.1)) return history.pick(running);
     const voters = running.filter(({ id, alive }) => isVoter(alive.status().configuration, id));
     const preferred = voters.filter(({ id }) => this.#phase.preferred.includes(id));
@@ -80,8 +80,8 @@ class ShortTerm {
     const length = history.randomInt(hasWon ? 40 : 5);
     for (let iteration = 0; iteration < length; iteration += 1) this.#act(candidate);
     if (history.happens(0.4)) this.#readFromLeaders();
-    for (const each of history.cluster.running) if (history.happens(history.faults.crash * 4)) history.crash(each);
-    const { inFlight } = history.cluster;
+    for (const each of history.group.running) if (history.happens(history.faults.crash * 4)) history.crash(each);
+    const { inFlight } = history.group;
     while (inFlight.length > maxBacklog) inFlight.splice(history.randomInt(inFlight.length), 1);
     return candidate.id;
   }
@@ -89,14 +89,14 @@ class ShortTerm {
   /** Only the candidate gets ticks, so previous leaders do not step down. */
   #campaign(candidate: SimNode): void {
     const history = this.#history;
-    const { cluster } = history;
+    const { group } = history;
     if (candidate.alive.status().role === "leader" && history.happens(0.7)) return;
-    if (history.happens(0.7)) cluster.nowMs += 1100;
+    if (history.happens(0.7)) group.nowMs += 1100;
     for (let attempt = 0; attempt < 3; attempt += 1) {
       const { deadlineMs } = candidate.alive;
       // A leader without followers has no deadline.
-      if (Number.isFinite(deadlineMs)) cluster.nowMs = Math.max(cluster.nowMs, deadlineMs);
-      cluster.step(candidate.id, { type: "tick" });
+      if (Number.isFinite(deadlineMs)) group.nowMs = Math.max(group.nowMs, deadlineMs);
+      group.step(candidate.id, { type: "tick" });
       while (this.#deliver(isElection) || this.#syncAny());
       if (candidate.alive.status().role === "leader") return;
     }
@@ -109,8 +109,8 @@ class ShortTerm {
 
   #act(candidate: SimNode): void {
     const history = this.#history;
-    const { cluster, random, faults } = history;
-    const participant = history.pick(cluster.running.filter(({ id }) => this.#reachable.has(id))) ?? candidate;
+    const { group, random, faults } = history;
+    const participant = history.pick(group.running.filter(({ id }) => this.#reachable.has(id))) ?? candidate;
     const leads = candidate.core?.status().role === "leader";
     const kind = random();
     if (kind < 0.4) for (let count = history.randomInt(6); count >= 0 && this.#deliver(); count -= 1);
@@ -124,28 +124,28 @@ class ShortTerm {
     else if (kind < 0.9 && leads) this.#tick(candidate);
     else if (kind < 0.91) history.trim(participant);
     else if (kind < 0.92) history.installSnapshots();
-    else if (kind < 0.93) cluster.step(participant.id, { type: "transfer-leadership", to: history.pick(history.ids) });
+    else if (kind < 0.93) group.step(participant.id, { type: "transfer-leadership", to: history.pick(history.ids) });
     else if (kind < 0.93 + faults.crash / 2) this.#restart(participant);
     else if (kind < 0.96 + faults.crash / 2 && faults.lossyNode !== undefined)
-      this.#restart(cluster.at(faults.lossyNode));
-    else if (kind > 0.99) cluster.step(participant.id, { type: "peer-refused", peer: history.pick(history.ids) ?? n1 });
+      this.#restart(group.at(faults.lossyNode));
+    else if (kind > 0.99) group.step(participant.id, { type: "peer-refused", peer: history.pick(history.ids) ?? n1 });
   }
 
   /** Ticks the node, first advancing time to its deadline if that is near. */
   #tick(target: SimNode): void {
-    const { cluster } = this.#history;
+    const { group } = this.#history;
     const { deadlineMs } = target.alive;
-    if (deadlineMs < cluster.nowMs + 60) cluster.nowMs = Math.max(cluster.nowMs, deadlineMs);
-    cluster.step(target.id, { type: "tick" });
+    if (deadlineMs < group.nowMs + 60) group.nowMs = Math.max(group.nowMs, deadlineMs);
+    group.step(target.id, { type: "tick" });
   }
 
   /** Starts a read on every node that considers itself leader. Deposed leaders may then receive stale responses. */
   #readFromLeaders(): void {
     const history = this.#history;
     for (const leader of history.leaders) {
-      history.cluster.read(leader.id);
+      history.group.read(leader.id);
       if (history.happens(0.5)) continue;
-      for (const envelope of history.cluster.inFlight.filter(({ to }) => to === leader.id))
+      for (const envelope of history.group.inFlight.filter(({ to }) => to === leader.id))
         this.#deliverMessage(envelope);
     }
   }
@@ -153,7 +153,7 @@ class ShortTerm {
   #restart(target: SimNode): void {
     if (target.core === undefined) return;
     this.#history.crash(target);
-    this.#history.cluster.restart(target.id);
+    this.#history.group.restart(target.id);
   }
 
   /** Delivers one message of this term between reachable nodes, usually the oldest. */
@@ -161,22 +161,22 @@ class ShortTerm {
     const history = this.#history;
     const isDeliverable = (envelope: InFlightMessage) =>
       this.#reachable.has(envelope.from) && this.#reachable.has(envelope.to) && !this.#earlierMessages.has(envelope);
-    const waiting = history.cluster.inFlight.filter((envelope) => isDeliverable(envelope) && filter(envelope));
+    const waiting = history.group.inFlight.filter((envelope) => isDeliverable(envelope) && filter(envelope));
     const envelope = history.happens(0.8) ? waiting[0] : history.pick(waiting);
     if (envelope !== undefined) this.#deliverMessage(envelope);
     return envelope !== undefined;
   }
 
   #deliverLate(): void {
-    const envelope = this.#history.pick(this.#history.cluster.inFlight);
+    const envelope = this.#history.pick(this.#history.group.inFlight);
     if (envelope !== undefined) this.#deliverMessage(envelope);
   }
 
   #deliverMessage(envelope: InFlightMessage): void {
     const history = this.#history;
-    const { inFlight } = history.cluster;
+    const { inFlight } = history.group;
     if (!history.happens(history.faults.duplicate)) inFlight.splice(inFlight.indexOf(envelope), 1);
-    if (!history.happens(history.faults.drop)) history.cluster.deliver(envelope);
+    if (!history.happens(history.faults.drop)) history.group.deliver(envelope);
   }
 
   #sync(target: SimNode): boolean {
@@ -185,7 +185,7 @@ class ShortTerm {
   }
 
   #syncAny(): boolean {
-    return this.#history.cluster.running.some((each) => this.#reachable.has(each.id) && this.#sync(each));
+    return this.#history.group.running.some((each) => this.#reachable.has(each.id) && this.#sync(each));
   }
 }
 

@@ -1,4 +1,4 @@
-/** One node of the simulated Raft cluster: a real core with an in-memory disk and state machine. */
+/** One node of the simulated Raft group: a real core with an in-memory disk and state machine. */
 
 import { type LogIndex, logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { decodeConfiguration } from "../../../node/raft/configuration.ts";

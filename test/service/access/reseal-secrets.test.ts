@@ -1,30 +1,27 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { systemRandom } from "../../../node/base/random-source.ts";
 import { readRemote } from "../../../node/catalog/remotes/read-remotes.ts";
 import { readAccessKey } from "../../../node/catalog/tables/access-keys.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
-import { SealedSecrets } from "../../../node/service/access/sealed-secrets.ts";
 import { createTestRemotes } from "../../remote/support/test-remotes.ts";
-import { InProcessCluster } from "../../support/in-process-cluster.ts";
+import { InProcessCluster, quickSealedSecrets } from "../../support/in-process-cluster.ts";
 
 const previous = "the former secret of the cluster";
 const next = "the secret of the cluster to come";
-const random = systemRandom;
 
 test("Secrets: a client's signing secret is resealed, so it survives dropping the previous cluster secret", async () => {
   const cluster = await InProcessCluster.start({ nodes: 1, clusterSecret: next, otherClusterSecret: previous });
   const { replication, service } = cluster.node(0);
   const { client, secret } = await service.registerClient("signs");
   const { clientId, secretHash } = client;
-  const sealedSecret = await new SealedSecrets({ secret: previous, random }).seal(client, secret);
+  const sealedSecret = await quickSealedSecrets({ secret: previous }).seal(client, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
   const storedClient = () => {
     const now = readClient(replication.catalog, clientId);
     assert.ok(now);
     return now;
   };
-  const newSecretOnly = new SealedSecrets({ secret: next, random });
+  const newSecretOnly = quickSealedSecrets({ secret: next });
   assert.equal(await newSecretOnly.open(storedClient()), undefined);
   service.start();
   await cluster.until(
@@ -40,9 +37,9 @@ test("Secrets: the signing secret of an access key is resealed too", async () =>
   const settings = { label: undefined, can: "read", folder: "", endsAt: undefined } as const;
   const { key, secret } = await service.addKey(cluster.grant, settings);
   const { keyId: clientId, secretHash } = key;
-  const sealedSecret = await new SealedSecrets({ secret: previous, random }).seal({ clientId }, secret);
+  const sealedSecret = await quickSealedSecrets({ secret: previous }).seal({ clientId }, secret);
   await replication.propose({ type: "seal-secret", clientId, secretHash, sealedSecret });
-  const newSecretOnly = new SealedSecrets({ secret: next, random });
+  const newSecretOnly = quickSealedSecrets({ secret: next });
   const open = async () => {
     const now = readAccessKey(replication.catalog, clientId);
     return now && (await newSecretOnly.open({ ...now, clientId }));

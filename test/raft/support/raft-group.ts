@@ -1,4 +1,4 @@
-/** An in-memory cluster of Raft cores, in which a test controls time, message delivery and disk syncs. */
+/** A unit fixture: Raft cores without nodes around them, in which a test controls time, message delivery and disk syncs. */
 
 import assert from "node:assert/strict";
 import type { NodeId } from "../../../node/base/ids.ts";
@@ -22,7 +22,7 @@ export interface InFlightMessage {
   readonly message: RaftMessage;
 }
 
-export interface ClusterSetup {
+export interface GroupSetup {
   readonly voters?: number;
   readonly configuration?: Configuration;
   /** Nodes that are running but are not in any configuration yet. */
@@ -40,9 +40,9 @@ export interface ClusterSetup {
 
 /**
  * Several cores on one virtual clock. Messages arrive instantly unless a cut or the filter drops them. Disks sync
- * whenever the cluster settles, unless they are stalled.
+ * whenever the group settles, unless they are stalled.
  */
-export class Cluster {
+export class RaftGroup {
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly inFlight: InFlightMessage[] = [];
   /** Every message ever sent, including dropped ones. */
@@ -56,7 +56,7 @@ export class Cluster {
   readonly #onSent: (envelope: InFlightMessage) => void;
   #position = 0;
 
-  constructor(setup: ClusterSetup = {}) {
+  constructor(setup: GroupSetup = {}) {
     this.#onSent = setup.onSent ?? (() => undefined);
     const count = setup.voters ?? 3;
     const voters = Array.from({ length: count }, (_, index) => node(index + 1));
@@ -108,7 +108,7 @@ export class Cluster {
   /** Delivers messages and syncs disks until nothing is pending, without advancing time. */
   settle(): void {
     for (let round = 0; ; round += 1) {
-      assert.ok(round < 10_000, "the cluster never settles");
+      assert.ok(round < 10_000, "the group never settles");
       const next = this.inFlight.shift();
       if (next !== undefined) {
         this.deliver(next);
