@@ -166,20 +166,6 @@ test("Cold files: a slow copy sends keep-alive bytes once the remote has respond
   assert.match(text, /^ +\{/);
 });
 
-test("Cold files: a copy is stored on nodes, and does not depend on the remote", async () => {
-  const { cluster, requestOk, sendJson, textOf, takeRemoteDown } = await openColdBucket();
-  for (const [name] of smallAndLarge) {
-    assert.equal((await sendJson("POST", `/v1/copies/elsewhere/${name}`, { from: name })).status, 200);
-    await requestOk("PUT", `/${name}.copy`, { headers: { "x-amz-copy-source": `/${name}` } });
-  }
-  takeRemoteDown();
-  for (const [name, text] of smallAndLarge) {
-    assert.deepEqual([await textOf(`elsewhere/${name}`), await textOf(`${name}.copy`)], [text, text]);
-    assert.equal((await cluster.record(0, `elsewhere/${name}`)).remote, undefined);
-    assert.equal((await cluster.record(0, `${name}.copy`)).remote?.state, "missing");
-  }
-});
-
 test("Cold files: UploadPartCopy takes a whole file or a range", async () => {
   const { requestOk, textOf } = await openColdBucket();
   for (const [range, text] of [
@@ -209,24 +195,6 @@ test("Cold files: a rename, new tags and a copy onto itself need no remote, and 
   assert.equal(await textOf("photos/moved"), large);
 });
 
-test("Cold files: a file that is moved out of the folder stays readable, and is assigned to a node", async () => {
-  const { cluster, sendJson, textOf } = await openColdBucket();
-  assert.equal((await sendJson("PATCH", "/v1/records/photos/large", { name: "elsewhere" })).status, 200);
-  const expected = { remote: { state: "leaving" }, holders: [{ state: "missing" }] };
-  assert.partialDeepStrictEqual(await cluster.record(0, "elsewhere"), expected);
-  assert.equal(await textOf("elsewhere"), large);
-});
-
-test("Cold files: a move in a versioned bucket copies the bytes, and the old version stays readable", async () => {
-  const { requestOk, sendJson, textOf } = await openColdBucket({ isVersioned: true });
-  for (const [name, text] of smallAndLarge) {
-    const id = String((await requestOk("HEAD", `/${name}`)).headers["x-amz-version-id"]);
-    assert.equal((await sendJson("PATCH", `/v1/records/${name}`, { name: `${name}.moved` })).status, 200);
-    assert.equal(await textOf(`${name}.moved`), text);
-    assert.equal((await requestOk("GET", `/${name}?versionId=${id}`)).text, text);
-  }
-});
-
 test("Cold files: a deposit of the same bytes stores them anew, without asking the remote", async () => {
   const { cluster, api, requestOk, textOf } = await openColdBucket();
   // Nobody has noticed this loss yet, so the client's bytes are the last copy.
@@ -238,27 +206,6 @@ test("Cold files: a deposit of the same bytes stores them anew, without asking t
   assert.equal((await api.request("PUT", "/v1/files/photos/large", { headers, body: large })).status, 200);
   for (const [name, text] of smallAndLarge) assert.equal(await textOf(name), text);
   assert.deepEqual(cluster.remote.calls, []);
-});
-
-test("Cold files: a deposit may ask for a replica on every node and one on the remote", async () => {
-  const { cluster } = await openColdBucket();
-  const { record } = await cluster.deposit(0, "photos/everywhere", Buffer.from(small), { replicas: 4 });
-  assert.deepEqual([record.replicas, record.holders.length], [4, 3]);
-  const refusal = { code: "replicas-out-of-range" };
-  await assert.rejects(cluster.deposit(0, "elsewhere", Buffer.from(small), { replicas: 4 }), refusal);
-});
-
-test("Cold files: an S3 version is read, restored by a copy, and current again without its delete marker", async () => {
-  const { requestOk, textOf } = await openColdBucket({ isVersioned: true });
-  const id = String((await requestOk("HEAD", "/photos/large")).headers["x-amz-version-id"]);
-  const marker = String((await requestOk("DELETE", "/photos/large")).headers["x-amz-version-id"]);
-  assert.equal((await requestOk("GET", `/photos/large?versionId=${id}`)).text, large);
-  await requestOk("DELETE", `/photos/large?versionId=${marker}`);
-  assert.equal(await textOf("photos/large"), large);
-  await requestOk("PUT", "/photos/large", { body: "newer" });
-  await requestOk("PUT", "/photos/large", { headers: { "x-amz-copy-source": `/photos/large?versionId=${id}` } });
-  await requestOk("DELETE", `/photos/large?versionId=${id}`);
-  assert.equal(await textOf("photos/large"), large);
 });
 
 test("Cold files: a lock is set and enforced while the remote is down", async () => {

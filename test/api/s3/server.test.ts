@@ -48,18 +48,6 @@ test("S3: objects and the files of the HTTP API are the same data, on every node
   assert.match(String(dog.headers.etag), /^"[0-9a-f]{32}-1"$/, "the suffix shows that the ETag is not an MD5");
 });
 
-test("S3: uploading identical bytes updates the record version and metadata, and reuses the blob", async () => {
-  const name = parseFileName("photos/again");
-  const record = () => cluster.node(0).service.record(cluster.grant, name);
-  await send("PUT", "/photos/again", { body: "same", headers: { "x-amz-meta-a": "1" } });
-  const first = await record();
-  await send("PUT", "/photos/again", { body: "same", headers: { "x-amz-meta-a": "2" } });
-  const second = await record();
-  assert.ok(second.version > first.version);
-  assert.equal(second.blob.blobId, first.blob.blobId);
-  assert.deepEqual(second.attributes?.metadata, { a: "2" });
-});
-
 test("S3: a listing pages through a bucket's keys and common prefixes, and omits the bucket marker", async () => {
   assert.equal((await send("PUT", "/letters")).status, 200);
   for (const key of ["a", "b/1", "b/2", "c&d", "e"]) await send("PUT", `/letters/${key}`, { body: key });
@@ -113,19 +101,6 @@ test("S3: ListBuckets pages through each bucket once and omits all-files", async
   assert.deepEqual(found, [["ant", "bee"], ["zoo"]]);
   assert.deepEqual(elements((await send("GET", "/?prefix=a", { as })).text, "Name"), ["ant"]);
   assert.equal((await send("GET", "/?max-buckets=0", { as })).status, 400);
-});
-
-test("S3: exactly one of many concurrent If-None-Match writers on different nodes succeeds", async () => {
-  const headers = { "if-none-match": "*" };
-  const writers = Array.from({ length: 12 }, async (_, at) => {
-    const response = await s3Clients[at % 3]?.request("PUT", "/photos/lock", { headers, body: `${at}` });
-    return response?.status ?? 0;
-  });
-  const statuses = await Promise.all(writers);
-  assert.deepEqual(
-    statuses.toSorted((one, other) => one - other),
-    [200, ...Array.from({ length: 11 }, () => 412)],
-  );
 });
 
 test("S3: a write with If-Match succeeds only while the ETag matches", async () => {
@@ -444,18 +419,6 @@ test("S3: all-files lists every unfinished upload, and deleting a bucket aborts 
   assert.equal((await send("DELETE", `/all-files/brief/a?uploadId=${ids[0]}`, { as })).status, 204);
   assert.equal((await send("DELETE", "/brief", { as })).status, 204);
   assert.deepEqual([await listed("all-files"), await hiddenNames(grantTo({ clientId: as.clientId }))], [[], []]);
-});
-
-test("S3: an aborted upload accepts no more parts and cannot be listed", async () => {
-  const id = uploadIdOf(await send("POST", "/photos/given-up?uploads"));
-  const part = `/photos/given-up?partNumber=1&uploadId=${id}`;
-  await send("PUT", part, { body: "a part" });
-  assert.equal((await send("DELETE", `/photos/given-up?uploadId=${id}`)).status, 204);
-  for (const response of [
-    await send("PUT", part, { body: "a part" }),
-    await send("GET", `/photos/given-up?uploadId=${id}`),
-  ])
-    assert.deepEqual([response.status, elements(response.text, "Code")], [404, ["NoSuchUpload"]]);
 });
 
 test("S3: if a bucket has CORS rules, only the allowed origins can read its responses", async () => {

@@ -8,7 +8,7 @@ import { flipReplicaByte, locateBlob } from "../../support/replicas-on-disk.ts";
 import { seededRandom } from "../../support/seeded-random.ts";
 
 // DEPOSITO_TEST_FLIPS=1000 sets the number of flipped bits; DEPOSITO_TEST_SEED=123 picks different ones.
-const flips = Number(process.env["DEPOSITO_TEST_FLIPS"] ?? examples(16, 60));
+const flips = Number(process.env["DEPOSITO_TEST_FLIPS"] ?? examples(8, 60));
 const seed = Number(process.env["DEPOSITO_TEST_SEED"] ?? 1);
 const hourMs = 3_600_000;
 

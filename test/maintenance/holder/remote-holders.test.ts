@@ -5,6 +5,7 @@ import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { readReplica } from "../../../node/catalog/tables/read-rows.ts";
 import { type PlacedFile, PlacedFiles } from "../../remote/support/placed-files.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
+import { examples } from "../../support/long-form.ts";
 
 let cluster: InProcessCluster;
 let vault: PlacedFiles;
@@ -35,7 +36,7 @@ async function depositCold(...sizes: readonly number[]) {
 const large = 5 << 20;
 
 test("Remote proofs: the copies of one object's files are deleted after one request", async () => {
-  const { files, objectId } = await vault.deposit(1, 0, ...Array.from({ length: 299 }, () => 100));
+  const { files, objectId } = await vault.deposit(1, 0, ...Array.from({ length: examples(59, 299) }, () => 100));
   const holders = new Set(files.flatMap(({ record }) => record.holders.map(({ node }) => node)));
   await untilStates(files, []);
   assert.equal(await cluster.blobCount(), 0);

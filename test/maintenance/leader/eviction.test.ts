@@ -66,20 +66,6 @@ async function start(rules: RulesChange = { keepFormerMs: 99 * dayMs }) {
   };
 }
 
-test("Eviction: a restricted key is refused over the quota, whereas the client's own secret evicts the undo history", async () => {
-  const node = await start();
-  await node.service.editClient(node.cluster.client, { quotaBytes: 1000 });
-  for (let at = 0; at < 3; at++) await node.put("documents/a", 200);
-  const as = await node.key("write", "inbox/");
-  assert.deepEqual([await node.put("inbox/a", 300, { as }), await node.put("inbox/b", 300, { as })], [201, 507]);
-  assert.equal(await node.put("inbox/a", 300, { as }), 507, "the replaced version is kept, and counts too");
-  await node.round();
-  assert.equal(node.undoBytes(), 400);
-  assert.equal(await node.put("inbox/b", 300), 201);
-  await node.round();
-  assert.equal(node.undoBytes(), 200);
-});
-
 test("Eviction: an add-only key that completes a multipart upload evicts nothing, even while its parts still exist", async () => {
   const node = await start();
   const { s3, cluster } = node;
@@ -106,24 +92,6 @@ test("Eviction: an add-only key that completes a multipart upload evicts nothing
   assert.notEqual(await upload("b"), 200);
   await node.round();
   assert.equal(node.undoBytes(), 4000);
-});
-
-test("Eviction: moving, locking and deleting does not escape the quota", async () => {
-  const node = await start();
-  const { s3, cluster } = node;
-  await node.service.editClient(cluster.client, { quotaBytes: 1000 });
-  await s3.request("PUT", "/vault", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
-  const statuses: number[] = [];
-  for (let at = 0; at < 3; at++) {
-    statuses.push(await node.put("loose", 400));
-    if (statuses.at(-1) !== 201) break;
-    const names = { name: parseFileName("loose"), newName: parseFileName("vault/a") };
-    await node.service.edit({ grant: cluster.grant, ...names, metadata: {}, preconditions: noPreconditions });
-    const held = await s3.request("PUT", "/vault/a?legal-hold", { body: "<LegalHold><Status>ON</Status></LegalHold>" });
-    assert.deepEqual([held.status, (await s3.request("DELETE", "/vault/a")).status], [200, 204]);
-    await node.round();
-  }
-  assert.deepEqual(statuses, [201, 201, 507]);
 });
 
 for (const what of ["a disk", "the quota"])

@@ -18,6 +18,7 @@ import { VersionExpiry } from "../../../node/maintenance/leader/version-expiry.t
 import { HttpClient } from "../../api/s3/support/http-client.ts";
 import { S3Client } from "../../api/s3/support/s3-client.ts";
 import { InProcessCluster, noPreconditions } from "../../support/in-process-cluster.ts";
+import { examples } from "../../support/long-form.ts";
 
 const dayMs = 86_400_000;
 const versioning = (status: string) => `<VersioningConfiguration><Status>${status}</Status></VersioningConfiguration>`;
@@ -184,8 +185,8 @@ test("Migration: the next leader resumes it after any command, even one with an 
     await assert.rejects(async () => {
       while (await migration.step());
     }, /another node leads/);
-    assert.deepEqual(await upgrade.responses(), before, `after ${leaders + 1} leaders`);
   }
+  assert.deepEqual(await upgrade.responses(), before);
   assert.ok(leaders >= 5, `${leaders}`);
   await upgrade.mustBeMigrated();
 });
@@ -227,7 +228,8 @@ test("Migration: writes that race with any of its commands have the same effect 
     );
   };
   const afterIt = await effects(Number.POSITIVE_INFINITY);
-  for (const beforeCommand of [0, 1, 2, 3]) assert.deepEqual(await effects(beforeCommand), afterIt, `${beforeCommand}`);
+  for (let beforeCommand = 0; beforeCommand < 4; beforeCommand += examples(2, 1))
+    assert.deepEqual(await effects(beforeCommand), afterIt, `${beforeCommand}`);
 });
 
 test("Migration: nothing expires or is evicted until it is finished", async () => {

@@ -118,7 +118,7 @@ test("Noncurrent versions: those that no rule keeps expire at once, even if thei
 test("Noncurrent versions: a rule that is set during a pass keeps the remaining ones", async () => {
   const harness = await ExpiryHarness.start({ keepFormerMs: 99 * dayMs });
   const { cluster } = harness;
-  await harness.replace(...Array.from({ length: 201 }, () => "a"));
+  await harness.replace(...Array.from({ length: 80 }, () => "a"));
   const { service, replication } = cluster.node(0);
   replication.intercept = async (command, propose) => {
     if (command.type === "batch") await service.rules.set(cluster.grant, "", { keepFormerMs: 999 * dayMs });

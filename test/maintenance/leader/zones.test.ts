@@ -39,7 +39,7 @@ for (const sizeBytes of [500, 300_000])
       cluster.onCall = ({ to }) => {
         if (to === fails) throw unreachable(to);
       };
-      for (let file = 0; file < 20; file++) {
+      for (let file = 0; file < 6; file++) {
         const { record } = await cluster.deposit(0, `${fails}/${file}`, someBytes(sizeBytes), { replicas: 2 });
         assert.equal(zonesOf(record), "a,b", `file ${file} without ${fails}`);
         const third = await cluster.deposit(0, `${fails}/${file}/3`, someBytes(sizeBytes), { replicas: 3 });

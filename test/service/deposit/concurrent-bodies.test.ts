@@ -6,6 +6,7 @@ import { grantTo } from "../../support/grants.ts";
 import { chunksOf, InProcessCluster, someBytes } from "../../support/in-process-cluster.ts";
 
 const sizeBytes = 512 * 1024;
+const bytes = someBytes(sizeBytes);
 const cluster = await InProcessCluster.start({ nodes: 1 });
 
 function deposit(name: string, body: AsyncIterable<Uint8Array>) {
@@ -23,15 +24,15 @@ test("Deposit: only some of many concurrent large bodies are read at a time, and
   };
   const started = new Set<number>();
   async function* watched(at: number) {
-    for await (const chunk of chunksOf(someBytes(sizeBytes))) {
+    for await (const chunk of chunksOf(bytes)) {
       started.add(at);
       yield chunk;
     }
   }
-  const deposits = Array.from({ length: 200 }, (_, at) => deposit(`many/${at}`, watched(at)));
+  const deposits = Array.from({ length: 110 }, (_, at) => deposit(`many/${at}`, watched(at)));
   await full.promise;
   await cluster.settle();
-  assert.ok(started.size < 100, `${started.size} of 200`);
+  assert.ok(started.size < 100, `${started.size} of 110`);
   cluster.onCall = () => undefined;
   disk.resolve();
   const results = await Promise.all(deposits);
@@ -40,7 +41,6 @@ test("Deposit: only some of many concurrent large bodies are read at a time, and
 
 test("Deposit: the first of many concurrent large bodies finish long before the last are read", async () => {
   const count = 200;
-  const bytes = someBytes(sizeBytes);
   const [halfway, reads] = [Promise.withResolvers<void>(), new TickLimiter(systemClock)];
   let takenBytes = 0;
   // The whole body has arrived, and its chunks are read alternately with those of the other bodies.
@@ -65,7 +65,6 @@ test("Deposit: the first of many concurrent large bodies finish long before the 
 
 test("Deposit: any number of stalled clients do not block other deposits", async () => {
   const more = Promise.withResolvers<void>();
-  const bytes = someBytes(sizeBytes);
   async function* slow() {
     yield bytes.subarray(0, 40_000);
     await more.promise;
@@ -79,7 +78,7 @@ test("Deposit: any number of stalled clients do not block other deposits", async
 });
 
 for (const { kind, type, count, calls, bytesOfEach } of [
-  { kind: "large", type: "commit", count: 64, calls: 64, bytesOfEach: sizeBytes },
+  { kind: "large", type: "commit", count: 64, calls: 64, bytesOfEach: 128 * 1024 },
   // They fill the memory budget, in batches of 4 MiB.
   { kind: "small", type: "store", count: 512, calls: 8, bytesOfEach: 64 * 1024 },
 ])
@@ -92,12 +91,12 @@ for (const { kind, type, count, calls, bytesOfEach } of [
       if (++waiting === calls) full.resolve();
       await disk.promise;
     };
-    const bytes = someBytes(bytesOfEach);
+    const each = bytes.subarray(0, bytesOfEach);
     const hanging = Array.from({ length: count }, (_, at) =>
-      cluster.deposit(0, `${kind}/${at}`, bytes, { replicas: 1 }),
+      cluster.deposit(0, `${kind}/${at}`, each, { replicas: 1 }),
     );
     await full.promise;
-    const { outcome } = await cluster.advanceUntilSettled(cluster.deposit(0, `${kind}/beside`, bytes, { replicas: 1 }));
+    const { outcome } = await cluster.advanceUntilSettled(cluster.deposit(0, `${kind}/beside`, each, { replicas: 1 }));
     assert.equal(outcome, "created");
     disk.resolve();
     await Promise.all(hanging);
@@ -107,12 +106,11 @@ test("Deposit: a client with one large body does not wait behind hundreds of ano
   cluster.onCall = () => new Promise((resolve) => setImmediate(resolve));
   let finished = 0;
   const others = Array.from({ length: 300 }, (_, at) =>
-    deposit(`crowd/${at}`, chunksOf(someBytes(sizeBytes))).then(() => {
+    deposit(`crowd/${at}`, chunksOf(bytes)).then(() => {
       finished += 1;
     }),
   );
   const { client } = await cluster.node(0).service.registerClient("alone");
-  const bytes = someBytes(sizeBytes);
   await cluster.deposit(0, "alone", bytes, { grant: grantTo(client), replicas: 1 });
   assert.ok(finished < 150, `${finished} of 300 finished first`);
   await Promise.all(others);

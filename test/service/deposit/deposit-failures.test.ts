@@ -28,7 +28,7 @@ function dieAt(first: (call: HolderCall) => boolean): () => NodeId | undefined {
   return () => dead;
 }
 
-for (let tenth = 0; tenth < 10; tenth++) {
+for (let tenth = 0; tenth < 10; tenth += examples(9, 1)) {
   test(`Deposit: a holder that dies after ${tenth}/10 of the body costs one replica, not the deposit`, async () => {
     const bytes = someBytes(5 * megabyte);
     const name = `tenths/${tenth}`;

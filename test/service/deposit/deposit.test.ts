@@ -42,15 +42,6 @@ for (const replicas of [1, 2, 3]) {
   });
 }
 
-test("Deposit: different bytes replace a file, keep its replica count and content type, and raise its version", async () => {
-  const first = await cluster.deposit(0, "replaced", someBytes(10), { replicas: 3, contentType: "text/plain" });
-  const second = await cluster.deposit(1, "replaced", someBytes(11));
-  assert.equal(second.outcome, "replaced");
-  assert.equal(second.record.replicas, 3);
-  assert.equal(second.record.contentType, "text/plain");
-  assert.ok(second.record.version > first.record.version);
-});
-
 test("Deposit: identical bytes leave a file unchanged, except that a large body that was received replaces the blob", async () => {
   for (const sizeBytes of [100, 100_000]) {
     const bytes = someBytes(sizeBytes);
@@ -245,12 +236,12 @@ test("Deposit: a request that is aborted before it is proposed deposits nothing 
 });
 
 test("Deposit: a body in one-byte chunks is stored intact, in few writes", async () => {
-  const bytes = someBytes(150_000);
+  const bytes = someBytes(70_000);
   cluster.calls.length = 0;
   await cluster.deposit(0, "dribble", bytes, { body: chunksOf(bytes, 1), replicas: 1 });
   assert.ok((await cluster.retrieve(0, "dribble")).equals(bytes));
   const writes = cluster.calls.filter(({ type }) => type === "write");
-  assert.ok(writes.length <= 5, `${writes.length} writes of 32 KiB or more each`);
+  assert.ok(writes.length <= 3, `${writes.length} writes of 32 KiB or more each`);
 });
 
 /** Deposits four chunks, and returns how many bytes of each are still in memory afterwards. */

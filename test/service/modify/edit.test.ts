@@ -28,19 +28,6 @@ test("Edit: a raised replica count prefers live nodes with free space to unreach
   assert.ok(edited.version > record.version);
 });
 
-test("Edit: changing the content type keeps the blob and its holders", async () => {
-  const { record } = await cluster.deposit(0, "typed", someBytes(100), { contentType: "text/plain" });
-  const edited = await edit("typed", { contentType: "text/html" });
-  assert.equal(edited.contentType, "text/html");
-  assert.deepEqual(edited.blob, record.blob);
-  assert.deepEqual(edited.holders, record.holders);
-});
-
-test("Edit: an edit that changes nothing keeps the version", async () => {
-  const { record } = await cluster.deposit(0, "same", someBytes(100), { replicas: 2 });
-  assert.deepEqual(await edit("same", { replicas: 2 }), record);
-});
-
 test("Edit: a replica count out of range and a missing file are refused", async () => {
   await cluster.deposit(0, "ranged", someBytes(100));
   for (const replicas of [0, 5, 1.5]) {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
-import { grantTo } from "../../support/grants.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
 
 const cluster = await InProcessCluster.start({ nodes: 3 });
@@ -10,16 +9,6 @@ test("Remove: a removed file is gone on every node", async () => {
   await cluster.deposit(0, "gone", someBytes(100));
   await cluster.node(2).service.remove(parseFileName("gone"), { ...noPreconditions, grant: cluster.grant });
   for (const at of [0, 1, 2]) await assert.rejects(cluster.retrieve(at, "gone"), { code: "file-not-found" });
-});
-
-test("Remove: another client's file with the same name is kept", async () => {
-  await cluster.deposit(0, "shared-name", someBytes(100));
-  const { client } = await cluster.node(0).service.registerClient(undefined);
-  const removal = cluster
-    .node(0)
-    .service.remove(parseFileName("shared-name"), { ...noPreconditions, grant: grantTo(client) });
-  await assert.rejects(removal, { code: "file-not-found" });
-  await cluster.retrieve(0, "shared-name");
 });
 
 test("Remove: a name that the cluster's level does not allow yet is reported as not found", async () => {

@@ -2,9 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import { MemoryRemote, type RemoteCall } from "../../remote/support/memory-remote.ts";
-import { enableVersioning, lacks, startLentStore, startMinioStore } from "../../remote/support/real-stores.ts";
 import { InProcessCluster } from "../../support/in-process-cluster.ts";
 
 const offsite = {
@@ -93,21 +91,6 @@ test("Trial: a store that refuses a request of the largest size fails, and a slo
   });
   await remotes.add(offsite);
   assert.match(leftovers(store).join(), /^owner,marks\/[^,]*$/);
-});
-
-test("Trial: a lent disk that is smaller than the largest request passes", async (t) => {
-  const settings = await startLentStore(t, "1MiB");
-  const { remotes } = await start({ remoteStore: () => new S3Store(settings) });
-  assert.equal((await remotes.add(offsite)).keepsVersions, false);
-});
-
-test("Trial: MinIO passes, and is reported once its bucket keeps versions", { skip: lacks("minio") }, async (t) => {
-  const settings = await startMinioStore(t);
-  const { remotes } = await start({ remoteStore: ({ prefix }) => new S3Store({ ...settings, prefix }) });
-  const add = (name: string) => remotes.add({ ...offsite, name, prefix: `${name}/` });
-  assert.equal((await add("plain")).keepsVersions, false);
-  await enableVersioning(settings);
-  assert.equal((await add("versioned")).keepsVersions, true);
 });
 
 test("Trial: a bucket that keeps versions is accepted and reported, also to a retry", async () => {

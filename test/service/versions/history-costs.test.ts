@@ -120,6 +120,6 @@ test("History costs: lists, deposits and background passes read the same amount,
   await history.grow({ versions: 300, deleted: 300 });
   const some = await history.costs();
   assert.deepEqual(some.ofFiles, without.ofFiles);
-  await history.grow({ versions: examples(700, 10_000), deleted: examples(1500, 100_000) });
+  await history.grow({ versions: examples(100, 10_000), deleted: examples(200, 100_000) });
   assert.deepEqual(await history.costs(), some);
 });

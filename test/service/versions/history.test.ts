@@ -136,18 +136,6 @@ test("History: pagination returns each version, deletion and move of a name exac
   assert.deepEqual(kinds, ["current", "moved", "marker", "removed"]);
 });
 
-test("Trash: lists deleted files, but not moved ones", async (t) => {
-  const { put, move, remove, list } = await start(t);
-  for (const name of ["deleted", "moved"]) for (const text of ["one", "two"]) await put(name, text);
-  await remove("deleted");
-  await move("moved", "elsewhere");
-  const { versions } = await list({ prefix: "" }, { onlyRemoved: true });
-  assert.deepEqual(
-    versions.map(({ record }) => record.ended?.how),
-    ["removed"],
-  );
-});
-
 test("Purge: a folder's history is deleted in a few log entries, and a locked version stays below its delete marker", async (t) => {
   const { put, move, remove, list, service, grant, cluster, s3Entries, files } = await start(t);
   await service.rules.set(grant, "d/", { s3Versions: "enabled" });

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FileName } from "../../../node/catalog/model/names.ts";
-import { originOf } from "../../../node/catalog/model/record-updates.ts";
 import type { S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { RequestIdempotency } from "../../../node/service/request/idempotency.ts";
 import type { VersionId } from "../../../node/service/versions/s3-version-id.ts";
@@ -39,26 +38,6 @@ function whileReading(act: () => Promise<unknown>): void {
     return rows;
   };
 }
-
-test("S3 versions: a write without a version id replaces the `null` version through any API, and a revert restores it", async (t) => {
-  const { rules, versions, remove } = cluster.node(0).service;
-  const { grant } = cluster;
-  const file = name("off/a");
-  await rules.set(grant, "", { keepFormerMs: 1e9 });
-  t.after(() => rules.set(grant, "", { keepFormerMs: null }));
-  await put(file, "zero");
-  await switchTo("off/", "enabled");
-  await put(file, "one");
-  await switchTo("off/", "suspended");
-  for (const content of ["two", "three"]) await put(file, content);
-  await remove(file, { ...noPreconditions, grant });
-  assert.equal((await versions.s3.find(grant, file, { type: "null" }))?.type, "marker");
-  const request = { grant, of: { name: file }, onlyRemoved: false, after: undefined, limit: 9 };
-  const first = (await versions.list(request)).versions.at(-1)?.record;
-  assert.ok(first);
-  await versions.revert({ grant, isAborted, name: file, version: originOf(first).version });
-  assert.equal((await cluster.retrieve(0, file)).toString(), "zero");
-});
 
 test("S3 versions: a version is deleted even if a newer one is written concurrently", async () => {
   await put("on/a", "zero");

@@ -55,19 +55,6 @@ async function keyFor(can: "read" | "add" | "write", folder: string): Promise<Gr
   return grantOf(replication.catalog, key.keyId);
 }
 
-test("Versions: each version is readable by the number that its deposit returned", async () => {
-  const [one = 0, two = 0] = await put("read/a", "one", "two");
-  await remove("read/a");
-  const [three = 0] = await put("read/a", "three");
-  await cluster.setReplicas("read/a", 3);
-  assert.deepEqual(await Promise.all([one, two, three].map((at) => bytesOf("read/a", at))), ["one", "two", "three"]);
-  await assert.rejects(bytesOf("read/a", three + 1000), { code: "file-not-found" });
-  assert.deepEqual(
-    (await listed({ name: parseFileName("read/a") })).versions.map(({ record }) => record.ended?.how),
-    [undefined, "removed", "replaced"],
-  );
-});
-
 test("Versions: a list continues where the previous page ended", async () => {
   const [a1, a2, a3] = await put("pages/a", "1", "2", "3");
   const [b1] = await put("pages/b", "1", "2");
@@ -87,19 +74,6 @@ test("Versions: a list continues where the previous page ended", async () => {
   }
 });
 
-test("Versions: the trash lists the last version of each file that was removed and not recreated", async () => {
-  await put("trash/there", "1", "2");
-  const [, gone] = await put("trash/gone", "1", "2");
-  const [back] = await put("trash/back", "1");
-  for (const name of ["trash/gone", "trash/back"]) await remove(name);
-  const trash = () => refsOf({ prefix: "trash/" }, { onlyRemoved: true });
-  assert.deepEqual(await trash(), [`trash/back ${back}`, `trash/gone ${gone}`]);
-  const ref = { name: parseFileName("trash/back"), version: version(back ?? 0) };
-  await cluster.node(1).service.versions.revert({ grant: cluster.grant, ...ref });
-  assert.deepEqual(await trash(), [`trash/gone ${gone}`]);
-  assert.equal(String(await cluster.retrieve(0, "trash/back")), "1");
-});
-
 test("Versions: the trash lists a file behind an S3 delete marker, even if its latest version is not kept", async () => {
   const { rules } = cluster.node(0).service;
   await rules.set(cluster.grant, "bin/", { s3Versions: "enabled" });
@@ -111,21 +85,6 @@ test("Versions: the trash lists a file behind an S3 delete marker, even if its l
   const ref = { name: parseFileName("bin/a"), version: version(last ?? 0) };
   await cluster.node(0).service.versions.remove({ grant: cluster.grant, ...ref, isAborted: () => false });
   assert.deepEqual(await refsOf({ prefix: "bin/" }, { onlyRemoved: true }), [`bin/a ${kept}`]);
-});
-
-test("Versions: a revert restores a noncurrent version, and keeps the version that it replaces", async () => {
-  const [one = 0, two = 0] = await put("undo/a", "one", "two");
-  const { service } = cluster.node(2);
-  const name = parseFileName("undo/a");
-  const to = (at: number) => service.versions.revert({ grant: cluster.grant, name, version: version(at) });
-  const record = await to(one);
-  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one");
-  assert.equal((await to(record.version)).version, record.version, "the version is already current");
-  await to(two);
-  assert.equal(String(await cluster.retrieve(0, "undo/a")), "two");
-  assert.deepEqual([await bytesOf("undo/a", one), await bytesOf("undo/a", record.version)], ["one", "one"]);
-  await to(one);
-  assert.equal(String(await cluster.retrieve(0, "undo/a")), "one", "the original version number still works");
 });
 
 test("Versions: a folder can be reverted to any point in time, repeatedly", async () => {

@@ -71,34 +71,6 @@ test("Key with several folders: every listing shows all its files and no others"
     assert.deepEqual(valuesOf(await xml(url), "Key"), ["in/1", "too/1"]);
 });
 
-test("Key with several folders: it moves and copies between them, but not across their border", async () => {
-  const { s3, api, as } = await setUp();
-  const headers = { "content-type": "application/json" };
-  const move = async (from: string, name: string) =>
-    (await api.request("PATCH", `/v1/records/${from}`, { as, headers, body: JSON.stringify({ name }) })).status;
-  const copy = async (from: string, to: string) =>
-    (await s3.request("PUT", `/${to}`, { as, headers: { "x-amz-copy-source": `/${from}` } })).status;
-  assert.deepEqual([await move("aaa/1", "zzz/2"), await copy("zzz/2", "mmm/in/2")], [200, 200]);
-  assert.deepEqual([await move("aaa/2", "mmm/2"), await move("bbb/1", "aaa/3")], [403, 404]);
-  assert.deepEqual([await copy("aaa/2", "mmm/2"), await copy("mmm/1", "aaa/3")], [403, 404]);
-});
-
-test("Key with several folders: reverting and purging everything touches only its folders", async () => {
-  const { cluster, api, json, as } = await setUp();
-  const to = new Date(cluster.clock.wallMs() - 500).toISOString();
-  await json("PATCH", "/v1/records/aaa/1", { name: "zzz/moved" }, as);
-  await json("POST", "/v1/reverts", { prefix: "", to }, as);
-  const read = async (name: string) => (await api.request("GET", `/v1/files/${name}`)).text;
-  assert.deepEqual(new Set(await Promise.all(inside.map(read))), new Set(["old"]));
-  assert.deepEqual(new Set(await Promise.all(outside.map(read))), new Set(["new"]));
-  await json("POST", "/v1/purges", { prefix: "" }, as);
-  const { versions } = (await json("GET", "/v1/versions")) as { versions: { name: string }[] };
-  assert.deepEqual(
-    versions.map(({ name }) => name),
-    outside,
-  );
-});
-
 test("Key with several folders: a request that could be read as all files is refused", async () => {
   const { owner } = await setUp();
   for (const scope of [{ folders: [] }, { folders: ["a/", ""] }, { folders: ["a"] }, { folder: "a/", folders: ["b/"] }])

@@ -195,8 +195,9 @@ async function depositAll(): Promise<void> {
 }
 
 describe("Keys: every operation of both APIs enforces the key's rights", () => {
+  // The folder is checked apart from the right, so one right shows a key without one.
   for (const can of ["read", "add", "write"] as const)
-    for (const folder of ["photos/", ""]) {
+    for (const folder of can === "add" ? ["photos/", ""] : ["photos/"]) {
       const of = `${can} ${folder || "all"}`;
       const isInFolder = (name: string) => name.startsWith(folder);
 

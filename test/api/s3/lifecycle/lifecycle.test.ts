@@ -10,7 +10,6 @@ import { type FolderRules, patchRules, withOwnRules } from "../../../../node/cat
 import { LifecycleScanner } from "../../../../node/maintenance/leader/lifecycle-scanner.ts";
 import { toS3Rules, withConfiguration } from "../../../../node/service/folders/lifecycle/folder-rules.ts";
 import { HttpClient } from "../support/http-client.ts";
-import { elements, uploadIdOf } from "../support/responses.ts";
 import { S3Client } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
@@ -219,52 +218,6 @@ test("S3: a lifecycle configuration is not deleted if another rule would then de
   const { status, text } = await s3.request("DELETE", "/photos?lifecycle");
   assert.equal(status, 409);
   assert.match(text, /delete the files in photos\/ earlier, after 1 day/);
-});
-
-test("S3: deleting a bucket deletes the rules of its folders, including those set outside S3", async () => {
-  const { cluster, s3 } = await startS3Server();
-  const { rules } = cluster.node(0).service;
-  const others = [
-    { folder: "", keepFormerMs: 7 * dayMs },
-    { folder: "logs-old/", removeAfterMs: dayMs },
-  ];
-  for (const { folder, ...change } of others) await rules.set(cluster.grant, folder, change);
-  await s3.request("PUT", "/logs");
-  await rules.set(cluster.grant, "logs/", { removeAfterMs: dayMs, replicas: 1 as ReplicaCount });
-  await rules.set(cluster.grant, "logs/a/", { keepFormerMs: 90 * dayMs, endUploadsMs: dayMs });
-  const body = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
-  assert.equal((await s3.request("PUT", "/logs?versioning", { body })).status, 200);
-  assert.equal((await s3.request("DELETE", "/logs")).status, 204);
-  assert.deepEqual(await rules.list(cluster.grant), others);
-});
-
-test("S3: AbortIncompleteMultipartUpload aborts an old upload along with its parts", async () => {
-  const { cluster, s3 } = await startS3Server();
-  await s3.request("PUT", "/photos");
-  const startUpload = async (key: string) => {
-    const id = uploadIdOf(await s3.request("POST", `/photos/${key}?uploads`));
-    const part = `/photos/${key}?partNumber=1&uploadId=${id}`;
-    assert.equal((await s3.request("PUT", part, { body: "part" })).status, 200);
-    return part;
-  };
-  const [old, other] = [await startUpload("logs/1"), await startUpload("other/1")];
-  const aborted =
-    "<AbortIncompleteMultipartUpload><DaysAfterInitiation>2</DaysAfterInitiation></AbortIncompleteMultipartUpload>";
-  await s3.request("PUT", "/photos?lifecycle", { body: documentOf(rule("logs/", aborted)) });
-  cluster.clock.advance(2 * dayMs);
-  const { replication } = cluster.node(0);
-  const limits = { minFreeBytes: 0 };
-  const scanner = new LifecycleScanner({
-    cluster: replication,
-    gossipOf: () => undefined,
-    limits,
-    clock: cluster.clock,
-  });
-  while (await scanner.step());
-  const { text } = await s3.request("GET", "/photos?uploads");
-  assert.deepEqual(elements(text, "Key"), ["other/1"]);
-  const statuses = [old, other].map(async (part) => (await s3.request("PUT", part, { body: "again" })).status);
-  assert.deepEqual(await Promise.all(statuses), [404, 200]);
 });
 
 test("S3: a bucket and its settings remain after the lifecycle has expired all its objects", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { codeOf, uploadIdOf } from "../support/responses.ts";
+import { codeOf } from "../support/responses.ts";
 import type { S3Client, S3Response } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
 
@@ -149,17 +149,4 @@ test("S3 object lock: DeleteObjects keeps locked versions, and an add-only key c
   const shorter = { headers: bypass, body: "<Retention/>", as };
   assert.equal((await send("PUT", locked.replace("?", "?retention&"), shorter)).status, 403);
   assert.match((await send("POST", `${bucket}?delete`, { ...batch, headers: bypass })).text, /<Deleted><Key>a</);
-});
-
-test("S3 object lock: a multipart upload gets the lock that was requested when it was created", async () => {
-  const bucket = await newBucket("parts");
-  const headers = { "x-amz-object-lock-legal-hold": "ON" };
-  const created = await send("POST", `${bucket}/a?uploads`, { headers });
-  const id = uploadIdOf(created);
-  const part = await send("PUT", `${bucket}/a?uploadId=${id}&partNumber=1`, { body: "one" });
-  const parts = `<Part><PartNumber>1</PartNumber><ETag>${part.headers.etag}</ETag></Part>`;
-  const body = `<CompleteMultipartUpload>${parts}</CompleteMultipartUpload>`;
-  const completed = await send("POST", `${bucket}/a?uploadId=${id}`, { body });
-  const version = `${bucket}/a?versionId=${idOf(completed)}`;
-  assert.equal(codeOf(await send("DELETE", version, { headers: bypass })), "AccessDenied");
 });

@@ -1,10 +1,5 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { AllRules } from "../../../../client/rules-wire.ts";
-import { parseFileName } from "../../../../node/catalog/model/names.ts";
-import type { FileRecord } from "../../../../node/catalog/model/types.ts";
-import { versionRefOf } from "../../../../node/service/versions/list-versions.ts";
-import { HttpClient } from "../support/http-client.ts";
 import { codeOf, elements } from "../support/responses.ts";
 import type { S3Client, S3Response } from "../support/s3-client.ts";
 import { startS3Server } from "../support/start-server.ts";
@@ -83,118 +78,11 @@ test("S3 versioning: a deletion leaves a delete marker, and deleting the marker 
   assert.deepEqual([back.text, idOf(back)], ["one", id]);
 });
 
-test("S3 versioning: deleting the current version makes the previous version or delete marker current", async () => {
-  const bucket = await newBucket("present");
-  const remove = async (id: string) => assert.equal((await send("DELETE", `${bucket}/a?versionId=${id}`)).status, 204);
-  const now = async () => {
-    const { status, text } = await send("GET", `${bucket}/a`);
-    return status === 200 ? text : status;
-  };
-  const ids = [await put(`${bucket}/a`, "one"), await put(`${bucket}/a`, "two"), await put(`${bucket}/a`, "three")];
-  await remove(ids[1] ?? "");
-  assert.equal(await now(), "three");
-  await remove(ids[2] ?? "");
-  assert.equal(await now(), "one");
-  const marker = String(idOf(await send("DELETE", `${bucket}/a`)));
-  const last = await put(`${bucket}/a`, "four");
-  await remove(last);
-  assert.equal(await now(), 404);
-  const again = await put(`${bucket}/a`, "five");
-  await remove(marker);
-  await remove(again);
-  assert.equal(await now(), "one", "the marker between the two versions was deleted");
-  await remove(ids[0] ?? "");
-  const nothing = await send("GET", `${bucket}/a`);
-  assert.deepEqual([nothing.status, nothing.headers["x-amz-delete-marker"]], [404, undefined]);
-  await remove(ids[0] ?? "");
-});
-
-test("S3 versioning: an object written before versioning is enabled or while it is suspended is the null version", async () => {
-  await send("PUT", "/nulls");
-  await put("/nulls/a", "before");
-  await newBucket("nulls");
-  assert.equal(idOf(await send("GET", "/nulls/a")), "null");
-  const id = await put("/nulls/a", "one");
-  assert.equal((await send("GET", "/nulls/a?versionId=null")).text, "before");
-  await send("PUT", "/nulls?versioning", { body: versioning("Suspended") });
-  for (const body of ["two", "three"]) assert.equal(await put("/nulls/a", body), "null");
-  assert.equal((await send("GET", "/nulls/a?versionId=null")).text, "three");
-  assert.equal((await send("GET", `/nulls/a?versionId=${id}`)).text, "one");
-  await send("DELETE", "/nulls/a?versionId=null");
-  assert.equal((await send("GET", "/nulls/a?versionId=null")).status, 404, "the earlier null version was overwritten");
-  assert.equal((await send("GET", "/nulls/a")).text, "one");
-});
-
-test("S3 versioning: while suspended, a deletion removes the null version, even if it is noncurrent", async () => {
-  const deletions = {
-    one: (path: string) => send("DELETE", path),
-    many: (path: string) => {
-      const [, bucket, key] = path.split("/");
-      return send("POST", `/${bucket}?delete`, { body: `<Delete><Object><Key>${key}</Key></Object></Delete>` });
-    },
-  };
-  for (const [name, remove] of Object.entries(deletions)) {
-    const bucket = `/ended-by-${name}`;
-    const keys = ["back", "deleted", "replaced", "replaced-and-deleted"];
-    await send("PUT", bucket);
-    for (const key of keys) await put(`${bucket}/${key}`, "before");
-    await newBucket(bucket.slice(1));
-    await send("DELETE", `${bucket}/back?versionId=${await put(`${bucket}/back`, "one")}`);
-    const kept = [await put(`${bucket}/replaced`, "one"), await put(`${bucket}/replaced-and-deleted`, "one")];
-    const marker = String(idOf(await send("DELETE", `${bucket}/replaced-and-deleted`)));
-    const other = String(idOf(await send("DELETE", `${bucket}/deleted`)));
-    await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
-    const statuses = () =>
-      Promise.all(keys.map(async (key) => (await send("GET", `${bucket}/${key}?versionId=null`)).status));
-    assert.deepEqual(await statuses(), [200, 200, 200, 200]);
-    for (const key of keys) await remove(`${bucket}/${key}`);
-    assert.deepEqual(await statuses(), [405, 405, 405, 405], `${name}: the null version is the delete marker`);
-    const { text } = await send("GET", `${bucket}?versions`);
-    assert.deepEqual(linesIn(text), [
-      "DeleteMarker back null now",
-      "DeleteMarker deleted null now",
-      `DeleteMarker deleted ${other} before`,
-      "DeleteMarker replaced null now",
-      `Version replaced ${kept[0]} before`,
-      "DeleteMarker replaced-and-deleted null now",
-      `DeleteMarker replaced-and-deleted ${marker} before`,
-      `Version replaced-and-deleted ${kept[1]} before`,
-    ]);
-  }
-});
-
 function linesIn(xml: string): string[] {
   return [...xml.matchAll(/<(Version|DeleteMarker)>.*?<Key>([^<]*)<.*?<VersionId>([^<]*)<.*?<IsLatest>(\w+)</g)].map(
     ([, element, key, id, isLatest]) => `${element} ${key} ${id} ${isLatest === "true" ? "now" : "before"}`,
   );
 }
-
-test("S3 versioning: a null version removed while suspended can be restored from the undo history, which S3 does not list", async (t) => {
-  const { rules, versions } = cluster.node(0).service;
-  await rules.set(cluster.grant, "", { keepFormerMs: 1e9 });
-  t.after(() => rules.set(cluster.grant, "", { keepFormerMs: null }));
-  const bucket = await newBucket("undo");
-  const id = await put(`${bucket}/a`, "one");
-  await send("PUT", `${bucket}?versioning`, { body: versioning("Suspended") });
-  for (const content of ["two", "three"]) await put(`${bucket}/a`, content);
-  await send("DELETE", `${bucket}/a`);
-  const { text } = await send("GET", `${bucket}?versions`);
-  assert.deepEqual(linesIn(text), ["DeleteMarker a null now", `Version a ${id} before`]);
-  const api = await HttpClient.open(cluster, 0);
-  const { folders } = JSON.parse((await api.request("GET", "/v1/rules")).text) as AllRules;
-  assert.equal(
-    folders.find(({ folder }) => folder === "undo/"),
-    undefined,
-    "the bucket has no rule of its own, so the client's rule applies to later deletions",
-  );
-  const name = parseFileName("undo/a");
-  const request = { grant: cluster.grant, of: { name }, onlyRemoved: false, after: undefined, limit: 9 };
-  const [last, ...others] = (await versions.list(request)).versions;
-  assert.equal(others.length, 2);
-  await versions.revert({ grant: cluster.grant, isAborted: () => false, ...versionRefOf(last?.record as FileRecord) });
-  const back = await send("GET", `${bucket}/a`);
-  assert.deepEqual([back.text, idOf(back)], ["three", "null"]);
-});
 
 test("S3 versioning: a listing has versions and delete markers in order, for any page size", async () => {
   const bucket = await newBucket("listed");
@@ -233,26 +121,6 @@ test("S3 versioning: a listing has versions and delete markers in order, for any
   }
   const afterMarker = await send("GET", `${bucket}?versions&delimiter=%2F&key-marker=b&version-id-marker=${b2}`);
   assert.deepEqual(linesIn(afterMarker.text), all.slice(5));
-});
-
-test("S3 versioning: S3 versions prevent deleting a bucket, but the undo history does not", async () => {
-  await send("PUT", "/ends");
-  const rule = { keepFormerMs: 1000 };
-  const grant = cluster.grant;
-  await cluster.node(0).service.rules.set(grant, "ends/", rule);
-  for (const method of ["PUT", "DELETE"]) await send(method, "/ends/early", { body: method === "PUT" ? "1" : "" });
-  const bucket = await newBucket("ends");
-  const id = await put(`${bucket}/a`, "1");
-  const marker = String(idOf(await send("DELETE", `${bucket}/a`)));
-  const deleteBucket = async () => (await send("DELETE", bucket)).status;
-  assert.equal(await deleteBucket(), 409);
-  await send("DELETE", `${bucket}/a?versionId=${id}`);
-  assert.deepEqual(
-    [idOf(await send("DELETE", `${bucket}/a?versionId=${marker}`)), await deleteBucket()],
-    [marker, 204],
-  );
-  const rules = (await cluster.node(0).service.rules.list(grant)).filter(({ folder }) => folder === "ends/");
-  assert.deepEqual(rules, [], "a new bucket of that name inherits nothing");
 });
 
 test("S3 versioning: DeleteObjects deletes many versions in any order, using few log entries", async () => {

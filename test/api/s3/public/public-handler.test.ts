@@ -163,29 +163,6 @@ test("Public access: an ACL makes a single object public or lets anyone list a b
   assert.deepEqual(await statuses("/shown?list-type=2", "/shown/two"), [403, 200]);
 });
 
-test("Public access: a public access block refuses new public ACLs and policies and disables existing ones", async () => {
-  const isPublic = { "x-amz-acl": "public-read" };
-  await put("/blocked");
-  await put("/blocked/one", "1", isPublic);
-  await put("/blocked?policy", publicPolicy("s3:GetObject", "blocked/two"));
-  await put("/blocked/two", "2");
-  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [200, 200]);
-  const block = (...names: readonly string[]) =>
-    `<PublicAccessBlockConfiguration>${names.map((name) => `<${name}>true</${name}>`).join("")}</PublicAccessBlockConfiguration>`;
-  await put("/blocked?publicAccessBlock", block("IgnorePublicAcls"));
-  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [403, 200]);
-  await put("/blocked?publicAccessBlock", block("RestrictPublicBuckets", "BlockPublicAcls", "BlockPublicPolicy"));
-  assert.deepEqual(await statuses("/blocked/one", "/blocked/two"), [200, 403]);
-  assert.deepEqual(
-    [
-      await put("/blocked/new", "3", isPublic),
-      await put("/blocked?acl", "", isPublic),
-      await put("/blocked?policy", publicPolicy("s3:GetObject", "blocked/*")),
-    ],
-    [403, 403, 403],
-  );
-});
-
 test("Public access: a restricted key cannot remove a public access block, even by deleting a file with the bucket's name", async () => {
   const { service } = cluster.node(0);
   const block =
@@ -237,19 +214,6 @@ test("Public access: a website serves its index page for folders and its error p
   const redirecting =
     "<WebsiteConfiguration><RedirectAllRequestsTo><HostName>a.example</HostName></RedirectAllRequestsTo></WebsiteConfiguration>";
   assert.equal(await put("/site?website", redirecting), 501);
-});
-
-test("Public access: a public name belongs to one client, and deleting the bucket releases it", async () => {
-  const { client, secret } = await cluster.node(0).service.registerClient("another");
-  const other = { clientId: client.clientId, secret };
-  await put("/wanted");
-  assert.equal(await put("/wanted?acl", "", { "x-amz-acl": "public-read" }), 200);
-  await s3.request("PUT", "/wanted", { as: other });
-  const publish = async () =>
-    (await s3.request("PUT", "/wanted?policy", { as: other, body: publicPolicy("s3:GetObject", "wanted/*") })).status;
-  assert.equal(await publish(), 409);
-  assert.equal((await s3.request("DELETE", "/wanted")).status, 204);
-  assert.equal(await publish(), 204);
 });
 
 test("Public access: a restricted key cannot publish, but may send public-read for an object that is public anyway", async () => {

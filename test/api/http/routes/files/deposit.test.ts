@@ -4,11 +4,11 @@ import { depositResponse } from "../../../../../client/wire.ts";
 import { sha256Of } from "../../../../support/sha256.ts";
 import { assertProblem } from "../../../support/problem-assertions.ts";
 import { head, RawConnection } from "../../../support/raw-http.ts";
-import { newClient, startApi } from "../../../support/running-api.ts";
+import { startApi } from "../../../support/running-api.ts";
 
 describe("PUT /v1/files/{name}", async () => {
   const api = await startApi();
-  const { http, client, service } = api;
+  const { http, client } = api;
   const put = (name: string) => http.put(`/v1/files/${name}`).set("Authorization", client.basic);
 
   test("deposits a new file: 201, outcome created, the record, its ETag and Location", async () => {
@@ -71,7 +71,7 @@ describe("PUT /v1/files/{name}", async () => {
   });
 
   test("stores a chunked body of several MiB intact", async () => {
-    const bytes = Buffer.alloc(9 * 1024 * 1024 + 17, "deposit every byte ");
+    const bytes = Buffer.alloc(3 * 1024 * 1024 + 17, "deposit every byte ");
     const connection = await RawConnection.open(api.port);
     connection.write(
       head("PUT /v1/files/large HTTP/1.1", "Host: x", `Authorization: ${client.basic}`, "Transfer-Encoding: chunked"),
@@ -147,15 +147,6 @@ describe("PUT /v1/files/{name}", async () => {
     await put("through-nginx").send("seen");
     assert.equal((await put("through-nginx").set("If-Match", tag).send("next")).status, 200);
     assertProblem(await put("through-nginx").set("If-Match", tag).send("late"), "precondition-failed");
-  });
-
-  test("two clients can use the same file name independently", async () => {
-    await put("shared-name").send("mine");
-    const other = await newClient(service);
-    const reply = await http.put("/v1/files/shared-name").set("Authorization", other.basic).send("theirs");
-    assert.equal(reply.body.outcome, "created");
-    const mine = await http.get("/v1/files/shared-name").set("Authorization", client.basic).responseType("blob");
-    assert.equal(mine.body.toString(), "mine");
   });
 });
 

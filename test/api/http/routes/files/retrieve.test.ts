@@ -61,7 +61,7 @@ describe("GET and HEAD /v1/files/{name}", async () => {
       headers["content-disposition"] ?? "",
       /^inline; filename="caf.+jpg"; filename\*=utf-8''caf%C3%A9\.jpg$/i,
     );
-    assert.ok(Math.abs(Date.parse(headers["last-modified"] ?? "") - Date.now()) < 60_000);
+    assert.ok(Math.abs(Date.parse(headers["last-modified"] ?? "") - Date.parse(deposited.body.updatedAt)) < 2000);
   });
 
   test("a cached file gets the same responses as a file read from disk, including ranges", async () => {

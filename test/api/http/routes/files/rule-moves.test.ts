@@ -19,7 +19,7 @@ async function setUp(options: { readonly level?: number } = {}) {
     (await Array.fromAsync(client.versions.list({ prefix: name }))).map(
       ({ keptUntil, endedAt }) => (Date.parse(keptUntil ?? "") - Date.parse(endedAt ?? "")) / dayMs,
     );
-  return { s3, endpoints, client, rules, ruled, keptDays };
+  return { cluster, s3, endpoints, client, rules, ruled, keptDays };
 }
 
 test("Rule moves: rules are copied first, and leave the source once it is empty, whose versions keep their period", async () => {
@@ -141,7 +141,8 @@ test("Rule moves: in a versioned bucket, the source keeps the period of its S3 v
 });
 
 test("Rule moves: rules stay if both names together would have too many", async () => {
-  const { rules } = await setUp();
-  for (let at = 0; at < 501; at++) await rules.set({ folder: `users/${at}/`, keepVersionsDays: 1 });
+  const { cluster, rules } = await setUp();
+  const many = Array.from({ length: 501 }, (_, at) => ({ folder: `users/${1000 + at}/`, keepFormerMs: dayMs }));
+  await cluster.node(0).service.rules.replace(cluster.grant, "users/", () => many, { acceptsEarlierExpiry: true });
   assert.deepEqual(await rules.move("users/", "people/"), { outcome: "stayed", reason: "too-many-rules" });
 });

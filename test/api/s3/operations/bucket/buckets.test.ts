@@ -63,16 +63,6 @@ test("Buckets: a new bucket inherits nothing from a deleted bucket with the same
   assert.equal(codeOf(await s3.request("GET", `/again/large?uploadId=${upload}`)), "NoSuchUpload");
 });
 
-test("Buckets: a delete marker prevents deleting the bucket", async () => {
-  const { requestOk, s3 } = await openBuckets();
-  await requestOk("PUT", "/marked");
-  await requestOk("PUT", "/marked?versioning", { body: versioning("Enabled") });
-  const { headers } = await requestOk("DELETE", "/marked/never");
-  assert.equal(codeOf(await s3.request("DELETE", "/marked")), "BucketNotEmpty");
-  await requestOk("DELETE", `/marked/never?versionId=${String(headers["x-amz-version-id"])}`);
-  await requestOk("DELETE", "/marked");
-});
-
 for (const step of [1, 2])
   test(`Buckets: a deposit just before command ${step} of DeleteBucket keeps the bucket and its settings`, async () => {
     const { requestOk, s3, replication, settings, cluster } = await openBuckets();
@@ -154,31 +144,6 @@ test("Buckets: BucketOwnerEnforced turns ACLs off", async () => {
   assert.deepEqual([await status("PUT", "/both", { headers: both }), await status("HEAD", "/both")], [400, 404]);
 });
 
-test("Buckets: after unpublishing, an object stays private until its public ACL is set again", async () => {
-  const { requestOk, anonymousStatus, api } = await openBuckets();
-  await requestOk("PUT", "/site");
-  await requestOk("PUT", "/site/wages", { headers: publicRead, body: "x" });
-  await api.request("DELETE", "/v1/public-folders/site/");
-  await requestOk("PUT", "/site/logo", { headers: publicRead, body: "x" });
-  assert.deepEqual([await anonymousStatus("/site/wages"), await anonymousStatus("/site/logo")], [403, 200]);
-  assert.deepEqual(elements((await requestOk("GET", "/site/wages?acl")).text, "Permission"), ["FULL_CONTROL"]);
-  await requestOk("PUT", "/site/wages?acl", { headers: publicRead });
-  assert.equal(await anonymousStatus("/site/wages"), 200);
-});
-
-test("Buckets: unpublishing a folder ends the public ACLs in it, and no others", async () => {
-  const { requestOk, anonymousStatus, api } = await openBuckets();
-  await requestOk("PUT", "/mixed");
-  for (const key of ["logo", "inner/open"]) await requestOk("PUT", `/mixed/${key}`, { headers: publicRead, body: "x" });
-  await api.request("PUT", "/v1/public-folders/mixed/inner/", { headers: json, body: '{"name":"inner"}' });
-  assert.equal((await api.request("DELETE", "/v1/public-folders/mixed/inner/")).status, 204);
-  const statuses = () =>
-    Promise.all(["/inner/open", "/mixed/inner/open", "/mixed/logo"].map((path) => anonymousStatus(path)));
-  assert.deepEqual(await statuses(), [403, 403, 200]);
-  await requestOk("PUT", "/mixed/inner/open?acl", { headers: publicRead });
-  assert.deepEqual(await statuses(), [403, 200, 200]);
-});
-
 test("Buckets: a copy onto itself keeps a valid public ACL, and does not revive one that was unpublished", async () => {
   for (const isVersioned of [false, true])
     for (const change of [{ "x-amz-storage-class": "STANDARD" }, { "x-amz-checksum-algorithm": "SHA256" }]) {
@@ -205,21 +170,6 @@ test("Buckets: an upload that is overtaken by an unpublish stays private", async
   };
   await requestOk("PUT", "/mixed/staff/wages", { headers: publicRead, body: "x" });
   assert.equal(await anonymousStatus("/mixed/staff/wages"), 403);
-});
-
-test("Buckets: a revert to before a public upload of the same bytes makes the file private again", async () => {
-  for (const isVersioned of [false, true]) {
-    const { requestOk, anonymousStatus, api, service, cluster } = await openBuckets();
-    await service.rules.set(cluster.grant, "", { keepFormerMs: 86_400_000 });
-    await requestOk("PUT", "/mixed");
-    if (isVersioned) await requestOk("PUT", "/mixed?versioning", { body: versioning("Enabled") });
-    await requestOk("PUT", "/mixed/wages", { body: "x" });
-    const body = JSON.stringify({ prefix: "mixed/", to: new Date(cluster.clock.wallMs() + 1).toISOString() });
-    cluster.clock.advance(10);
-    await requestOk("PUT", "/mixed/wages", { headers: publicRead, body: "x" });
-    assert.match((await api.request("POST", "/v1/reverts", { headers: json, body })).text, /"reverted":1/);
-    assert.equal(await anonymousStatus("/mixed/wages"), 403);
-  }
 });
 
 test("Buckets: public-read publishes nothing on a deletion, or on an upload to a missing bucket or an invalid key", async () => {

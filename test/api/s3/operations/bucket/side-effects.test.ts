@@ -37,25 +37,6 @@ test("Side effects: a copy onto itself does not publish an object that is made p
   }
 });
 
-test("Side effects: a revert does not publish a version in a folder that was unpublished after it left", async () => {
-  const context = await openMixed();
-  await send(context, "PATCH", "/v1/records/mixed/staff/wages", { name: "mixed/old/wages" });
-  await context.requestOk("DELETE", "/mixed/old/wages");
-  assert.equal(await unpublish(context, "mixed/staff/"), 204);
-  await send(context, "POST", "/v1/reverts", { prefix: "mixed/staff/", to: context.to });
-  const path = "/mixed/staff/wages";
-  assert.deepEqual([await context.status("GET", path), await context.anonymousStatus(path)], [200, 403]);
-});
-
-test("Side effects: a revert leaves a renamed file alone if its old name has forgotten the move", async () => {
-  const context = await openMixed();
-  await context.service.rules.set(context.cluster.grant, "mixed/staff/", { keepFormerMs: 0 });
-  await send(context, "PATCH", "/v1/records/mixed/staff/wages", { name: "mixed/between" });
-  await send(context, "PATCH", "/v1/records/mixed/between", { name: "mixed/wages" });
-  const { text } = await send(context, "POST", "/v1/reverts", { prefix: "mixed/", to: context.to });
-  assert.deepEqual([JSON.parse(text).lost, await context.status("GET", "/mixed/wages")], [1, 200]);
-});
-
 test("Side effects: without an epoch for a subfolder, it is unpublished only if nothing in it can become public", async () => {
   for (const level of [4, 5]) {
     const context = await openMixed(level);

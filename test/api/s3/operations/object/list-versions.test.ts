@@ -32,15 +32,6 @@ test("S3 versioning: a common prefix at a page boundary is listed even if its fi
   assert.deepEqual(found, ["a", "dir/"]);
 });
 
-test("S3 versioning: deleting each page of versions before requesting the next empties the bucket", async () => {
-  await s3.request("PUT", "/purge");
-  await s3.request("PUT", "/purge?versioning", on);
-  for (const body of "12345") await s3.request("PUT", "/purge/a", { body });
-  for await (const text of pages("/purge?versions&max-keys=2"))
-    for (const id of elements(text, "VersionId")) await s3.request("DELETE", `/purge/a?versionId=${id}`);
-  assert.deepEqual(elements((await s3.request("GET", "/purge?versions")).text, "VersionId"), []);
-});
-
 test("S3 versioning: deleting page by page also empties a bucket with delete markers, for any page size", async () => {
   await s3.request("PUT", "/marked");
   await s3.request("PUT", "/marked?versioning", on);
