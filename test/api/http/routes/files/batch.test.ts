@@ -7,8 +7,8 @@ import type { ArchiveEnd, DepositedLine } from "../../../../../client/batch-wire
 import { paddingOf } from "../../../../../client/tar/format.ts";
 import { tarEnd, tarHead } from "../../../../../client/tar/write.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
+import { temporaryFolder } from "../../../../consensus/support/node-disk.ts";
 import { InProcessCluster, someBytes } from "../../../../support/in-process-cluster.ts";
-import { temporaryFolder } from "../../../../support/serve.ts";
 import { HttpClient } from "../../../s3/support/http-client.ts";
 import { startApi } from "../../../support/running-api.ts";
 
