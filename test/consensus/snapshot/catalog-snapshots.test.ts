@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
+import { DepositoError } from "../../../node/base/errors.ts";
 import type { LogIndex } from "../../../node/base/ids.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import type { SnapshotCursor } from "../../../node/peers/types.ts";
+import { SimulatedPeerClient } from "../../simulator/network/peer-client.ts";
 import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
 import { metricOf, register, registerMany } from "../support/clients.ts";
 
@@ -94,6 +96,29 @@ describe("replicated catalog: snapshots", () => {
       world.reconnect(behind);
       await world.until("the node has caught up", () => behind.replicated.applied >= leader.replicated.applied);
       assert.deepEqual([started, world.roles[0] === leader], [1, false]);
+    }));
+
+  test("without space for two catalogs the outdated one is discarded first, but only once a majority of others has its data", (t) =>
+    simulate({ tuning }, async (world) => {
+      const behind = await leaveOneBehind(world);
+      const [leader, third] = world.roles;
+      const { replicated: previous } = behind;
+      // The pull treats these errors alike, whether a chunk or the disk causes them.
+      const { mock } = t.mock.method(SimulatedPeerClient.prototype, "snapshotChunk", async () => {
+        throw new DepositoError("not-enough-space", "no space for two catalogs");
+      });
+      mock.mockImplementationOnce(async () => {
+        throw new DepositoError("storage-unreadable", "the free space cannot be read now, which is not fatal");
+      });
+      third.machine.crash("kill");
+      world.reconnect(behind);
+      await world.until("the node has tried several times", () => mock.callCount() >= 6 || !behind.isServing);
+      assert.ok(behind.isServing, "it may hold the only other copy of the leader's data");
+      await world.start(third);
+      await world.until("the node has discarded its catalog", () => !behind.isServing);
+      mock.restore();
+      await world.caughtUp(leader);
+      assert.notEqual(behind.replicated, previous);
     }));
 
   test("a node that stops while it pulls a snapshot does not wait for the source, and starts over", (t) =>
