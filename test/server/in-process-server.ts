@@ -1,5 +1,9 @@
-/** Runs the steps of `deposito server` in the test's process, on loopback ports and a temporary directory. */
+/**
+ * Runs a whole node in the test's process, on loopback ports and a temporary directory: as `deposito server` does
+ * (`start`), or from a configuration as `deposito serve` does (`serve`).
+ */
 
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
@@ -7,9 +11,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { pino } from "pino";
+import type { z } from "zod";
 import { DepositoClient } from "../../client/index.ts";
+import type { ClusterStatusJson } from "../../client/wire.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { createMetrics } from "../../node/base/telemetry/metrics.ts";
+import type { Address } from "../../node/catalog/model/types.ts";
+import { type Config, type NodeConfig, schema } from "../../node/config/config.ts";
+import { runUntilStopped } from "../../node/node.ts";
 import { readyLines } from "../../node/server/announce.ts";
 import { inspectDirectory } from "../../node/server/directory/inspect-directory.ts";
 import type { ServerFlags } from "../../node/server/flags.ts";
@@ -20,9 +30,11 @@ import { readServerSettings } from "../../node/server/settings/server-settings.t
 import { type Environment, systemEnvironment } from "../../node/startup/environment.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { freePorts } from "../support/free-ports.ts";
-import { recordingLogger } from "../support/recording-logger.ts";
 
 export const root: RootKey = { id: "admin", secret: "first password" };
+
+/** The secrets of every node that has a configuration. */
+export const secrets = { secret: "the secret of the cluster", adminToken: "the token of the operator" };
 
 export function rootVariables({ id, secret }: RootKey = root): NodeJS.ProcessEnv {
   return { MINIO_ROOT_USER: id, MINIO_ROOT_PASSWORD: secret };
@@ -35,30 +47,60 @@ interface S3Request {
 }
 
 export class InProcessServer {
-  directory = "";
+  /** Holds the directory, and the audit log of a node that has a configuration. */
+  readonly folder = mkdtempSync(join(tmpdir(), "deposito-server-"));
+  directory = join(this.folder, "data");
   ports = { s3: 0, api: 0, peer: 0 };
   /** What the latest start has printed, and the messages that it has logged. */
   printed: string[] = [];
   logged: string[] = [];
+  /** The log lines of all starts. */
+  readonly log: string[] = [];
   /** The message with which the latest start has ended by itself. */
   failure: string | undefined;
   environment: Environment = { ...systemEnvironment, newMetrics: createMetrics };
+  #config: Config | undefined;
   #stop = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
-  /** The directory exists and is empty. The server is stopped after the test. */
-  static async create(t: TestContext): Promise<InProcessServer> {
+  /** The directory is empty, or with `isMissing` does not exist. The server is stopped after the test. */
+  static async create(t: TestContext, { isMissing = false } = {}): Promise<InProcessServer> {
     const server = new InProcessServer();
     // Not `temporaryFolder`, which would remove the folders of all servers while only the first has stopped.
-    const folder = mkdtempSync(join(tmpdir(), "deposito-server-"));
     t.after(async () => {
       await server.stop();
-      rmSync(folder, { recursive: true, force: true });
+      rmSync(server.folder, { recursive: true, force: true });
     });
-    server.directory = join(folder, "data");
-    mkdirSync(server.directory);
+    if (!isMissing) mkdirSync(server.directory);
     await server.changePorts();
     return server;
+  }
+
+  /** A node for `serve`, whose configuration lists only itself. */
+  static async configured(
+    t: TestContext,
+    id: string,
+    settings: Partial<z.input<typeof schema>> = {},
+  ): Promise<InProcessServer> {
+    const server = await InProcessServer.create(t, { isMissing: true });
+    const nodes = [
+      { id, dataDir: server.directory, api: { host: "127.0.0.1", port: server.ports.api }, peer: server.peer },
+    ];
+    const auditLog = join(server.folder, "audit.log");
+    server.#config = schema.parse({ cluster: "test", ...secrets, nodes, auditLog, ...settings });
+    return server;
+  }
+
+  get config(): Config {
+    return this.#config ?? assert.fail("this server has no configuration");
+  }
+
+  get self(): NodeConfig {
+    return this.config.nodes[0] as NodeConfig;
+  }
+
+  get peer(): Address {
+    return { host: "127.0.0.1", port: this.ports.peer };
   }
 
   async changePorts(): Promise<void> {
@@ -83,6 +125,13 @@ export class InProcessServer {
       environment,
     );
     return await openServer(settings, await inspectDirectory(this.directory, settings));
+  }
+
+  /** Like `open`, but releases the lock. */
+  async prepare(flags: ServerFlags, environment: NodeJS.ProcessEnv = {}): Promise<OpenServer> {
+    const opened = await this.open(environment, flags);
+    await opened.lock.release();
+    return opened;
   }
 
   /** Stops the server if it runs, starts it, and resolves when it has announced itself. */
@@ -112,29 +161,66 @@ export class InProcessServer {
       throw error;
     };
     const opened = await open().catch(fail);
-    const { logger, messages } = recordingLogger("info");
     const ready = Promise.withResolvers<void>();
-    [this.printed, this.logged, this.#stop] = [[], messages, new AbortController()];
     const print = (lines: readonly string[]) => void this.printed.push(...lines);
-    this.#running = run(opened, {
-      environment: this.environment,
-      logger,
-      stop: this.#stop.signal,
-      die: (error) =>
-        queueMicrotask(() => {
-          throw error;
-        }),
-      print,
-      onReady: ready.resolve,
-    })
+    this.#running = run(opened, { ...this.#newStart(), print, onReady: ready.resolve })
       .catch(fail)
       .catch(ready.reject);
     await ready.promise;
   }
 
+  /** Starts the node of the configuration, and does not wait for it. */
+  serve(environment: Partial<Environment> = {}, settings: Partial<Config> = {}): this {
+    const options = this.#newStart();
+    this.#running = runUntilStopped({
+      ...options,
+      config: { ...this.config, ...settings },
+      nodeId: this.self.id,
+      environment: { ...options.environment, ...environment },
+    }).catch((error: unknown) => {
+      if (error !== options.stop.reason) this.failure = String(error);
+    });
+    return this;
+  }
+
+  #newStart(): Pick<RunOptions, "environment" | "logger" | "stop" | "die"> {
+    [this.printed, this.logged, this.#stop] = [[], [], new AbortController()];
+    const write = (line: string) => {
+      this.log.push(line);
+      this.logged.push(String(JSON.parse(line).msg));
+    };
+    const die = (error: unknown) =>
+      queueMicrotask(() => {
+        throw error;
+      });
+    return { environment: this.environment, logger: pino({ level: "info" }, { write }), stop: this.#stop.signal, die };
+  }
+
   async stop(): Promise<void> {
     this.#stop.abort(new DepositoError("no-quorum", "this node is stopping"));
     await this.#running;
+  }
+
+  /** Sends an operator's request to a node that has a configuration. */
+  request(method: string, path: string, body?: unknown): Promise<Response> {
+    const headers = { authorization: `Bearer ${this.config.adminToken}`, "content-type": "application/json" };
+    return fetch(`${this.apiUrl}${path}`, { method, headers, body: body === undefined ? null : JSON.stringify(body) });
+  }
+
+  /** Waits until this node is ready and lists exactly these nodes, all of them voters. */
+  async untilMembers(ids: readonly string[]): Promise<void> {
+    await this.until(`the members are ${ids.join(", ")}`, async () => {
+      if (!(await this.request("GET", "/readyz")).ok) return false;
+      const { nodes } = (await (await this.request("GET", "/v1/cluster")).json()) as ClusterStatusJson;
+      return nodes.map(({ id, membership }) => `${id} ${membership}`).join() === ids.map((id) => `${id} voter`).join();
+    });
+  }
+
+  /** Like the function `until`, but fails with the log, and at once if this node has ended. */
+  async until(what: string, condition: () => Promise<boolean>): Promise<void> {
+    const failWith = (reason: unknown) => assert.fail(`${String(reason)}\n${this.log.slice(-10).join("")}`);
+    await until(what, () => this.failure !== undefined || condition()).catch(failWith);
+    if (this.failure !== undefined) failWith(this.failure);
   }
 
   /** Sends one signed request, without retries, on a connection of its own. */

@@ -4,9 +4,11 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync }
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { OperatorClient } from "../../client/index.ts";
 import { readServerDirectory } from "../../node/server/directory/server-directory.ts";
+import { useCheapScrypt } from "../support/cheap-scrypt.ts";
 import { InProcessServer, root, rootVariables, until } from "./in-process-server.ts";
+
+useCheapScrypt();
 
 const second = { id: "admin", secret: "second password" };
 
@@ -187,59 +189,4 @@ test("Server: --config gives ordinary settings, and one that is invalid is refus
   await until("the audit log has the request", () =>
     readFileSync(join(server.directory, "../audit.log"), "utf8").includes("files"),
   );
-});
-
-test("Server: a member without a quorum starts, and applies its key and buckets when the others return", async (t) => {
-  const [first, ...others] = [
-    await InProcessServer.create(t),
-    await InProcessServer.create(t),
-    await InProcessServer.create(t),
-  ] as const;
-  await first.start();
-  const adminToken = readServerDirectory(first.directory).secrets["DEPOSITO_ADMIN_TOKEN"] ?? "";
-  const operator = new OperatorClient({ endpoints: [first.apiUrl], adminToken });
-  for (const [index, other] of others.entries())
-    await other.start({}, { join: (await operator.invite()).token, machine: `machine-${index}` });
-  await until(
-    "three nodes vote",
-    async () => (await operator.cluster()).nodes.filter(({ membership }) => membership === "voter").length === 3,
-  );
-  assert.deepEqual(
-    others.map(({ printedKey }) => printedKey),
-    [undefined, undefined],
-  );
-  // A commit by the three voters proves that the first node's log has their configuration.
-  await first.client().put("before/a", new Uint8Array(1));
-  for (const server of [...others, first]) await server.stop();
-
-  await first.start({ ...rootVariables(second), DEPOSITO_BUCKETS: "later" });
-  assert.equal(await first.statusOf(`${first.s3Url}/minio/health/ready`), 503);
-  await others[0].start({});
-
-  await until("the bucket exists", async () => first.logged.includes("the root key and the buckets are ready"));
-  await until("the other node agrees", async () => (await others[0].buckets(second)).join() === "before,later");
-});
-
-test("Server: a restart with an old password keeps the key that another machine has set, and says so", async (t) => {
-  const [first, other] = [await InProcessServer.create(t), await InProcessServer.create(t)];
-  await first.start();
-  const adminToken = readServerDirectory(first.directory).secrets["DEPOSITO_ADMIN_TOKEN"] ?? "";
-  const { token } = await new OperatorClient({ endpoints: [first.apiUrl], adminToken }).invite();
-  const [config, auditLog] = [join(other.directory, "../settings.json"), join(other.directory, "../audit.log")];
-  writeFileSync(config, JSON.stringify({ auditLog }));
-  const isPrepared = ({ logged }: InProcessServer) => logged.includes("the root key and the buckets are ready");
-  await other.start(rootVariables(second), { join: token, machine: "other", config });
-  await until("the joiner has set its key", () => isPrepared(other));
-  assert.match(other.logged.join("\n"), /this start has replaced the root key/);
-  await until("that is audited", () =>
-    /"set-root-key","keyId":"admin","outcome":"done"/.test(readFileSync(auditLog, "utf8")),
-  );
-
-  await first.start();
-  await until("the first machine is prepared", () => isPrepared(first));
-
-  assert.match(first.logged.join("\n"), /were not applied, because they are an earlier root key/);
-  assert.deepEqual(await first.buckets(second), []);
-  assert.equal((await first.s3("GET", "/")).status, 403);
-  assert.ok(first.logged.includes("a sign-in failed"));
 });

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "node:test";
 import { OperatorClient } from "../../../client/index.ts";
-import { InProcessNode, secrets } from "../../startup/in-process-node.ts";
+import { InProcessServer, secrets } from "../../server/in-process-server.ts";
 import { freePorts } from "../../support/free-ports.ts";
 import { bundled } from "../../support/node-bundle.ts";
 import { temporaryFolder } from "../../support/serve.ts";
@@ -12,9 +12,9 @@ import { temporaryFolder } from "../../support/serve.ts";
 test("Growth: one token admits all disks of a machine, and the same command restarts them", async (t) => {
   let stop = async (): Promise<unknown> => undefined;
   t.after(() => stop());
-  const node = (await InProcessNode.create(t, "n1")).start();
+  const node = (await InProcessServer.configured(t, "n1")).serve();
   await node.untilMembers(["n1"]);
-  const operator = new OperatorClient({ endpoints: [node.url], adminToken: secrets.adminToken });
+  const operator = new OperatorClient({ endpoints: [node.apiUrl], adminToken: secrets.adminToken });
   const folder = temporaryFolder(t);
   // The second disk takes the first free port above the peer port, so that one is reserved too.
   const [s3, api, peer] = (await freePorts(6)).map((port) => `127.0.0.1:${port}`) as [string, string, string];

@@ -199,6 +199,14 @@ export class Site {
   }
 }
 
+/** A healthy cluster of `size` machines, with files. */
+export async function siteOf(t: TestContext, size: number) {
+  const site = new Site(t);
+  await site.grow(size);
+  await site.deposit();
+  return { site, servers: site.servers as [InProcessServer, InProcessServer, InProcessServer] };
+}
+
 export function nodeOf({ directory }: Pick<Endpoint, "directory">): string {
   return readServerDirectory(directory).manifest.nodeId;
 }

@@ -8,16 +8,22 @@ import { OperatorClient } from "../../../client/index.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { formatToken, type InvitationToken, parseToken } from "../../../node/peers/invitations/token.ts";
 import type { Environment } from "../../../node/startup/environment.ts";
-import { InProcessNode, secrets } from "../../startup/in-process-node.ts";
+import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
 import { freePorts } from "../../support/free-ports.ts";
-import { newMachine } from "./machine.ts";
+import { InProcessServer, secrets } from "../in-process-server.ts";
+
+useCheapScrypt();
 
 /** A running cluster of one node with a configuration file, as `deposito init` makes them. */
 async function startCluster(t: TestContext, settings: object = {}, environment: Partial<Environment> = {}) {
-  const node = (await InProcessNode.create(t, "n1", settings)).start(environment);
+  const node = (await InProcessServer.configured(t, "n1", settings)).serve(environment);
   await node.untilMembers(["n1"]);
-  const operator = new OperatorClient({ endpoints: [node.url], adminToken: node.config.adminToken });
+  const operator = new OperatorClient({ endpoints: [node.apiUrl], adminToken: node.config.adminToken });
   return { node, operator, invite: async () => (await operator.invite()).token };
+}
+
+function newMachine(t: TestContext): Promise<InProcessServer> {
+  return InProcessServer.create(t, { isMissing: true });
 }
 
 /** Returns the token with other addresses, which are not part of what its key protects. */
@@ -29,7 +35,10 @@ test("Join: two machines join at the same time, one by DEPOSITO_JOIN, and the au
   const { node, operator, invite } = await startCluster(t);
   const [second, third] = [await newMachine(t), await newMachine(t)];
 
-  await Promise.all([second.run({ join: await invite() }), third.run({}, { DEPOSITO_JOIN: `${await invite()}\r\n` })]);
+  await Promise.all([
+    second.start({}, { join: await invite() }),
+    third.start({ DEPOSITO_JOIN: `${await invite()}\r\n` }),
+  ]);
 
   await node.until("three nodes are up", async () => {
     const { nodes } = await operator.cluster();
@@ -55,7 +64,7 @@ test("Join: the joiner gets the cluster's secrets and settings, and none of the 
   await once(proxy, "listening");
   const token = await invite();
 
-  const { config } = await (await newMachine(t)).open({ join: redirected(token, port) });
+  const { config } = await (await newMachine(t)).prepare({ join: redirected(token, port) });
 
   assert.partialDeepStrictEqual(config, { ...settings, ...secrets, otherSecret: "the secret's successor" });
   assert.deepEqual(config.join, [node.peer]);
@@ -69,7 +78,7 @@ test("Join: a used, an expired and an altered token each have their own error, a
   const clock = { ...systemClock, wallMs: () => Date.now() + aheadMs };
   const { operator, invite } = await startCluster(t, {}, { clock });
   const [used, expired] = [await invite(), (await operator.invite({ expiresInSeconds: 600 })).token];
-  await (await newMachine(t)).open({ join: used });
+  await (await newMachine(t)).prepare({ join: used });
   aheadMs = 900_000; // far enough that a step of the system clock cannot undo it
   const machine = await newMachine(t);
 
@@ -79,10 +88,10 @@ test("Join: a used, an expired and an altered token each have their own error, a
     [`${used.slice(0, 20)}${used[20] === "A" ? "B" : "A"}${used.slice(21)}`, /incomplete or was altered/],
     ["", /incomplete or was altered/],
   ] as const)
-    await assert.rejects(machine.open({ join: token }), message);
+    await assert.rejects(machine.prepare({ join: token }), message);
 
   assert.equal(existsSync(machine.directory), false);
-  assert.equal((await machine.open({ join: await invite() })).self.id, "n3", "no node id was handed out meanwhile");
+  assert.equal((await machine.prepare({ join: await invite() })).self.id, "n3", "no node id was handed out meanwhile");
 });
 
 test("Join: another cluster at the token's address, and a directory of another cluster, are refused", async (t) => {
@@ -92,23 +101,23 @@ test("Join: another cluster at the token's address, and a directory of another c
   const machine = await newMachine(t);
 
   await assert.rejects(
-    machine.open({ join: redirected(token, stranger.node.peer.port) }),
+    machine.prepare({ join: redirected(token, stranger.node.peer.port) }),
     /Another cluster or program/,
   );
-  await assert.rejects(machine.open({ join: redirected(token, twin.node.peer.port) }), /is for the cluster .*, but/);
+  await assert.rejects(machine.prepare({ join: redirected(token, twin.node.peer.port) }), /is for the cluster .*, but/);
   assert.equal(existsSync(machine.directory), false);
-  const { manifest } = (await machine.open({})).directory;
-  await assert.rejects(machine.open({ join: token }), /already belongs to the cluster deposito-.*for another one/);
+  const { manifest } = (await machine.prepare({})).directory;
+  await assert.rejects(machine.prepare({ join: token }), /already belongs to the cluster deposito-.*for another one/);
 
-  assert.deepEqual((await machine.open({})).directory.manifest, manifest);
-  assert.equal((await (await newMachine(t)).open({ join: token })).self.id, "n2");
+  assert.deepEqual((await machine.prepare({})).directory.manifest, manifest);
+  assert.equal((await (await newMachine(t)).prepare({ join: token })).self.id, "n2");
 });
 
 test("Join: of two machines that race with one token exactly one wins, and the other has no directory", async (t) => {
   const token = await (await startCluster(t)).invite();
   const machines = [await newMachine(t), await newMachine(t)];
 
-  const results = await Promise.allSettled(machines.map((machine) => machine.open({ join: token })));
+  const results = await Promise.allSettled(machines.map((machine) => machine.prepare({ join: token })));
 
   const errors = results.flatMap((result) => (result.status === "rejected" ? [String(result.reason)] : []));
   assert.equal(errors.length, 1);
@@ -122,36 +131,39 @@ test("Join: of two machines that race with one token exactly one wins, and the o
 test("Join: a machine that crashed before it stored the response redeems the same token again", async (t) => {
   const token = await (await startCluster(t)).invite();
   const machine = await newMachine(t);
-  const first = (await machine.open({ join: token })).directory;
+  const first = (await machine.prepare({ join: token })).directory;
   const { state } = first.layout;
   for (const name of readdirSync(state)) if (name !== "join-attempt") rmSync(join(state, name), { recursive: true });
 
-  assert.deepEqual((await machine.open({ join: token })).directory, first);
+  assert.deepEqual((await machine.prepare({ join: token })).directory, first);
 });
 
 test("Join: at a later start, the token is harmless even while the cluster is down", async (t) => {
   const { node, invite } = await startCluster(t);
   const token = await invite();
   const machine = await newMachine(t);
-  const { config } = await machine.open({ join: token });
+  const { config } = await machine.prepare({ join: token });
   await node.stop();
 
-  assert.deepEqual((await machine.open({ join: token })).config, config);
-  const rotated = await machine.open({ join: token }, { DEPOSITO_SECRET: "a secret that came later" });
+  assert.deepEqual((await machine.prepare({ join: token })).config, config);
+  const rotated = await machine.prepare({ join: token }, { DEPOSITO_SECRET: "a secret that came later" });
   assert.equal(rotated.self.id, "n2");
-  await assert.rejects((await newMachine(t)).open({ join: token }), /does not answer.*ECONNREFUSED.*own machine/);
+  await assert.rejects((await newMachine(t)).prepare({ join: token }), /does not answer.*ECONNREFUSED.*own machine/);
 });
 
 test("Join: a machine that the cluster cannot reach, or that has other secrets, is told so and can try again", async (t) => {
   const token = await (await startCluster(t)).invite();
   const machine = await newMachine(t);
 
-  await assert.rejects(machine.open({ join: token, advertise: "127.0.0.2" }), /cannot reach this machine \(127.0.0.2:/);
+  await assert.rejects(
+    machine.prepare({ join: token, advertise: "127.0.0.2" }),
+    /cannot reach this machine \(127.0.0.2:/,
+  );
   assert.equal(existsSync(machine.directory), false);
   const environment = { DEPOSITO_ADMIN_TOKEN: "a token of the operator's own" };
-  await assert.rejects(machine.open({ join: token }, environment), /DEPOSITO_ADMIN_TOKEN is set to another value/);
+  await assert.rejects(machine.prepare({ join: token }, environment), /DEPOSITO_ADMIN_TOKEN is set to another value/);
 
-  assert.equal((await machine.open({ join: token })).self.id, "n2");
+  assert.equal((await machine.prepare({ join: token })).self.id, "n2");
 });
 
 test("Join: a machine whose S3 port is taken does not spend the token", async (t) => {
@@ -159,27 +171,30 @@ test("Join: a machine whose S3 port is taken does not spend the token", async (t
   const token = await invite();
   const machine = await newMachine(t);
 
-  await assert.rejects(machine.open({ join: token, address: new URL(node.url).host }), /the S3 port .* is in use/);
+  await assert.rejects(
+    machine.prepare({ join: token, address: new URL(node.apiUrl).host }),
+    /the S3 port .* is in use/,
+  );
 
   assert.equal(existsSync(machine.directory), false);
-  assert.equal((await (await newMachine(t)).open({ join: token })).self.id, "n2");
+  assert.equal((await (await newMachine(t)).prepare({ join: token })).self.id, "n2");
 });
 
 test("Join: a token outlasts a restart of its node, and its use is refused by every member", async (t) => {
   const { node, invite } = await startCluster(t);
   const token = await invite();
   await node.stop();
-  await node.start().untilMembers(["n1"]);
+  await node.serve().untilMembers(["n1"]);
   const second = await newMachine(t);
-  await second.run({ join: token });
+  await second.start({}, { join: token });
 
-  const again = (await newMachine(t)).open({ join: redirected(token, second.peerPort) });
+  const again = (await newMachine(t)).prepare({ join: redirected(token, second.ports.peer) });
 
   await assert.rejects(again, /already been used, by node n2/);
 });
 
 test("Join: a cluster below level 4 issues no invitation", async (t) => {
-  const node = (await InProcessNode.create(t, "n1")).start({ level: 3 });
+  const node = (await InProcessServer.configured(t, "n1")).serve({ level: 3 });
   await node.untilMembers(["n1"]);
 
   const response = await node.request("POST", "/v1/cluster/invitations");

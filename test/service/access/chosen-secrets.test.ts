@@ -6,22 +6,22 @@ import { type TestContext, test } from "node:test";
 import { DepositoClient } from "../../../client/index.ts";
 import type { Config } from "../../../node/config/config.ts";
 import { signRequest } from "../../api/s3/support/sign-request.ts";
-import { InProcessNode, secrets } from "../../startup/in-process-node.ts";
+import { InProcessServer, secrets } from "../../server/in-process-server.ts";
 import { freePorts } from "../../support/free-ports.ts";
 
 const key = { clientId: "the-chosen-id", secret: "a weak password" };
 
 /** A whole node with a chosen key, which `restart` starts with other settings. */
 async function startWithKey(t: TestContext, servesS3: boolean) {
-  const node = await InProcessNode.create(t, "n1");
+  const node = await InProcessServer.configured(t, "n1");
   const [port = 0] = await freePorts(1);
   const withS3 = { nodes: [{ ...node.self, s3: { host: "127.0.0.1", port } }] };
   const restart = async (settings: Partial<Config>) => {
     await node.stop();
-    await node.start({}, settings).untilMembers(["n1"]);
+    await node.serve({}, settings).untilMembers(["n1"]);
   };
   await restart(servesS3 ? withS3 : {});
-  const endpoints = [node.url];
+  const endpoints = [node.apiUrl];
   const owner = await DepositoClient.register({ endpoints });
   await new DepositoClient({ endpoints, ...owner }).addKey({ can: "write", keyId: key.clientId, secret: key.secret });
   const isAcceptedByS3 = async () => {

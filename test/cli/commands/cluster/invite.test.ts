@@ -3,8 +3,7 @@ import { copyFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { parseToken } from "../../../../node/peers/invitations/token.ts";
-import { newMachine } from "../../../server/join/machine.ts";
-import { InProcessNode, secrets } from "../../../startup/in-process-node.ts";
+import { InProcessServer, secrets } from "../../../server/in-process-server.ts";
 import { lacksOpenssl, TestAuthority } from "../../../support/certificates.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { temporaryFolder } from "../../../support/serve.ts";
@@ -13,12 +12,12 @@ const withoutLogin = { DEPOSITO_PROFILES: "none", LC_ALL: "C" };
 const rootKey = { MINIO_ROOT_USER: "admin", MINIO_ROOT_PASSWORD: "a chosen password" };
 
 test("invite: prints one line for a server's directory, and works from elsewhere with the root key", async (t) => {
-  const machine = await newMachine(t);
-  await machine.run({}, rootKey);
+  const machine = await InProcessServer.create(t);
+  await machine.start(rootKey);
 
   const local = await runCommand(["invite", machine.directory], withoutLogin);
-  const remote = await runCommand(["invite", "-e", machine.consoleAddress], { ...withoutLogin, ...rootKey });
-  const stranger = await runCommand(["invite", "-e", machine.consoleAddress], withoutLogin);
+  const remote = await runCommand(["invite", "-e", new URL(machine.apiUrl).host], { ...withoutLogin, ...rootKey });
+  const stranger = await runCommand(["invite", "-e", new URL(machine.apiUrl).host], withoutLogin);
 
   assert.equal(local.stdout.replace(/dep1[\w-]+/, "TOKEN"), `deposito server ${machine.directory} --join TOKEN\n`);
   assert.match(local.stderr, /listens only on 127\.0\.0\.1:\d+, so no other machine can join/);
@@ -27,9 +26,9 @@ test("invite: prints one line for a server's directory, and works from elsewhere
 });
 
 test("invite: an operator of a cluster with a configuration file gets JSON with the expiry that was asked for", async (t) => {
-  const node = (await InProcessNode.create(t, "n1")).start();
+  const node = (await InProcessServer.configured(t, "n1")).serve();
   await node.untilMembers(["n1"]);
-  const environment = { ...withoutLogin, DEPOSITO_ENDPOINTS: node.url, DEPOSITO_ADMIN_TOKEN: secrets.adminToken };
+  const environment = { ...withoutLogin, DEPOSITO_ENDPOINTS: node.apiUrl, DEPOSITO_ADMIN_TOKEN: secrets.adminToken };
   const beforeMs = Date.now();
 
   const { stdout, stderr } = await runCommand(["invite", "--json", "--expires", "2d"], environment);
@@ -48,17 +47,17 @@ test("invite: a directory without a server is refused with the next step", async
 });
 
 test("invite: a server with TLS invites only machines with TLS", { skip: lacksOpenssl }, async (t) => {
-  const [first, second] = [await newMachine(t), await newMachine(t)];
+  const [first, second] = [await InProcessServer.create(t), await InProcessServer.create(t)];
   const certsDir = temporaryFolder(t);
   const { certificate, key } = new TestAuthority(certsDir).issue({ names: "DNS:s3.example.org" });
   copyFileSync(certificate, join(certsDir, "public.crt"));
   copyFileSync(key, join(certsDir, "private.key"));
-  await first.run({ certsDir }, rootKey);
+  await first.start(rootKey, { certsDir });
 
   const { stdout, stderr } = await runCommand(["invite", first.directory], withoutLogin);
 
   assert.ok(stdout.includes(` --certs-dir ${certsDir} --join `), stderr);
   const token = stdout.split(" ").at(-1);
-  await assert.rejects(second.open({ join: token }), /the cluster serves HTTPS.*add --certs-dir/);
-  assert.equal((await second.open({ join: token, certsDir })).self.id, "n2");
+  await assert.rejects(second.prepare({ join: token }), /the cluster serves HTTPS.*add --certs-dir/);
+  assert.equal((await second.prepare({ join: token, certsDir })).self.id, "n2");
 });

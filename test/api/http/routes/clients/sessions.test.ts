@@ -5,8 +5,7 @@ import { describe, test } from "node:test";
 import { DepositoClient, OperatorClient } from "../../../../../client/index.ts";
 import { localSessionTokens } from "../../../../../node/api/admission/session-tokens.ts";
 import { DepositoError } from "../../../../../node/base/errors.ts";
-import { newMachine } from "../../../../server/join/machine.ts";
-import { InProcessNode, secrets } from "../../../../startup/in-process-node.ts";
+import { InProcessServer, secrets } from "../../../../server/in-process-server.ts";
 import { SteadyClock } from "../../../../support/steady-clock.ts";
 import { adminToken, basicOf, newClient, otherAdminToken, startApi } from "../../../support/running-api.ts";
 
@@ -199,27 +198,27 @@ describe("Sessions", async () => {
 });
 
 test("Sessions: a token lasts while its cluster secret is configured, and works on a node that joins later", async (t) => {
-  const node = (await InProcessNode.create(t, "n1")).start();
+  const node = (await InProcessServer.configured(t, "n1")).serve();
   await node.untilMembers(["n1"]);
-  const operator = new OperatorClient({ endpoints: [node.url], adminToken: secrets.adminToken });
+  const operator = new OperatorClient({ endpoints: [node.apiUrl], adminToken: secrets.adminToken });
   const statusOf = async (url: string, token: string) => {
     const headers = { authorization: `Bearer ${token}`, connection: "close" };
     return (await fetch(`${url}/v1/cluster`, { method: "HEAD", headers })).status;
   };
   const restart = async (settings: { readonly secret: string; readonly otherSecret?: string }) => {
     await node.stop();
-    await node.start({}, settings).untilMembers(["n1"]);
+    await node.serve({}, settings).untilMembers(["n1"]);
   };
   const secret = "the next secret of the cluster";
   const before = (await operator.openSession()).token;
 
   await restart({ secret, otherSecret: secrets.secret });
-  assert.equal(await statusOf(node.url, before), 200);
+  assert.equal(await statusOf(node.apiUrl, before), 200);
   const during = (await operator.openSession()).token;
   await restart({ secret });
-  assert.equal(await statusOf(node.url, before), 401);
+  assert.equal(await statusOf(node.apiUrl, before), 401);
 
-  const joiner = await newMachine(t);
-  await joiner.run({ join: (await operator.invite()).token });
-  assert.equal(await statusOf(`http://${joiner.consoleAddress}`, during), 200);
+  const joiner = await InProcessServer.create(t);
+  await joiner.start({}, { join: (await operator.invite()).token });
+  assert.equal(await statusOf(joiner.apiUrl, during), 200);
 });

@@ -2,24 +2,27 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { OperatorClient } from "../../client/index.ts";
 import type { Config } from "../../node/config/config.ts";
-import { InProcessNode, secrets } from "./in-process-node.ts";
+import { InProcessServer, secrets } from "../server/in-process-server.ts";
+import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+
+useCheapScrypt();
 
 /** Starts an automatic node on its own machine. It joins through `first`, or founds the cluster. */
-async function startNode(t: TestContext, id: string, first?: InProcessNode): Promise<InProcessNode> {
-  const node = await InProcessNode.create(t, id, first === undefined ? {} : { join: [first.peer] });
+async function startNode(t: TestContext, id: string, first?: InProcessServer): Promise<InProcessServer> {
+  const node = await InProcessServer.configured(t, id, first === undefined ? {} : { join: [first.peer] });
   const settings: Partial<Config> = {
     nodes: [{ ...node.self, role: "auto", machine: `machine of ${id}` }],
     repair: { ...node.config.repair, graceMs: 500 },
   };
-  return node.start({}, settings);
+  return node.serve({}, settings);
 }
 
-function operatorOf({ url }: InProcessNode): OperatorClient {
-  return new OperatorClient({ endpoints: [url], adminToken: secrets.adminToken });
+function operatorOf({ apiUrl }: InProcessServer): OperatorClient {
+  return new OperatorClient({ endpoints: [apiUrl], adminToken: secrets.adminToken });
 }
 
 /** Waits until the node reports these members, with a `*` after each voter. */
-function untilRoles(node: InProcessNode, expected: string): Promise<void> {
+function untilRoles(node: InProcessServer, expected: string): Promise<void> {
   return node.until(expected, async () => {
     const { nodes } = await operatorOf(node).cluster();
     const isSettled = nodes.every(({ role, membership }) => (role === "voter") === (membership === "voter"));
@@ -27,7 +30,7 @@ function untilRoles(node: InProcessNode, expected: string): Promise<void> {
   });
 }
 
-function untilWritable(node: InProcessNode): Promise<void> {
+function untilWritable(node: InProcessServer): Promise<void> {
   return node.until("a change commits", async () => (await node.request("POST", "/v1/clients", {})).ok);
 }
 

@@ -5,18 +5,21 @@ import { test } from "node:test";
 import { DepositoClient } from "../../client/index.ts";
 import { DepositoError } from "../../node/base/errors.ts";
 import { type Network, systemNetwork } from "../../node/startup/network.ts";
-import { InProcessNode } from "./in-process-node.ts";
+import { InProcessServer } from "../server/in-process-server.ts";
+import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+
+useCheapScrypt();
 
 test("Join: blank nodes wait for a member instead of founding a cluster, and are added one after the other", async (t) => {
-  const first = await InProcessNode.create(t, "n1");
-  const second = (await InProcessNode.create(t, "n2", { join: [first.peer] })).start();
-  const third = (await InProcessNode.create(t, "n3", { join: [second.peer, first.peer] })).start();
+  const first = await InProcessServer.configured(t, "n1");
+  const second = (await InProcessServer.configured(t, "n2", { join: [first.peer] })).serve();
+  const third = (await InProcessServer.configured(t, "n3", { join: [second.peer, first.peer] })).serve();
   await third.until("it says why it waits", async () => {
     const text = await (await third.request("GET", "/readyz")).text();
     return /waiting for a member to add this node \(n2 has no cluster yet; .*ECONNREFUSED/.test(text);
   });
 
-  first.start();
+  first.serve();
 
   for (const node of [first, second, third]) await node.untilMembers(["n1", "n2", "n3"]);
   await first.stop();
@@ -24,8 +27,8 @@ test("Join: blank nodes wait for a member instead of founding a cluster, and are
 });
 
 test("Join: a founder with a damaged catalog fetches one from members that its configuration does not list", async (t) => {
-  const first = (await InProcessNode.create(t, "n1")).start();
-  for (const id of ["n2", "n3"]) (await InProcessNode.create(t, id, { join: [first.peer] })).start();
+  const first = (await InProcessServer.configured(t, "n1")).serve();
+  for (const id of ["n2", "n3"]) (await InProcessServer.configured(t, id, { join: [first.peer] })).serve();
   await first.untilMembers(["n1", "n2", "n3"]);
   await first.stop();
   const { dataDir } = first.self;
@@ -33,29 +36,29 @@ test("Join: a founder with a damaged catalog fetches one from members that its c
   for (const name of readdirSync(catalog))
     if (name.startsWith("MANIFEST")) writeFileSync(join(catalog, name), "damaged".repeat(100));
 
-  first.start();
+  first.serve();
 
   await first.untilMembers(["n1", "n2", "n3"]);
   assert.ok(first.log.some((line) => line.includes("no usable catalog")));
 });
 
 test("Join: writes go on while the second node has no catalog, and get their second replica once it is up", async (t) => {
-  const first = (await InProcessNode.create(t, "n1")).start();
+  const first = (await InProcessServer.configured(t, "n1")).serve();
   await first.untilMembers(["n1"]);
-  const connection = { endpoints: [first.url], retry: { timeoutMs: 0 } };
+  const connection = { endpoints: [first.apiUrl], retry: { timeoutMs: 0 } };
   const client = new DepositoClient({ ...connection, ...(await DepositoClient.register(connection)) });
   const snapshotChunk = () => Promise.reject(new DepositoError("peer-unreachable", "the transfer is held up"));
   const network: Network = {
     ...systemNetwork,
     peerClient: (options) => Object.assign(systemNetwork.peerClient(options), { snapshotChunk }),
   };
-  const second = (await InProcessNode.create(t, "n2", { join: [first.peer] })).start({ network });
+  const second = (await InProcessServer.configured(t, "n2", { join: [first.peer] })).serve({ network });
   await first.until("n2 is a member", async () => (await client.cluster()).nodes.length === 2);
 
   assert.equal((await client.put("meanwhile", "bytes")).replicas, 1);
 
   await second.stop();
-  second.start();
+  second.serve();
   await first.until("the count is raised", async () => (await client.stat("meanwhile")).replicas === 2);
   assert.equal((await client.put("afterwards", "bytes")).replicas, 2);
 });
