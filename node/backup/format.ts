@@ -26,6 +26,7 @@ import {
   term,
 } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import { parseJson } from "../base/json.ts";
 import type { CatalogTotals } from "../catalog/model/types.ts";
 import type { LogPosition } from "../raft/types.ts";
 
@@ -73,25 +74,16 @@ export function backupId({
 
 /** Returns undefined if the payload is not a valid header. */
 export function parseHeader(payload: Buffer): BackupHeader | undefined {
-  return headerSchema.safeParse(parseJson(payload)).data;
+  return headerSchema.safeParse(parseJson(payload.toString())).data;
 }
 
 /** Returns the row count of the end frame, or undefined if the payload is invalid. */
 export function parseTrailer(payload: Buffer): number | undefined {
-  return trailerSchema.safeParse(parseJson(payload)).data?.rows;
+  return trailerSchema.safeParse(parseJson(payload.toString())).data?.rows;
 }
 
 export function damagedBackupError(reason: string): DepositoError {
   return new DepositoError("backup-damaged", `the backup is damaged: ${reason}; use another one`);
-}
-
-function parseJson(payload: Buffer): unknown {
-  try {
-    return JSON.parse(payload.toString("utf8"));
-  } catch (error) {
-    invariant(error instanceof SyntaxError, () => `parsing JSON failed with ${String(error)}`);
-    return undefined;
-  }
 }
 
 const nonNegativeInt = z.int().min(0);

@@ -6,6 +6,7 @@ import type { CatalogReader } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
 import { allRowsRange, keyAfter } from "../catalog/tables/keys.ts";
 import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
+import { rangePages } from "../catalog/tables/range-pages.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";
 import { currentFileTotals } from "../catalog/tables/totals.ts";
 import { type BackupHeader, type FrameKind, frameHeaderBytes, kindCode, magic } from "./format.ts";
@@ -71,22 +72,17 @@ function createFrameEncoder(): (kind: FrameKind, payload: Buffer) => Buffer {
 async function* readRowBatches(view: CatalogReader): AsyncGenerator<readonly Row[], void, void> {
   let rows: Row[] = [];
   let sizeBytes = 0;
-  for (let from = allRowsRange.from; ; ) {
-    const page = await view.range({ from, before: allRowsRange.before, limit: pageRows });
+  for await (const page of rangePages({ catalog: view }, allRowsRange, pageRows)) {
     for (const row of page) {
       rows.push(row);
       sizeBytes += row.key.length + row.value.length;
     }
-    const last = page.at(-1);
-    const isEnd = last === undefined || page.length < pageRows;
-    if (rows.length > 0 && (isEnd || sizeBytes >= framePayloadBytes)) {
-      yield rows;
-      rows = [];
-      sizeBytes = 0;
-    }
-    if (isEnd) return;
-    from = keyAfter(last.key);
+    if (sizeBytes < framePayloadBytes) continue;
+    yield rows;
+    rows = [];
+    sizeBytes = 0;
   }
+  if (rows.length > 0) yield rows;
 }
 
 function encodeRows(rows: readonly Row[]): Buffer {

@@ -6,6 +6,7 @@
 import type { IncomingMessage } from "node:http";
 import { z } from "zod";
 import { baseUrlOf, isWildcardAddress } from "../base/addresses.ts";
+import { parseJson } from "../base/json.ts";
 import { listenAddress } from "../config/port-settings.ts";
 import { readEnvironmentFile } from "../config/settings-file.ts";
 import { readServerDirectory } from "./directory/server-directory.ts";
@@ -119,13 +120,5 @@ async function probe(
     if (signal.aborted) throw refusal(`${baseUrl} did not answer within ${timeoutMs / 1000} s: see the server's log`);
     if (code === "ECONNREFUSED") throw refusal(`nothing listens at ${baseUrl}: the server is starting or has stopped`);
     throw refusal(`cannot reach ${baseUrl}: ${message}`, error);
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }

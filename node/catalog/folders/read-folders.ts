@@ -2,12 +2,14 @@
  * Reads folder settings and resolves the rules for a file name, at any cluster level and during the migration to level
  * 4. Every function can throw `catalog-damaged`.
  */
+
 import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import { isHidden, type PublicName } from "../model/names.ts";
 import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
 import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../tables/keys.ts";
 import { readPublications, readPublicName } from "../tables/publications.ts";
+import { rangePages } from "../tables/range-pages.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { type FileRules, type FolderRules, readRules, rulesFor } from "../tables/rules.ts";
 import { bucketOf, decodeFolder, decodePrefixes, type Folder } from "./folder.ts";
@@ -96,13 +98,9 @@ export function foldersAround(view: CatalogView, clientId: ClientId, bucket: str
 export async function allFolders(catalog: CatalogReader, clientId: ClientId): Promise<readonly Folder[]> {
   if (readClient(catalog, clientId)?.folders === undefined) return legacyFolders(catalog, clientId);
   const found: Folder[] = [];
-  for (let range = folderRange(clientId); ; ) {
-    const rows = await catalog.range({ ...range, limit: pageRows });
+  for await (const rows of rangePages({ catalog }, folderRange(clientId), pageRows))
     for (const { key, value } of rows) found.push(decodeFolder(textAfterClient(key), value));
-    const last = rows.at(-1);
-    if (last === undefined || rows.length < pageRows) return found;
-    range = { ...range, from: keyAfter(last.key) };
-  }
+  return found;
 }
 
 /** Extracts the rules from the given folders. */

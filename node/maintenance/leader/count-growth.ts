@@ -15,11 +15,11 @@ import { placementMembers, storingMembers } from "../../catalog/placement/member
 import { countFilesToRaise, dueReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { rangePages } from "./range-pages.ts";
 
 export interface CountGrowthOptions extends DiskFillOptions {
   readonly cluster: Pick<Replication, "catalog" | "members" | "propose" | "totals">;

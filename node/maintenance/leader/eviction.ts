@@ -11,11 +11,11 @@ import { partsFolder } from "../../catalog/model/multipart-names.ts";
 import type { ClientRecord, FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readClient } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { spaceDeficit } from "../disk/capacity.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
-import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "members" | "totals">;
 

@@ -8,11 +8,11 @@ import type { DeleteMarker } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
 import { fileKey, fileRange, keyAfter, rangeFrom } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import { eventOfRow, isS3Version, keyOfEvent } from "../../catalog/versions/history-entries.ts";
 import type { Replication } from "../../consensus/types.ts";
-import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog">;
 

@@ -26,6 +26,7 @@ import { maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { readRemotes, readRemoteTotals, remoteByRule } from "../../catalog/remotes/read-remotes.ts";
 import { clientRange, fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readClient, readFile } from "../../catalog/tables/read-rows.ts";
 import type { FolderRules } from "../../catalog/tables/rules.ts";
 import type { AgeClock } from "../../consensus/cluster-clock.ts";
@@ -34,7 +35,6 @@ import { proposeInBatches } from "../propose-batch.ts";
 import { rankCandidates } from "../replica-ranking.ts";
 import type { DiskFillOptions } from "./disk-fills.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
 
 export interface LifecycleScannerOptions extends DiskFillOptions {

@@ -27,11 +27,11 @@ import {
   rangeFrom,
 } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow } from "../../catalog/tables/read-rows.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { rangePages } from "./range-pages.ts";
 
 type ClusterView = Pick<Replication, "catalog" | "propose">;
 

@@ -11,11 +11,11 @@ import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
 import { replicaByRule, rulesOfVersion } from "../../catalog/remotes/follow-rule.ts";
 import { objectOfRow, readRemoteScanDue, readRemotes } from "../../catalog/remotes/read-remotes.ts";
 import { blobRange } from "../../catalog/tables/keys.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { blobOfRow, readFile } from "../../catalog/tables/read-rows.ts";
 import { objectRange } from "../../catalog/tables/remote-keys.ts";
 import type { Replication } from "../../consensus/types.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { rangePages } from "./range-pages.ts";
 
 export interface RemoteAssignmentOptions {
   readonly cluster: Pick<Replication, "catalog" | "propose">;

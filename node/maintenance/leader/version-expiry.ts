@@ -21,6 +21,7 @@ import type { FileRecord, WallMs } from "../../catalog/model/types.ts";
 import { nodeReplicaCount } from "../../catalog/placement/remote-replica.ts";
 import { fileRange, keptPeriodsRange, migrationKey, parseKeptPeriodsKey } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { type Row, readClient, readFileByBlob, readLevel } from "../../catalog/tables/read-rows.ts";
 import { type FolderRules, ownPeriodMs, type Rules, rulesFor } from "../../catalog/tables/rules.ts";
 import { eventRange, expiryRange, expiryRangeAfter, parseExpiryKey } from "../../catalog/tables/version-keys.ts";
@@ -39,7 +40,6 @@ import type { DiskFillOptions } from "./disk-fills.ts";
 import { bytesOverQuota, DiskShortage, undoBytesOf } from "./eviction.ts";
 import { isLoneMarker, isOldestVersion } from "./expired-delete-markers.ts";
 import { inSteps, type ScanStep } from "./in-steps.ts";
-import { rangePages } from "./range-pages.ts";
 import { RulesCache } from "./rules-cache.ts";
 
 export interface VersionExpiryOptions extends DiskFillOptions {

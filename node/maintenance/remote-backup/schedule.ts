@@ -5,8 +5,8 @@ import type { RemoteId, RemoteRecord } from "../../catalog/model/remote-types.ts
 import { objectOfRow, readRemote, readRemoteTotals } from "../../catalog/remotes/read-remotes.ts";
 import { table } from "../../catalog/tables/key-space.ts";
 import { allRowsRange } from "../../catalog/tables/keys.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { noPreviousOwner } from "../../remote/owner.ts";
-import { rangePages } from "../leader/range-pages.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { openOwned } from "../remote/ownership.ts";
 import { type BackupOptions, backUp, isFinished } from "./back-up.ts";

@@ -3,10 +3,10 @@
 import type { RemoteObject } from "../../catalog/model/remote-types.ts";
 import { isDamagedOnRemote } from "../../catalog/placement/remote-replica.ts";
 import { entryOfRow } from "../../catalog/remotes/read-remotes.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { entryRange } from "../../catalog/tables/remote-keys.ts";
 import type { PackedBlob } from "../../remote/format/sealed-blob.ts";
-import { rangePages } from "../leader/range-pages.ts";
 import type { RemoteContext } from "./context.ts";
 import { confirmDamage, rangesOf, type Slice } from "./read-object.ts";
 

@@ -15,12 +15,12 @@ import type {
   RemoteTotals,
 } from "../../catalog/model/remote-types.ts";
 import { objectOfRow, readObject, readRemoteTotals, remoteTaskOfRow } from "../../catalog/remotes/read-remotes.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import { objectRange, remoteTaskRange } from "../../catalog/tables/remote-keys.ts";
 import type { OpenRemote } from "../../remote/open-remote.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import type { ReplicaProofs } from "../holder/replica-proofs.ts";
-import { rangePages } from "../leader/range-pages.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { BackupReserve } from "../remote-backup/reserve.ts";
 import { ClientPacer } from "./client-pacer.ts";

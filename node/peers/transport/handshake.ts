@@ -22,6 +22,7 @@ import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import { idSchema } from "../../base/id-schema.ts";
 import { type NodeId, parseClusterId, parseIncarnation, parseNodeId } from "../../base/ids.ts";
+import { parseJson } from "../../base/json.ts";
 import type { Address } from "../../catalog/model/types.ts";
 import type { PeerDirectory } from "../peer-directory.ts";
 import { type ClusterSecrets, Encryption, isKeyMismatchError, isPlaintextPeerError } from "./encryption.ts";
@@ -294,14 +295,6 @@ export function readExactly(socket: Socket, count: number): Promise<Buffer> {
 
 const newNonce = () => randomBytes(16).toString("base64url");
 const hex = (bytes: Buffer) => bytes.toString("hex");
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // the caller's schema rejects it
-  }
-}
 
 const address = z.object({ host: z.string().min(1).max(255), port: z.int().min(1).max(65_535) });
 /**

@@ -3,6 +3,7 @@
  * returns once the change is committed to the log. The leader then carries it out, and `clusterStatus` shows the
  * progress.
  */
+
 import { formatAddress, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
@@ -23,6 +24,7 @@ import {
 } from "../../catalog/placement/members.ts";
 import { clientRange, keyAfter } from "../../catalog/tables/keys.ts";
 import { levelOfMember } from "../../catalog/tables/member-codec.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";
 import { highestCommonLevel } from "../../maintenance/leader/cluster-level.ts";
 import { chooseVoters } from "../../maintenance/leader/role-planner.ts";
@@ -153,15 +155,10 @@ async function buildRemoveCommand(
 
 /** Whether any client may have locked files. */
 async function hasLocks(catalog: CatalogReader): Promise<boolean> {
-  const clients = clientRange(undefined);
-  for (let { from } = clients; ; ) {
-    const rows = await catalog.range({ ...clients, from, limit: clientsPerRead });
+  for await (const rows of rangePages({ catalog }, clientRange(undefined), clientsPerRead))
     for (const { clientId } of rows.map(clientOfRow))
       if ((await allFolders(catalog, clientId)).some(({ rules }) => rules?.hasLocks === true)) return true;
-    const last = rows.at(-1);
-    if (last === undefined) return false;
-    from = keyAfter(last.key);
-  }
+  return false;
 }
 
 /**

@@ -9,7 +9,7 @@ import { foldersIn } from "../../catalog/folders/read-folders.ts";
 import { uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { fileRange } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
-import { rangePages } from "../../maintenance/leader/range-pages.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";

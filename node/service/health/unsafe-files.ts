@@ -17,7 +17,8 @@ import {
   parseBlobKey,
   parseFileKey,
 } from "../../catalog/tables/keys.ts";
-import { blobOfRow, fileOfRow, readFile } from "../../catalog/tables/read-rows.ts";
+import { rangePages } from "../../catalog/tables/range-pages.ts";
+import { blobOfRow, fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { type ClusterView, remedyForCount } from "../../maintenance/health/file-state.ts";
 import type { FilesAtRisk, RiskCounter } from "../../maintenance/health/risk-counter.ts";
 import type { ThrottledCatalog } from "../../maintenance/holder/throttled-scan.ts";
@@ -107,8 +108,6 @@ function nodesWithout(node: NodeId, options: UnsafeFilesOptions): ClusterView {
   return { ...nodes, members: nodes.members.filter(({ id }) => id !== node) };
 }
 
-type Row = Awaited<ReturnType<CatalogReader["range"]>>[number];
-
 async function collectPage<Cursor>(
   { replication, throttle }: ThrottledCatalog,
   range: KeyRange,
@@ -140,14 +139,9 @@ async function collectPage<Cursor>(
 
 async function* scanRows(
   catalog: CatalogReader,
-  { from, before }: KeyRange,
+  range: KeyRange,
   inspect: (row: Row) => UnsafeFile | undefined,
 ): AsyncGenerator<readonly { readonly key: Uint8Array; readonly file: UnsafeFile | undefined }[]> {
-  let next: Uint8Array | undefined = from;
-  while (next !== undefined) {
-    const rows: readonly Row[] = await catalog.range({ from: next, before, limit: rowsPerRead });
+  for await (const rows of rangePages({ catalog }, range, rowsPerRead))
     yield rows.map((row) => ({ key: row.key, file: inspect(row) }));
-    const last = rows.length < rowsPerRead ? undefined : rows.at(-1);
-    next = last && keyAfter(last.key);
-  }
 }

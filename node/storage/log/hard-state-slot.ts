@@ -17,6 +17,7 @@ import {
   type Term,
 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { parseJson } from "../../base/json.ts";
 
 /** The acknowledged position: the last log entry that this node may have acknowledged, with its chain hash. */
 export interface AckedEntry {
@@ -80,14 +81,6 @@ export function decodeSlot(
   const commitIndex = bytes.readUIntBE(commitAt, commitBytes);
   const known = commitIndex > 0 ? { commitIndex: logIndex(commitIndex) } : {};
   return { sequence: Number(bytes.readBigUInt64BE(8)), state: { ...data, ...known, promised } };
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined; // only a syntax error is possible
-  }
 }
 
 /**

@@ -10,7 +10,7 @@ import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import { LevelDbDamagedError, systemErrorCode } from "../disk/storage-disk.ts";
+import { LevelDbDamagedError, orMissing, systemErrorCode } from "../disk/storage-disk.ts";
 import { findTableDamage, liveTablePaths, verifyTableFile } from "./leveldb-tables.ts";
 
 /** The delay before the first pass, and between later passes, which look for new tables. */
@@ -124,13 +124,4 @@ async function readAndRemoveCheckedFile(folder: string): Promise<ReadonlySet<str
 async function fingerprintOf(path: string): Promise<string | undefined> {
   const stats = await orMissing(stat(path, { bigint: true }));
   return stats && `${basename(path)} ${stats.size} ${stats.mtimeNs}`;
-}
-
-async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
-  try {
-    return await result;
-  } catch (error) {
-    if (systemErrorCode(error) === "ENOENT") return undefined;
-    throw error;
-  }
 }

@@ -5,7 +5,7 @@
 
 import fs from "node:fs";
 import { systemClock } from "../../base/clock.ts";
-import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
+import { orMissing, type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
 import { PageCacheReader } from "./page-cache-reader.ts";
 
 /** `StorageDisk` without locking and LevelDB. */
@@ -105,15 +105,6 @@ function call<T>(start: (done: (error: Error | null, value?: T) => void) => void
   return new Promise((resolve, reject) => {
     start((error, value) => (error === null ? resolve(value as T) : reject(error)));
   });
-}
-
-async function orMissing<T>(result: Promise<T>): Promise<T | undefined> {
-  try {
-    return await result;
-  } catch (error) {
-    if (systemErrorCode(error) === "ENOENT") return undefined;
-    throw error;
-  }
 }
 
 /** Returns `parts` without the first `written` bytes. */

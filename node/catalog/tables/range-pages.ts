@@ -1,16 +1,13 @@
-/**
- * Reads a key range of the catalog page by page, for the leader's scanning jobs. Unlike `throttledScan` it is not
- * throttled, because the supervisor paces those jobs.
- */
+/** Reads a key range of the catalog page by page. Background scans that must yield to clients use `throttledScan`. */
 
-import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import { keyAfter } from "../../catalog/tables/keys.ts";
-import type { Row } from "../../catalog/tables/read-rows.ts";
-import type { Replication } from "../../consensus/types.ts";
+import type { CatalogReader } from "../model/types.ts";
+import type { KeyRange } from "./key-space.ts";
+import { keyAfter } from "./keys.ts";
+import type { Row } from "./read-rows.ts";
 
 /** Yields all rows of the range. The last page may be empty. */
 export async function* rangePages(
-  { catalog }: Pick<Replication, "catalog">,
+  { catalog }: { readonly catalog: Pick<CatalogReader, "range"> },
   range: KeyRange,
   pageRows = 256,
 ): AsyncGenerator<readonly Row[], void> {
