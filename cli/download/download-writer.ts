@@ -5,14 +5,14 @@
 
 import { createWriteStream, renameSync, rmSync, type Stats, statSync } from "node:fs";
 import { chmod, mkdir, realpath, rm, utimes } from "node:fs/promises";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { DepositoProblem, NodesUnreachable } from "../../client/index.ts";
+import { syncFolder } from "../../node/storage/system/atomic-file.ts";
 import { CommandError } from "../errors/command-error.ts";
 import { isSystemError } from "../errors/describe-error.ts";
 import { statIfExists, writeSmallFile } from "../fs/adaptive-io.ts";
-import { FolderFsync } from "../fs/folder-fsync.ts";
 import type { FsAttributes } from "../fs/fs-attributes.ts";
 import { claimPartial, cleanUpPartials, isResumable, newPartialPath, type PartialFile } from "../fs/partial-files.ts";
 
@@ -188,4 +188,49 @@ async function isFolder(path: string): Promise<boolean> {
 function inodeAt(path: string): { readonly id: string; readonly nlink: bigint } | undefined {
   const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
   return stats === undefined ? undefined : { id: `${stats.dev}:${stats.ino}`, nlink: stats.nlink };
+}
+
+// Group commit for directory fsyncs: makes the directory entries of many downloaded files durable with few fsyncs.
+
+/**
+ * Syncs the folders of new files, and the parents of newly created folders. All files added to a folder during one
+ * fsync share the next.
+ */
+class FolderFsync {
+  /** The fsyncs that have not started yet, by folder. */
+  readonly #queued = new Map<string, Promise<void>>();
+  readonly #latest = new Map<string, Promise<void>>();
+  /** The newly created folders. The value is the fsync of the parent, which starts when the folder is first synced. */
+  readonly #createdFolders = new Map<string, Promise<void> | undefined>();
+
+  markCreated(folder: string): void {
+    this.#createdFolders.set(resolve(folder), undefined);
+  }
+
+  /** Resolves when all current entries of `folder` would survive a power loss. */
+  async sync(folder: string): Promise<void> {
+    const path = resolve(folder);
+    await Promise.all([this.#syncEntries(path), this.#syncParent(path)]);
+  }
+
+  #syncParent(path: string): Promise<void> | undefined {
+    if (!this.#createdFolders.has(path)) return undefined;
+    const synced = this.#createdFolders.get(path) ?? this.sync(dirname(path));
+    this.#createdFolders.set(path, synced);
+    synced.catch(() => this.#createdFolders.set(path, undefined)); // the next file tries again
+    return synced;
+  }
+
+  #syncEntries(path: string): Promise<void> {
+    const queued = this.#queued.get(path) ?? this.#syncAfter(path, this.#latest.get(path));
+    this.#queued.set(path, queued);
+    this.#latest.set(path, queued);
+    return queued;
+  }
+
+  async #syncAfter(path: string, last: Promise<void> | undefined): Promise<void> {
+    await last?.catch(() => undefined); // its own callers get the error
+    this.#queued.delete(path);
+    await syncFolder(path);
+  }
 }

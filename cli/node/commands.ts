@@ -42,7 +42,7 @@ export async function healthcheck(directory: string | undefined): Promise<void> 
 }
 
 export async function check(options: node.CheckOptions): Promise<void> {
-  const { plan, warnings, problems } = await node.checkConfig(options);
+  const { plan, warnings, problems } = await node.checkConfig(options, process.env);
   if (problems.length === 0) return print([...plan, ...warnings.map((warning) => `note: ${warning}`)]);
   const lines = [`deposito: ${options.config} is not valid:`, ...problems.map((problem) => `  ${problem}`)];
   process.stderr.write(`${sanitize(lines, process.stderr)}\n`);

@@ -3,9 +3,8 @@
  * that one branch of a command does not read would be silently ignored. Every option therefore has a rule, checked
  * before the command runs; test/cli/options/option-rules.test.ts fails for an option without one.
  */
-import type { Command, Option } from "commander";
+import { type Command, Option } from "commander";
 import { exitCodes } from "../../node/process/exit-codes.ts";
-import { addAliases, isAlias, resolveAliases } from "./flag-aliases.ts";
 
 /** The long form of an option, such as `--dry-run`. */
 type Flag = `--${string}`;
@@ -81,4 +80,50 @@ function enforce(command: Command): void {
 
 function flagOf({ long, flags }: Option): string {
   return long ?? flags;
+}
+
+// Keeps the old spellings of renamed flags working as hidden aliases. Help, hints, completion, option rules and the
+// commands themselves see only the documented spelling. `withOptionRules` applies this to every command.
+
+/** The hidden alias of each renamed flag. All of these flags take one value, which is compared with `===`. */
+const aliases: Readonly<Record<string, string>> = {
+  "--file-version": "--former",
+  "--retry-timeout": "--patience",
+};
+
+/** Maps each hidden option to the documented option that it stands for. */
+const targets = new WeakMap<Option, Option>();
+
+/** Adds a hidden alias for each renamed option of `command` that does not have one yet. */
+function addAliases(command: Command): void {
+  for (const option of command.options) {
+    const flag = aliases[option.long ?? ""];
+    if (flag === undefined || command.options.some(({ long }) => long === flag)) continue;
+    const alias = new Option(`${flag} <value>`).hideHelp();
+    if (option.parseArg !== undefined) alias.argParser(option.parseArg);
+    targets.set(alias, option);
+    command.addOption(alias);
+  }
+}
+
+function isAlias(option: Option): boolean {
+  return targets.has(option);
+}
+
+/** Copies each alias's value to its documented option. Exits with code 2 if the two were given different values. */
+function resolveAliases(command: Command): void {
+  for (const alias of command.options) {
+    const target = targets.get(alias);
+    const value: unknown = command.getOptionValue(alias.attributeName());
+    if (target === undefined || value === undefined) continue;
+    const name = target.attributeName();
+    if (command.getOptionValueSource(name) === "cli" && command.getOptionValue(name) !== value)
+      command.error(
+        `error: ${target.long} and its alias ${alias.long} have different values; use only ${target.long}`,
+        {
+          exitCode: exitCodes.usage.code,
+        },
+      );
+    command.setOptionValueWithSource(name, value, "cli");
+  }
 }

@@ -4,13 +4,12 @@
  */
 
 import { orAborted, sleep } from "../base/abortable.ts";
-import { DepositoProblem, readProblem, unexpectedResponse } from "../errors.ts";
+import { CorsRefusal, DepositoProblem, readProblem, unexpectedResponse } from "../errors.ts";
 import { fetchTransport } from "../transport/fetch.ts";
 import { platformTransport } from "../transport/platform.ts";
 import { isStreamed, type OutgoingRequest, type Transport } from "../transport/request.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
 import { isOutcomeUnknown, isPermanent, networkError } from "./classify-error.ts";
-import { detectCorsRefusal } from "./cors-refusal.ts";
 import { Endpoints } from "./endpoints.ts";
 import { newIdempotencyKey } from "./idempotency-key.ts";
 import { IdleTimer } from "./idle-timer.ts";
@@ -284,4 +283,29 @@ async function awaitBody<T extends OutgoingRequest["body"]>(opening: Promise<T>,
     opening.then((body) => isStreamed(body) && body.close()).catch(() => undefined);
     throw error;
   }
+}
+
+// In a browser, distinguishes a node that rejects the page's origin (CORS) from a node that is down.
+
+/**
+ * Returns an error if the server is up but does not allow this page's origin, and undefined otherwise. A browser
+ * reports a CORS failure exactly like a dead server, but a `no-cors` request still succeeds if the server is up.
+ */
+async function detectCorsRefusal(endpoint: string): Promise<CorsRefusal | undefined> {
+  const { location } = globalThis as { readonly location?: { readonly origin: string } };
+  if (location === undefined || location.origin === new URL(endpoint).origin) return undefined;
+  const signal = AbortSignal.timeout(probeTimeoutMs);
+  const responds = (mode: "cors" | "no-cors") =>
+    fetch(`${endpoint}/livez`, { mode, credentials: "omit", signal }).then(
+      () => true,
+      () => false,
+    );
+  if (!(await responds("no-cors")) || (await responds("cors")) || signal.aborted) return undefined;
+  return new CorsRefusal({
+    slug: "forbidden",
+    status: 403,
+    title: "The node does not allow this origin",
+    detail: `${endpoint} does not accept requests from ${location.origin}; add that origin to corsOrigins in the node's configuration`,
+    endpoint,
+  });
 }

@@ -1,11 +1,17 @@
 /** The console's Access page. A signed-in client sees its keys and public folders; an operator sees all clients. */
 
-import { useEffect } from "preact/hooks";
-import { client, operator } from "../state/session.ts";
+import { useEffect, useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { describePublicParts } from "../../client/display/public-parts.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useQuery } from "../components/async-hooks.ts";
+import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
+import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
+import { filesLink } from "../state/route.ts";
+import { client, operator, owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Clients } from "./clients.tsx";
 import { Keys } from "./keys.tsx";
-import { PublicFolders } from "./public-folders.tsx";
 
 export function AccessView() {
   const { access } = text.value;
@@ -18,5 +24,48 @@ export function AccessView() {
       {client.value !== undefined && <PublicFolders />}
       {operator.value !== undefined && <Clients operator={operator.value} />}
     </div>
+  );
+}
+
+/** The table of a client's public folders on the Access page, with each folder's URL and anonymous permissions. */
+function PublicFolders() {
+  const [editing, setEditing] = useState<string>();
+  const { error } = useQuery(owner.value ?? "", readPublicFolders);
+  const { publish: strings, share } = text.value;
+  const folders = publicFolders.value;
+  return (
+    <section>
+      <h1 class="section-head">{strings.all}</h1>
+      <PublishingProblem error={error} />
+      {folders?.length === 0 && <p class="dim">{strings.none}</p>}
+      {folders !== undefined && folders.length > 0 && (
+        <ActionTable label={strings.all} titles={[strings.folder, share.address, strings.everyone]}>
+          {folders.map((publication) => (
+            <tr key={publication.folder}>
+              <th scope="row">
+                <a href={filesLink(publication.folder)}>{escapeUnprintable(publication.folder)}</a>
+              </th>
+              <td data-title={share.address}>
+                <FolderAddress publication={publication} />
+              </td>
+              <td data-title={strings.everyone}>
+                {escapeUnprintable(describePublicParts(publication, { ...strings.reads, list: strings.lists }))}
+              </td>
+              <td class="act">
+                <button
+                  type="button"
+                  class="button quiet"
+                  aria-label={`${strings.change}: ${escapeUnprintable(publication.folder)}`}
+                  onClick={() => setEditing(publication.folder)}
+                >
+                  {strings.change}
+                </button>
+              </td>
+            </tr>
+          ))}
+        </ActionTable>
+      )}
+      {editing !== undefined && <PublishDialog folder={editing} onClose={() => setEditing(undefined)} />}
+    </section>
   );
 }

@@ -25,7 +25,6 @@ import {
   parseNodeId,
   term,
 } from "../base/ids.ts";
-import { invariant } from "../base/invariant.ts";
 import { parseJson } from "../base/json.ts";
 import type { CatalogTotals } from "../catalog/model/types.ts";
 import type { LogPosition } from "../raft/types.ts";

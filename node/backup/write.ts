@@ -4,7 +4,7 @@ import { crc32 } from "node:zlib";
 import { hasFeature } from "../catalog/model/level.ts";
 import type { CatalogReader } from "../catalog/model/types.ts";
 import { digestHex } from "../catalog/tables/digest.ts";
-import { allRowsRange, keyAfter } from "../catalog/tables/keys.ts";
+import { allRowsRange } from "../catalog/tables/keys.ts";
 import { type CatalogMeta, readMeta } from "../catalog/tables/meta.ts";
 import { rangePages } from "../catalog/tables/range-pages.ts";
 import { readLevel, readMembers } from "../catalog/tables/read-rows.ts";

@@ -20,11 +20,10 @@ import { type InvitationKeys, presharedKeyOf } from "./invitations/token.ts";
 import { type CallHandler, type CallServerOptions, type PeerServices, serveCalls } from "./rpc/serve-calls.ts";
 import type { AcceptingPeerStreams } from "./streams/peer-streams.ts";
 import { type PeerConnection, SocketConnection } from "./transport/connection.ts";
-import { type ClusterSecrets, firstEncryptedByte } from "./transport/encryption.ts";
+import { type ClusterSecrets, connectionKeyOf, firstEncryptedByte } from "./transport/encryption.ts";
 import { accept, createHandshakeContext, type Purpose, readExactly, refuse } from "./transport/handshake.ts";
 import type { Caller, PeerAuthenticator } from "./transport/peer-authenticator.ts";
 import { type Refusal, refusalOf } from "./transport/refusal.ts";
-import { UnauthenticatedSockets } from "./transport/unauthenticated-sockets.ts";
 
 interface PeerPortServices extends PeerServices {
   readonly streams: Pick<AcceptingPeerStreams, "accept">;
@@ -185,3 +184,50 @@ const problem = `{"type":"/problems/unauthenticated","title":"unauthenticated","
 const httpResponse = `HTTP/1.1 401 Unauthorized\r\nContent-Type: application/problem+json\r\nConnection: close\r
 Content-Length: ${Buffer.byteLength(problem)}\r\n\r\n${problem}`;
 const handshakeMs = 10_000;
+
+// Limits the unauthenticated connections on the peer port, so that strangers cannot exhaust the node's file
+// descriptors.
+
+/** Enough for all connections that peers open at once, yet a small share of a process's file descriptors. */
+export const maxUnauthenticated = 512;
+
+/**
+ * Tracks connections that have not authenticated yet. Real peers authenticate with their first bytes, so above the
+ * limit this closes the oldest connection from the address with the most connections.
+ */
+class UnauthenticatedSockets {
+  /** Keyed by remote address, then by `connectionKeyOf`. */
+  readonly #byAddress = new Map<string, Map<string, Socket>>();
+  #count = 0;
+
+  add(socket: Socket): void {
+    const { remoteAddress: address } = socket;
+    if (address === undefined) return; // closed already
+    const connectionKey = connectionKeyOf(socket);
+    const sockets = this.#byAddress.get(address) ?? new Map<string, Socket>();
+    this.#byAddress.set(address, sockets.set(connectionKey, socket));
+    this.#count += 1;
+    socket.once("close", () => this.#forget(address, connectionKey, socket));
+    if (this.#count > maxUnauthenticated) this.#evictOldest();
+  }
+
+  /** Stops tracking an authenticated connection. `socket` may be the added socket or the TLS socket that wraps it. */
+  remove(socket: Socket): void {
+    if (socket.remoteAddress !== undefined) this.#forget(socket.remoteAddress, connectionKeyOf(socket));
+  }
+
+  #evictOldest(): void {
+    const [busiest] = [...this.#byAddress.values()].sort((one, other) => other.size - one.size);
+    const [oldest] = busiest?.values() ?? [];
+    oldest?.destroy();
+  }
+
+  #forget(address: string, connectionKey: string, expected?: Socket): void {
+    const sockets = this.#byAddress.get(address);
+    const socket = sockets?.get(connectionKey);
+    if (sockets === undefined || socket === undefined || (expected !== undefined && socket !== expected)) return;
+    sockets.delete(connectionKey);
+    if (sockets.size === 0) this.#byAddress.delete(address);
+    this.#count -= 1;
+  }
+}

@@ -1,16 +1,24 @@
 /** Takes a directory of `deposito server` from inspected to ready to run: locked, with its manifest and secrets stored. */
 
+import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { DepositoError } from "../base/errors.ts";
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import { systemClock } from "../base/clock.ts";
+import { DepositoError, hasCode } from "../base/errors.ts";
 import type { DiskLock } from "../storage/disk/storage-disk.ts";
 import { hiddenKeyAdvice } from "./announce.ts";
 import { blankDirectoryRefusal, formerMemberRefusal } from "./changed-machine.ts";
 import { newServerDirectory, updatedServerDirectory } from "./choose-manifest.ts";
 import type { Inspection } from "./directory/inspect-directory.ts";
-import { findServerDirectory, type LastStart, type ServerDirectory } from "./directory/server-directory.ts";
+import {
+  findLastStart,
+  findServerDirectory,
+  type LastStart,
+  type ServerDirectory,
+  type ServerLayout,
+} from "./directory/server-directory.ts";
 import { lockServerDirectory, writeLastStart, writeServerDirectory } from "./directory/write-directory.ts";
 import { joinWithToken } from "./join/join-with-token.ts";
-import { lostTlsWarnings, previousStart, withLostTls } from "./lost-tls.ts";
 import { type MachineNetwork, probeNetwork } from "./machine-network.ts";
 import { refusal } from "./refusal.ts";
 import { lastStartOf, type ServerConfig, serverConfig } from "./server-config.ts";
@@ -74,4 +82,40 @@ export async function openServer(
     throw error;
   }
   return { ...config, settings, inspection, directory, lock, lastStart, warnings: lostTlsWarnings(lastStart) };
+}
+
+// Notices that a server which had TLS runs without it, as when the mount with its certificate is missing.
+
+/** Long enough to outlast a service manager's restarts. It ends, because plain HTTP may be what the operator wants. */
+const warnForMs = 7 * 86_400_000;
+
+/** Adds `lostTls` to the record of this start, from that of the previous one. */
+export function withLostTls(
+  previous: LastStart | undefined,
+  start: LastStart,
+  nowMs = systemClock.wallMs(),
+): LastStart {
+  if (start.certificate !== undefined) return start;
+  const { certificate, lostTls: earlier } = previous ?? {};
+  const lostTls = certificate === undefined ? earlier : { certificate, atMs: nowMs };
+  return lostTls !== undefined && nowMs < lostTls.atMs + warnForMs ? { ...start, lostTls } : start;
+}
+
+export function lostTlsWarnings({ lostTls }: LastStart): readonly string[] {
+  if (lostTls === undefined) return [];
+  return [
+    "this server had TLS and now serves plain HTTP, so passwords and files travel unencrypted: " +
+      `restart it with --certs-dir ${shellQuote(dirname(lostTls.certificate))}. ` +
+      "If you want plain HTTP, do nothing: this warning ends a week after the change",
+  ];
+}
+
+/** A damaged record must not prevent the start that replaces it. */
+export function previousStart(layout: ServerLayout): LastStart | undefined {
+  try {
+    return findLastStart(layout);
+  } catch (error) {
+    if (hasCode(error, "config-invalid")) return undefined;
+    throw error;
+  }
 }

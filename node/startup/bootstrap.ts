@@ -3,12 +3,17 @@
  * the other configured nodes, possibly from a backup, or joins an existing one.
  */
 
-import { restoredCatalogWrites } from "../backup/restore-catalog.ts";
+import { backupId, damagedBackupError } from "../backup/format.ts";
 import { formatAddress } from "../base/addresses.ts";
+import { type BackupId, logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
 import { foundingWrites } from "../catalog/apply/apply.ts";
-import type { MemberInfo } from "../catalog/model/types.ts";
+import { restoredWrites } from "../catalog/apply/founding.ts";
+import type { CatalogView, Founding, MemberInfo, Write } from "../catalog/model/types.ts";
 import { initialRole } from "../catalog/placement/members.ts";
+import { digestHex } from "../catalog/tables/digest.ts";
+import { keyText } from "../catalog/tables/keys.ts";
+import { metaWrite, readMeta } from "../catalog/tables/meta.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import { agreeOnFounding, askUntilAdded, type FoundingOptions } from "../consensus/membership/founding.ts";
 import type { PeerClient } from "../peers/types.ts";
@@ -86,4 +91,38 @@ export function describeSelf({ nodeConfig }: NodeContext, directory: DataDirecto
 export function identityOf({ identity, path }: DataDirectory): NodeIdentity {
   invariant(identity !== undefined, () => `${path} has no identity`);
   return identity;
+}
+
+// Turns the catalog of a backup into the initial catalog of a new cluster, for disaster recovery. Called by
+// `startup/bootstrap.ts`.
+
+/** More entries than a cluster writes while a backup is still useful: ten thousand per second for ten months. */
+const indexGap = 2 ** 38;
+
+/**
+ * Returns the writes that convert the catalog; they are identical on every seed node. The new log index starts far
+ * above any index that the old cluster can have reached, and differs for each new cluster. So a version, or an ETag
+ * derived from it, never refers to two states of a file, even if a backup is restored twice.
+ * @throws {DepositoError} `backup-damaged`: the catalog was already converted for another cluster.
+ */
+export function restoredCatalogWrites(catalog: CatalogView, restored: BackupId, founding: Founding): readonly Write[] {
+  const meta = readMeta(catalog);
+  // The writes are already applied if an earlier start was killed right after making them.
+  if (meta.clusterId === founding.clusterId) return [];
+  if (backupId({ ...meta, digest: digestHex(meta.digest) }) !== restored)
+    throw damagedBackupError(
+      "this copy was already used to found another cluster, without this node: restore the node again",
+    );
+  const index = logIndex(meta.applied.index + indexGap + indexOffsetOf(founding));
+  const shiftedMeta = metaWrite({ ...meta, applied: { ...meta.applied, index } });
+  const metaKeyText = keyText(shiftedMeta.key);
+  return restoredWrites(
+    { get: (key) => (keyText(key) === metaKeyText ? shiftedMeta.value : catalog.get(key)) },
+    founding,
+  );
+}
+
+/** Returns a number below `indexGap`, derived from the cluster id, which is a digest of random incarnations. */
+function indexOffsetOf({ clusterId }: Founding): number {
+  return Number.parseInt(clusterId.replaceAll("-", "").slice(0, 12), 16) % indexGap;
 }

@@ -6,7 +6,8 @@
 import { repeatEvery } from "../base/clock.ts";
 import type { NodeId } from "../base/ids.ts";
 import { version } from "../base/version.ts";
-import type { MemberInfo } from "../catalog/model/types.ts";
+import type { MemberInfo, NodeTotals } from "../catalog/model/types.ts";
+import { noNodeTotals } from "../catalog/tables/totals.ts";
 import { advertisedAddress } from "../config/port-settings.ts";
 import { AckWatermark } from "../consensus/membership/ack-watermark.ts";
 import { CopyDetector } from "../consensus/membership/copy-detector.ts";
@@ -18,13 +19,12 @@ import { RosterWatch } from "../consensus/membership/roster-watch.ts";
 import { StartCounter } from "../consensus/membership/start-counter.ts";
 import { TwinWatch } from "../consensus/membership/twin-watch.ts";
 import { openReplicatedCatalog, type ReplicatedCatalog } from "../consensus/replicated-catalog.ts";
-import { diskUsage } from "../maintenance/disk/disk-usage.ts";
 import { Supervisor } from "../maintenance/leader/supervisor.ts";
 import type { NodeStatus } from "../peers/streams/node-status.ts";
 import type { AcceptingPeerStreams } from "../peers/streams/peer-streams.ts";
 import type { PeerClient } from "../peers/types.ts";
 import { isSoleVoter } from "../raft/configuration.ts";
-import type { DataDirectory } from "../storage/types.ts";
+import type { BlobStore, DataDirectory } from "../storage/types.ts";
 import { createNoticeSender } from "./former-member.ts";
 import { type LocalDisk, type NodeContext, type StoresWithCatalog, secretsOf } from "./node-context.ts";
 
@@ -259,4 +259,18 @@ function buildLocalStatus(
     ...(trustedPrograms.length > 0 && { trustedPrograms }),
     consensus: replicated.consensus(),
   };
+}
+
+// Computes the disk usage (blob count and bytes) that a node reports to its peers in its status.
+
+/**
+ * Returns the blob store's figures once it has counted the disk. Until then it returns the catalog's totals
+ * (`replicas`), which are available right after a start but know nothing of orphaned or vanished blobs.
+ */
+export function diskUsage(
+  blobs: Pick<BlobStore, "isCounted" | "hasUnknownBlobs" | "usage">,
+  replicas: NodeTotals = noNodeTotals,
+): Pick<NodeStatus, "files" | "bytes" | "isCounted"> {
+  const { files, bytes } = blobs.isCounted ? blobs.usage() : { files: replicas.present, bytes: replicas.bytes };
+  return { files, bytes, isCounted: blobs.isCounted && !blobs.hasUnknownBlobs };
 }

@@ -4,14 +4,17 @@
  */
 
 import { hasCode } from "../base/errors.ts";
+import { logIndex } from "../base/ids.ts";
 import { invariant } from "../base/invariant.ts";
+import { decodeProposal } from "../catalog/commands/proposal-codec.ts";
+import { refuseExpired } from "../catalog/journal/recent-commands.ts";
 import { catalogReachesLog } from "../consensus/log/start-state.ts";
 import { blankHello } from "../consensus/membership/founding.ts";
 import type { MemberDirectory } from "../consensus/membership/member-directory.ts";
 import { RemovalWatch } from "../consensus/membership/roster-watch.ts";
 import { installIfNewer } from "../consensus/snapshot/catalog-fetch.ts";
 import { InitialCatalogPull } from "../consensus/snapshot/initial-catalog-pull.ts";
-import { lastCommittedCommand } from "../consensus/snapshot/last-command.ts";
+import type { KnownCommand } from "../consensus/snapshot/pull-snapshot.ts";
 import type { PeerClient } from "../peers/types.ts";
 import { migrateCatalogFormat } from "../storage/catalog/format-migration.ts";
 import type { CatalogStore, DataDirectory, LogStore, OpenedStores } from "../storage/types.ts";
@@ -113,4 +116,32 @@ export async function migrateCatalog(
   } finally {
     late.waitReason = undefined;
   }
+}
+
+// Finds the command by which a node without a catalog can tell that a peer's catalog continues its own history.
+
+const maxScannedEntries = 256;
+const maxScannedBytes = 16 << 20;
+
+/**
+ * The last command that the log shows as committed, for a node without a catalog. Undefined if there is no command near
+ * the commit index.
+ */
+export async function lastCommittedCommand(
+  log: {
+    readonly recovered: Pick<LogStore["recovered"], "base" | "commitIndex">;
+    readonly read: LogStore["read"];
+  },
+  windowEntries: number,
+): Promise<KnownCommand | undefined> {
+  const { base, commitIndex } = log.recovered;
+  const first = logIndex(Math.max(base.index, commitIndex - maxScannedEntries) + 1);
+  const entries = first > commitIndex ? [] : await log.read(first, maxScannedBytes);
+  const last = entries.findLast(({ kind, index }) => kind === "command" && index <= commitIndex);
+  if (last === undefined) return undefined;
+  const proposal = decodeProposal(last.data);
+  if (refuseExpired(proposal, last.index, windowEntries) !== undefined) return undefined;
+  // An earlier duplicate may be the copy that took effect, but no copy can precede the proposal's basis.
+  const from = logIndex(proposal.basis + 1);
+  return { id: proposal.id, from, through: last.index, windowEntries };
 }

@@ -1,12 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { backupId } from "../../node/backup/format.ts";
-import { restoredCatalogWrites } from "../../node/backup/restore-catalog.ts";
 import { hasCode } from "../../node/base/errors.ts";
-import type { BackupId } from "../../node/base/ids.ts";
-import { newClientId } from "../../node/base/ids.ts";
+import { type BackupId, newClientId } from "../../node/base/ids.ts";
 import { applyEntries, readMeta } from "../../node/catalog/apply/apply.ts";
 import { readMembers } from "../../node/catalog/tables/read-rows.ts";
+import { restoredCatalogWrites } from "../../node/startup/bootstrap.ts";
 import { commandEntry, foundingOf, registerClient } from "../consensus/support/node-disk.ts";
 import { MapCatalog } from "../support/map-catalog.ts";
 import { backupOf, catalogWith, contentOf, rowsOf } from "./support.ts";

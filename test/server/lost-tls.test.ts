@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { readServerDirectory, serverLayout } from "../../node/server/directory/server-directory.ts";
-import { lostTlsWarnings, previousStart, withLostTls } from "../../node/server/lost-tls.ts";
+import { lostTlsWarnings, previousStart, withLostTls } from "../../node/server/open-server.ts";
 import { useCheapScrypt } from "../support/cheap-scrypt.ts";
 import { temporaryFolder } from "../support/serve.ts";
 import { InProcessServer } from "./in-process-server.ts";

@@ -5,14 +5,20 @@ import { parseRemoteAddress, remoteNamePattern, remoteNameRule } from "../../../
 import { ageText, timeText } from "../../../client/display/format.ts";
 import { isFailing, remoteStateText } from "../../../client/display/remote-status.ts";
 import { sizeText } from "../../../client/display/sizes.ts";
-import { DepositoProblem, type RemoteEdit, type RemoteJson, type RemoteStatusJson } from "../../../client/index.ts";
+import {
+  DepositoProblem,
+  type RemoteEdit,
+  type RemoteJson,
+  type RemotePruning,
+  type RemoteStatusJson,
+} from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { integerParser, parseByteSize, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
 import { loadCaCertificates } from "../../profile/certificate-authority.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 import { readRegion, readRemoteCredentials } from "./remote-credentials.ts";
-import { addRemotePrune } from "./remote-prune.ts";
 import { addRemoteRemove } from "./remote-remove.ts";
 
 interface SettingOptions extends CommonOptions {
@@ -264,4 +270,51 @@ async function verify(session: Session, name: string): Promise<void> {
     throw new CommandError("different", texts.damaged(name, result.damagedFiles), texts.damagedHint);
   if (damagedBackups > 0)
     throw new CommandError("different", texts.damagedBackups(name), texts.damagedBackupsHint(name));
+}
+
+interface PruneOptions extends CommonOptions {
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+/** `deposito remote prune`: deletes the backups and objects on a remote that the cluster does not know. */
+function addRemotePrune(remote: Command): void {
+  const command = remote
+    .command("prune <name>")
+    .summary("delete what the cluster does not know on a remote")
+    .description(
+      "Deletes the backups and objects that this cluster did not write, or has forgotten in a rollback. After a " +
+        "restore or a take-over, they may hold the only copy of files.",
+    )
+    .option("--dry-run", "only list what would be deleted")
+    .option("-f, --force", "skip the confirmation");
+  withCommonOptions(command, { "--dry-run": { conflicts: ["--force"] }, "--force": "always" }).action(
+    (name: string, options: PruneOptions) => inSession(options, (session) => prune(session, name, options)),
+  );
+}
+
+async function prune(session: Session, name: string, { dryRun = false, force }: PruneOptions): Promise<void> {
+  const { output, signal } = session;
+  const { remotes: texts } = output.texts;
+  const { remotes } = session.operator();
+  if (!dryRun && force !== true) {
+    const plan = await remotes.prune(name, { dryRun: true, signal });
+    const lines = [...describe(session, plan, true), texts.pruneRisk];
+    if (plan.backups.length + plan.objects > 0) {
+      if (!canPrompt(session)) throw new CommandError("usage", lines, texts.pruneNeedsForce);
+      if (!(await confirm(session, [...lines, texts.confirmPrune].join("\n")))) return;
+    }
+  }
+  const result = await remotes.prune(name, { dryRun, signal });
+  output.result({ name, dryRun, ...result }, describe(session, result, dryRun));
+  if (result.keptFor.length > 0)
+    throw new CommandError("conflict", texts.objectsKept(result.keptFor.join(", ")), texts.objectsKeptHint);
+}
+
+function describe({ output }: Session, { backups, objects, bytes }: RemotePruning, isPlan: boolean): string[] {
+  const { remotes: texts, locale } = output.texts;
+  return [
+    (isPlan ? texts.wouldPrune : texts.pruned)(backups.length, objects, sizeText(bytes, locale)),
+    ...backups.map(({ id, at, bytes }) => `  ${id}  ${at === null ? "?" : timeText(at)}  ${sizeText(bytes, locale)}`),
+  ];
 }

@@ -3,6 +3,9 @@
  * the results; `cli/upload/` transfers each file.
  */
 
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { devNull } from "node:os";
 import { Readable } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
@@ -35,7 +38,6 @@ import { limitRate, type RateOptions } from "../../transfer/rate-limit.ts";
 import { depositFile, depositSource } from "../../upload/deposit-file.ts";
 import type { DepositSettings } from "../../upload/deposit-unchanged.ts";
 import { type FileWithRecord, withRecords } from "../../upload/remote-records.ts";
-import { streamShellOutput } from "../../upload/shell-output.ts";
 
 interface PutOptions extends CommonOptions, RateOptions, WaitOptions {
   readonly name?: string;
@@ -221,4 +223,26 @@ function printResult(session: Session, result: DepositResult, options: PutOption
     `${texts.outcomes[outcome]}  ${name}  ${sizeText(size, texts.locale)}  ${replicasText(result, texts)}`,
   );
   requireAllReplicas(session, result, options);
+}
+
+/**
+ * Yields the command's standard output.
+ * @throws {CommandError} `failed` at the end, if the command or any stage of a pipeline in it failed
+ */
+export async function* streamShellOutput(command: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+  const shell = ["/bin/bash", "/usr/bin/bash"].find((path) => existsSync(path)) ?? true;
+  const isWindows = process.platform === "win32";
+  // A shell without `pipefail` would exit with an error, so try the option in a subshell first.
+  const script = isWindows ? command : `(set -o pipefail) 2>/dev/null && set -o pipefail\n${command}`;
+  const child = spawn(script, { shell, stdio: ["inherit", "pipe", "inherit"], signal });
+  const exited = once(child, "close") as Promise<[number | null, string | null]>;
+  exited.catch(() => undefined); // rethrown below, unless the consumer has stopped reading
+  try {
+    yield* child.stdout as AsyncIterable<Uint8Array>;
+    const [code, killedBy] = await exited;
+    if (code !== 0)
+      throw new CommandError("failed", `${command} exited with ${code ?? killedBy}, so nothing was deposited`);
+  } finally {
+    child.kill();
+  }
 }

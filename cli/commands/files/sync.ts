@@ -12,7 +12,6 @@ import type { OptionScope } from "../../options/option-rules.ts";
 import { warnIfCold } from "../../remote/cold-warning.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
-import { blockedUntilRemoval } from "../../sync/blocked-files.ts";
 import { detectTimePrecision } from "../../sync/compare-files.ts";
 import { downloadDirection } from "../../sync/download.ts";
 import { compileExcludes, patternRoot } from "../../sync/exclude-patterns.ts";
@@ -157,4 +156,36 @@ function deletable(
   const reason = `${extraneous.length} files would be deleted, but --max-delete allows ${maxDelete}; nothing was deleted`;
   session.fail(new CommandError("conflict", reason, "--dry-run without --max-delete lists them"));
   return [];
+}
+
+// Finds the downloads that `deposito sync` must postpone until it has deleted local files, because a file occupies the
+// path of a needed folder or the reverse.
+
+/**
+ * Returns the `incoming` files whose paths conflict with a file in `removed`. A file that also conflicts with one in
+ * `wanted` is not returned, because no removal can unblock it.
+ */
+function blockedUntilRemoval(
+  incoming: readonly SyncPair[],
+  removed: readonly SyncPair[],
+  wanted: readonly SyncPair[],
+): ReadonlySet<SyncPair> {
+  const [isBlocked, isImpossible] = [conflictsWith(removed), conflictsWith(wanted)];
+  return new Set(incoming.filter((pair) => isBlocked(pair) && !isImpossible(pair)));
+}
+
+/**
+ * Returns a predicate: whether a file's path is a folder of one of `others`, or one of its folders is a file in
+ * `others`.
+ */
+function conflictsWith(others: readonly SyncPair[]): (pair: SyncPair) => boolean {
+  const files = new Set(others.map(({ relativePath }) => relativePath));
+  const folders = new Set(others.flatMap(({ relativePath }) => parentFolders(relativePath)));
+  return ({ relativePath }) =>
+    folders.has(relativePath) || parentFolders(relativePath).some((folder) => files.has(folder));
+}
+
+function parentFolders(relativePath: string): readonly string[] {
+  const parts = relativePath.split("/").slice(0, -1);
+  return parts.map((_, index) => parts.slice(0, index + 1).join("/"));
 }

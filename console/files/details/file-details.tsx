@@ -1,6 +1,6 @@
 /** The side panel for one file on the Files page: actions, preview, replicas, version history and metadata. */
 
-import { useLayoutEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { holderText } from "../../../client/display/remote-status.ts";
 import { fileLabelKey, remedyKey } from "../../../client/display/state-labels.ts";
@@ -10,13 +10,19 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
+import { mayChange } from "../../state/access/own-key.ts";
 import { lockEndMs } from "../../state/files/lock-end.ts";
-import { filesLink, listLink, search } from "../../state/route.ts";
+import { isViewing } from "../../state/files/viewer.ts";
+import { filesLink, listLink, navigate, search } from "../../state/route.ts";
+import { downloads } from "../../state/transfers/downloads.ts";
 import { text } from "../../text/text.ts";
+import { ConfirmRemove } from "../actions/batch-dialogs.tsx";
+import { DownloadButton } from "../actions/download-button.tsx";
+import { ShareDialog } from "../actions/share-dialog.tsx";
 import { consumeKeyboardOpen } from "../list/keyboard.ts";
 import { LockNote } from "../lock-note.tsx";
-import { FileActions } from "./file-actions.tsx";
 import { Preview } from "./preview.tsx";
+import { previewKindOf } from "./preview-kind.ts";
 import { ReplicaCountEditor } from "./replica-count-editor.tsx";
 import { useRecord } from "./use-record.ts";
 import { VersionHistory } from "./version-history.tsx";
@@ -150,5 +156,51 @@ export function Placement({ record }: { readonly record: FileRecordJson }) {
         </li>
       ))}
     </ul>
+  );
+}
+
+/** The action buttons in the file details panel: download, view, share and delete. */
+function FileActions({ record }: { readonly record: FileRecordJson }) {
+  const { name, size, contentType } = record;
+  /** The record at the time the confirmation opened, so that a newer version is not deleted by mistake. */
+  const [toDelete, setToDelete] = useState<FileRecordJson>();
+  const [isSharing, setSharing] = useState(false);
+  const { file: strings } = text.value;
+  const failed = downloads.value.get(name);
+  return (
+    <div class="details-actions">
+      <DownloadButton name={name} isPrimary />
+      {size > 0 && previewKindOf(contentType) !== undefined && (
+        <button
+          type="button"
+          class="button"
+          data-key="v"
+          onClick={() => {
+            isViewing.value = true;
+          }}
+        >
+          {strings.view}
+        </button>
+      )}
+      <button type="button" class="button" onClick={() => setSharing(true)}>
+        {strings.share}
+      </button>
+      {mayChange.value && (
+        <button type="button" class="button" onClick={() => setToDelete(record)}>
+          {strings.delete}
+        </button>
+      )}
+      {failed !== undefined && "error" in failed && <ErrorMessage error={failed.error} />}
+      {isSharing && <ShareDialog name={name} onClose={() => setSharing(false)} />}
+      {toDelete !== undefined && (
+        <ConfirmRemove
+          entries={[toDelete]}
+          sum={{ files: 1, size }}
+          title={strings.deleteTitle(escapeUnprintable(name))}
+          onClose={() => setToDelete(undefined)}
+          onRemove={() => navigate(listLink(undefined))}
+        />
+      )}
+    </div>
   );
 }

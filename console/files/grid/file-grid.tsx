@@ -1,6 +1,7 @@
 /** The grid on the Files page: a tile for each file and folder, with a thumbnail for each picture. */
 
-import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
+import type { ComponentChildren } from "preact";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { bytes } from "../../format.ts";
 import type { Entry, SortOrder } from "../../state/files/entries.ts";
@@ -14,7 +15,6 @@ import { EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } fro
 import { FileIcon } from "../list/file-icon.tsx";
 import { useListKeys } from "../list/keyboard.ts";
 import { directionOf, SelectAll, sortBy, type ViewProps } from "../list/view-parts.tsx";
-import { Thumbnail } from "./thumbnail.tsx";
 import { hasThumbnail, thumbnails } from "./thumbnails.ts";
 import { type GridView, useVirtualTiles } from "./use-virtual-tiles.ts";
 
@@ -135,4 +135,47 @@ function Facts({ entry }: { readonly entry: Entry }) {
     return <>{sum && files.inFolder(sum.files)}</>;
   }
   return entry.health.state === "safe" ? <>{bytes(entry.size)}</> : <em>{fileStates[entry.health.state]}</em>;
+}
+
+interface ThumbnailProps {
+  readonly image: Blob | undefined;
+  /** Shown until the image is decoded, and if there is none. */
+  readonly children: ComponentChildren;
+}
+
+/**
+ * Shows one thumbnail, on a canvas whose pixels are freed with its tile. With `<img>`, Chromium keeps the decoded pixels
+ * of hundreds of thumbnails that have scrolled away: about 450 MiB.
+ */
+function Thumbnail({ image, children }: ThumbnailProps) {
+  const [bitmap, setBitmap] = useState<ImageBitmap>();
+  useLayoutEffect(() => {
+    if (image === undefined) return undefined;
+    let isWanted = true;
+    createImageBitmap(image).then(
+      (decoded) => (isWanted ? setBitmap(decoded) : decoded.close()),
+      () => undefined, // the tile keeps its icon
+    );
+    return () => {
+      isWanted = false;
+      setBitmap(undefined);
+    };
+  }, [image]);
+  return bitmap === undefined ? children : <Pixels bitmap={bitmap} />;
+}
+
+/** Draws the bitmap and closes it. */
+function Pixels({ bitmap }: { readonly bitmap: ImageBitmap }) {
+  const ref = useRef<HTMLCanvasElement>(null);
+  useLayoutEffect(() => {
+    const canvas = ref.current;
+    if (canvas === null) return undefined;
+    [canvas.width, canvas.height] = [bitmap.width, bitmap.height];
+    canvas.getContext("2d", { willReadFrequently: true })?.drawImage(bitmap, 0, 0);
+    bitmap.close();
+    return () => {
+      canvas.width = 0; // frees the pixels without waiting for the garbage collector
+    };
+  }, [bitmap]);
+  return <canvas ref={ref} />;
 }

@@ -5,9 +5,11 @@
  *   request ─► signature check ─► per-client admission ─► operation ─► Service
  */
 
-import type { Server } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
 import express from "express";
+import { baseUrlOf, isLoopback, isWildcardAddress } from "../../base/addresses.ts";
 import { DepositoError } from "../../base/errors.ts";
+import { matchesWildcard } from "../../base/wildcard.ts";
 import type { Grant } from "../../service/request/grant.ts";
 import { AttemptLimit } from "../admission/attempt-limit.ts";
 import { ClientAccess } from "../admission/client-access.ts";
@@ -16,14 +18,14 @@ import { largeResponseBytes } from "../admission/request-queue.ts";
 import type { ApiResponse, Exchange } from "../exchange.ts";
 import { isPageRequest } from "../headers/browser-display.ts";
 import { FailedSignIns } from "../observability/failed-sign-ins.ts";
-import { type AdmissionControl, createAdmissionControl } from "../options.ts";
+import { type AdmissionControl, type ApiOptions, createAdmissionControl } from "../options.ts";
+import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifySigner } from "./auth/verify-signer.ts";
-import { redirectToConsole } from "./console-redirect.ts";
 import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
@@ -33,7 +35,6 @@ import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { PublicHandler } from "./public/public-handler.ts";
 import { parseAddress, parseUnsignedAddress } from "./request/address.ts";
 import { isUnsigned } from "./request/unsigned.ts";
-import { isPreflight, preflightHeaders, setCorsHeaders } from "./response/default-cors.ts";
 import { sendEmpty } from "./response/send.ts";
 import { formatS3ParserError, sendError } from "./response/send-error.ts";
 import { routeRequest } from "./router.ts";
@@ -207,4 +208,67 @@ class S3Protocol implements Protocol {
     });
     return { grant, signing: result, payload };
   }
+}
+
+// The default CORS headers of the S3 API, which apply unless a bucket has its own CORS rules.
+
+/**
+ * Allows the origins in `allowed`, by default all. That is safe because access requires a signature, which browsers never add automatically, so a
+ * foreign page cannot act on a user's behalf.
+ */
+function setCorsHeaders({ headers }: IncomingMessage, response: ApiResponse, allowed: readonly string[] = ["*"]): void {
+  // Without Vary, a response cached for an <img> would lack the CORS headers when a script requests the URL later.
+  const { origin } = headers;
+  const allowsAll = allowed.includes("*");
+  if (origin === undefined || !allowsAll) varyBy(response, "Origin");
+  if (origin === undefined || !allowed.some((pattern) => matchesWildcard(pattern, origin))) return;
+  response.setHeader("Access-Control-Allow-Origin", allowsAll ? "*" : origin);
+  response.setHeader("Access-Control-Expose-Headers", "*, ETag, x-amz-request-id, x-amz-version-id");
+}
+
+/** Whether the request is a CORS preflight. Preflights are never signed. */
+function isPreflight({ method, headers }: IncomingMessage): boolean {
+  return method === "OPTIONS" && headers.origin !== undefined && headers["access-control-request-method"] !== undefined;
+}
+
+function preflightHeaders({ headers }: IncomingMessage): Readonly<Record<string, string>> {
+  return {
+    "Access-Control-Allow-Methods": "GET, HEAD, PUT, POST, DELETE",
+    "Access-Control-Allow-Headers": String(headers["access-control-request-headers"] ?? "*"),
+    "Access-Control-Max-Age": "3600",
+  };
+}
+
+// Sends a browser that opens the root of the S3 port to the console, as MinIO does.
+
+type Options = Pick<ApiOptions, "config" | "self" | "endpoints" | "s3">;
+
+/** Redirects to the console. If its address is unknown, says what this port is for, and refuses as S3 does. */
+function redirectToConsole(options: Options, exchange: Exchange): void {
+  const Location = consoleUrlOf(options, exchange.request.host);
+  if (Location !== undefined) return sendEmpty(exchange, 307, { Location, "Cache-Control": "no-store" });
+  const title = "This is an S3 endpoint";
+  const hint =
+    options.config.console === false
+      ? ""
+      : " The console has its own port, which is 9001 by default for <code>deposito server</code>.";
+  const advice = `Use this address in an S3 program, or add the name of a public folder to it.${hint}`;
+  const page = standalonePage(title, `<main class="words"><h1>${title}</h1><p>${advice}</p></main>`);
+  sendPlainPage(exchange, 403, page, "no-store");
+}
+
+/**
+ * Returns the console's URL for a browser that reached S3 at `host`. Returns undefined behind a proxy or a port mapping
+ * (the port is not this node's own), because the console's port may then lead to another server.
+ */
+export function consoleUrlOf({ config, self, endpoints, s3 }: Options, host: string | undefined): string | undefined {
+  const local = endpoints?.().find(({ id }) => id === self);
+  if (config.console === false || local === undefined || s3 === undefined) return undefined;
+  const { api, isSecure } = local;
+  const requested = URL.parse(`${isSecure ? "https" : "http"}://${host ?? ""}`);
+  if (requested === null || Number(requested.port || (isSecure ? 443 : 80)) !== s3.port) return undefined;
+  const name = requested.hostname.replace(/^\[|\]$/g, "");
+  const sharesHost = api.host === s3.host || isWildcardAddress(api.host);
+  if (!sharesHost && isLoopback(api.host) && !isLoopback(name)) return undefined;
+  return `${baseUrlOf({ host: sharesHost ? name : api.host, port: api.port }, { isSecure })}/console`;
 }

@@ -2,10 +2,12 @@
  * Reads folder settings stored in the level 3 format and presents them as `Folder`s. Level 3 has one row with all of a
  * client's rules and one with all its publications, and keeps bucket settings in the metadata of an empty marker file.
  */
+
 import type { ClientId } from "../../base/ids.ts";
 import { decodeFields, integerOf, listOf } from "../codec/fields.ts";
 import { hasFolderAndVersionRows } from "../model/level.ts";
 import type { FileName } from "../model/names.ts";
+import { compareNames } from "../model/names.ts";
 import { originOf } from "../model/record-updates.ts";
 import type { CatalogView, FileAttributes } from "../model/types.ts";
 import { migrationKey } from "../tables/keys.ts";
@@ -57,9 +59,7 @@ export function legacyFolders(view: CatalogView, clientId: ClientId, bucket?: st
     );
     if (copied.length > 0) add(prefix, { settings: { ...fromMarker?.settings, blocks } });
   }
-  return [...found.values()].toSorted((one, other) =>
-    Buffer.compare(Buffer.from(one.prefix), Buffer.from(other.prefix)),
-  );
+  return [...found.values()].toSorted((one, other) => compareNames(one.prefix, other.prefix));
 }
 
 /** A lifecycle rule as level 3 stores it in JSON. */

@@ -7,7 +7,7 @@ import type { ClientId } from "../../base/ids.ts";
 import { DecodeCache } from "../codec/decode-cache.ts";
 import { isHidden, type PublicName } from "../model/names.ts";
 import type { CatalogReader, CatalogView, ClientRecord, FileRecord } from "../model/types.ts";
-import { folderIndexKey, folderIndexRange, folderKey, folderRange, keyAfter, textAfterClient } from "../tables/keys.ts";
+import { folderIndexKey, folderIndexRange, folderKey, folderRange, textAfterClient } from "../tables/keys.ts";
 import { readPublications, readPublicName } from "../tables/publications.ts";
 import { rangePages } from "../tables/range-pages.ts";
 import { readClient } from "../tables/read-rows.ts";

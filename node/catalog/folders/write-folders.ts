@@ -5,6 +5,7 @@
 
 import type { ClientId, LogIndex } from "../../base/ids.ts";
 import { encodeFields } from "../codec/fields.ts";
+import { compareNames } from "../model/names.ts";
 import { changeRemoteRule } from "../remotes/write-remotes.ts";
 import type { Draft } from "../tables/draft.ts";
 import { folderIndexKey, folderKey, keptPeriodsKey, publicNameKey } from "../tables/keys.ts";
@@ -39,7 +40,7 @@ export function putFolders(draft: Draft, index: LogIndex, clientId: ClientId, fo
   for (const [bucket, prefixes] of indexes)
     draft.write(
       folderIndexKey(clientId, bucket),
-      prefixes.size === 0 ? undefined : encodeFields([...prefixes].sort(byBytes)),
+      prefixes.size === 0 ? undefined : encodeFields([...prefixes].sort(compareNames)),
     );
 }
 
@@ -73,8 +74,4 @@ export function cancelBucketDeletion(draft: Draft, index: LogIndex, clientId: Cl
 export function bucketBeingDeleted(draft: Draft, clientId: ClientId, name: string): Folder | undefined {
   const bucket = readFolderRow(draft, clientId, bucketOf(name));
   return bucket?.unchangedSince === undefined ? undefined : bucket;
-}
-
-function byBytes(one: string, other: string): number {
-  return Buffer.compare(Buffer.from(one), Buffer.from(other));
 }

@@ -72,11 +72,6 @@ export function noncurrentPrefixOf(prefix: string): string {
   return noncurrentPrefix + prefix;
 }
 
-/** The stored prefix of the noncurrent versions of exactly this name. */
-export function noncurrentPrefixOfName(name: FileName): string {
-  return `${noncurrentPrefixOf(name)}\0`;
-}
-
 /** The name that a noncurrent version had while it was current; undefined for any other file. */
 export function originalName(name: FileName): FileName | undefined {
   return name.startsWith(noncurrentPrefix)
@@ -137,3 +132,8 @@ function problemOf(text: string): string | undefined {
  * part of a host name.
  */
 export type PublicName = Brand<string, "PublicName">;
+
+/** Orders names by their UTF-8 bytes, as the catalog and S3 do. */
+export function compareNames(one: string, other: string): number {
+  return Buffer.compare(Buffer.from(one), Buffer.from(other));
+}

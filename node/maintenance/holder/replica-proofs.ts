@@ -31,6 +31,7 @@
  */
 import { DepositoError } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
+import type { RemoteId } from "../../catalog/model/remote-types.ts";
 import type { BlobInfo, FileRecord, MemberRecord } from "../../catalog/model/types.ts";
 import { stayingMembers } from "../../catalog/placement/members.ts";
 import { readRemote } from "../../catalog/remotes/read-remotes.ts";
@@ -39,9 +40,9 @@ import { maxBlobsPerRead } from "../../peers/types.ts";
 import { inParallel } from "../../storage/blobs/in-parallel.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { presentSources } from "../read-sources.ts";
-import { type RemoteBlob, remoteBlobOf } from "../remote-replicas.ts";
+import { openOwned } from "../remote/ownership.ts";
+import { checkRemoteReplicas, type RemoteBlob, type RemoteReplicaOptions, remoteBlobOf } from "../remote-replicas.ts";
 import type { LocalProver } from "./local-prover.ts";
-import { RemoteProver } from "./remote-prover.ts";
 
 export interface ReplicaProofsOptions
   extends Pick<MaintenanceOptions, "self" | "replication" | "gossip" | "peers" | "remotes" | "clock" | "logger"> {
@@ -215,4 +216,42 @@ function proofBatchesOf(blobs: readonly BlobInfo[]): readonly (readonly BlobInfo
   const large = blobs.filter(({ sizeBytes }) => sizeBytes > smallBytes);
   const smallBatches = Map.groupBy(small, (_, at) => Math.floor(at / maxBlobsPerRead)).values();
   return [...smallBatches, ...large.map((blob) => [blob])];
+}
+
+/** After a failure the remote is left alone for this long, so that a batch of many objects waits for it only once. */
+const backoffMs = 5000;
+
+/**
+ * Verifies replicas on a remote in full, for a node that is about to delete its own copy of the same blobs
+ * (`replica-proofs.ts`). A remote cannot be trusted with a verdict, so the bytes are downloaded.
+ */
+class RemoteProver {
+  readonly #options: RemoteReplicaOptions;
+  readonly #backoffUntilMs = new Map<RemoteId, number>();
+
+  constructor(options: RemoteReplicaOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the blobs among these replicas of one object that were read completely and found intact. */
+  async prove(replicas: readonly RemoteBlob[], signal: AbortSignal): Promise<readonly BlobId[]> {
+    const { replication, clock, logger } = this.#options;
+    const record = replicas[0] && readRemote(replication.catalog, replicas[0].remoteId);
+    if (record === undefined || clock.monotonicMs() < (this.#backoffUntilMs.get(record.id) ?? 0)) return [];
+    try {
+      signal.throwIfAborted();
+      // Without a majority the proof cannot count, and each retry would download everything for nothing.
+      await replication.barrier();
+      // The owner decides how long an object stays, so no copy from before this moment may become the owner.
+      await openOwned(this.#options, record.id, signal);
+      const intact = await checkRemoteReplicas(this.#options, replicas, signal);
+      await replication.barrier();
+      return intact;
+    } catch (error) {
+      if (!(error instanceof DepositoError)) throw error;
+      this.#backoffUntilMs.set(record.id, clock.monotonicMs() + backoffMs);
+      logger.debug({ remote: record.name, err: error }, "could not verify replicas on a remote");
+      return [];
+    }
+  }
 }

@@ -13,24 +13,27 @@
 
 import { setMaxListeners } from "node:events";
 import type { DepositoError } from "../../base/errors.ts";
-import { waitForAbort } from "../../base/flow/abort.ts";
+import { unlessAborted, waitForAbort } from "../../base/flow/abort.ts";
 import { steadyBackoff } from "../../base/flow/backoff.ts";
 import type { JobDefinition } from "../../base/flow/job.ts";
-import type { RemoteRecord } from "../../catalog/model/remote-types.ts";
+import type { BlobId } from "../../base/ids.ts";
+import type { RemoteObject, RemoteRecord } from "../../catalog/model/remote-types.ts";
+import { mayRelease } from "../../catalog/remotes/follow-rule.ts";
+import { readFileByBlob } from "../../catalog/tables/read-rows.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import type { BackupOptions } from "../remote-backup/back-up.ts";
 import { BackupSchedule } from "../remote-backup/schedule.ts";
 import { readFromNodes } from "./blob-source.ts";
+import { liveBlobsOf, reportCheck } from "./check-object.ts";
 import { type LeaderContext, type LocalReplicas, RemoteContext } from "./context.ts";
 import { Drain } from "./drain.ts";
 import { inventoryJob } from "./inventory.ts";
 import { MultipartUploader } from "./multipart-uploader.ts";
 import { ObjectCollector } from "./object-collector.ts";
-import { releaseLeaving } from "./release.ts";
-import { repack } from "./repack.ts";
+import { confirmDamage } from "./read-object.ts";
 import { RemoteScrub } from "./scrub.ts";
 import { UploadQueue } from "./upload-queue.ts";
-import { writePack } from "./write-pack.ts";
+import { type PackItem, writePack } from "./write-pack.ts";
 
 export type RemoteJobOptions = MaintenanceOptions & BackupOptions & LocalReplicas;
 
@@ -119,4 +122,71 @@ function uploadJobs(context: LeaderContext): readonly JobDefinition[] {
     { name: "upload-large-2", step: sendLarge },
     { name: "upload-huge", step: senderOf(Math.max(partBytes, hugeBytes), Number.POSITIVE_INFINITY) },
   ];
+}
+
+// Gives up the replicas that are leaving a remote. The remote may have the last good copy although the catalog lists
+// others, so a node must first prove its own (`holder/replica-proofs.ts`).
+
+/** Makes one pass over the leaving replicas, and returns the delay before the next. */
+async function releaseLeaving(context: LeaderContext): Promise<number> {
+  const { proofs, tuning, clock, signal } = context;
+  const startedMs = clock.monotonicMs();
+  for await (const tasks of context.tasks("leaving")) {
+    const refilled = tasks.map(({ blobId }) => blobId).filter((blobId) => isRefilled(context, blobId));
+    const proving = proofs.whenProvenByNode(refilled, async (blobIds) => {
+      await context.propose({ type: "release-remote", remoteId: context.id, blobIds, at: clock.wallMs() });
+    });
+    await unlessAborted(signal, proving);
+  }
+  // While nodes pull the bytes back, a pass finds little to do. Keep the passes to a fifth of the time.
+  return Math.min(Math.max(tuning.pollMs, 4 * (clock.monotonicMs() - startedMs)), tuning.maxRetryMs);
+}
+
+/** A proof reads a whole replica, so none is requested for a release that `decide` would refuse. */
+function isRefilled({ options, clock }: LeaderContext, blobId: BlobId): boolean {
+  const record = readFileByBlob(options.replication.catalog, blobId);
+  return record !== undefined && mayRelease(options.replication.catalog, record, clock.wallMs());
+}
+
+// Moves the live blobs out of packs that are more than half dead, so that garbage collection can delete those. It
+// therefore never writes more bytes than it frees. The blobs come from the remote, since no node may have them.
+
+/** Makes one pass over the object rows, and returns the delay before the next. */
+async function repack(context: RemoteContext): Promise<number> {
+  const { tuning } = context;
+  if (!context.isActive || context.totals().deadBytes === 0) return tuning.scanEveryMs;
+  let items: PackItem[] = [];
+  let liveBytes = 0;
+  for await (const objects of context.objects())
+    for (const object of objects.filter(isSparse)) {
+      const isFull = items.length + object.liveBlobs > tuning.packBlobs || liveBytes >= tuning.packBytes;
+      if (isFull && items.length > 0) {
+        await writePack(context, items);
+        [items, liveBytes] = [[], 0];
+      }
+      items.push(...(await readLive(context, object)));
+      liveBytes += object.liveBytes;
+    }
+  if (items.length > 0) await writePack(context, items);
+  return tuning.scanEveryMs;
+}
+
+function isSparse({ liveBlobs, liveBytes, sizeBytes }: RemoteObject): boolean {
+  return liveBlobs > 0 && 2 * liveBytes < sizeBytes;
+}
+
+async function readLive(context: RemoteContext, object: RemoteObject): Promise<readonly PackItem[]> {
+  const { objectId, keyNumber } = object;
+  const entries = (await liveBlobsOf(context, object)).filter(({ isDamaged }) => !isDamaged);
+  if (entries.length === 0) return [];
+  // Reading is wasted if nothing can be written.
+  await context.openForWriting();
+  const content = new Map<BlobId, readonly Uint8Array[]>();
+  const slice = { objectId, keyNumber, entries, range: undefined };
+  const damaged = await confirmDamage(context, slice, (blobId, chunks) => content.set(blobId, chunks));
+  if (damaged.length > 0) await reportCheck(context, object, entries, damaged);
+  return entries.flatMap(({ blobId, sizeBytes }) => {
+    const chunks = content.get(blobId);
+    return chunks === undefined ? [] : { blobId, sizeBytes, from: objectId, read: () => chunks };
+  });
 }

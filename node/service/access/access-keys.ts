@@ -6,12 +6,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { DepositoError } from "../../base/errors.ts";
 import type { Throttle } from "../../base/flow/background-throttle.ts";
-import { newClientId, parseClientId } from "../../base/ids.ts";
+import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
 import { type AccessKey, decodeKeyId, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
+import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { usage } from "../read/usage.ts";
 import type { ChangeListener } from "../request/audit-changes.ts";
@@ -21,7 +22,7 @@ import { proposeAs } from "../request/propose.ts";
 import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
 import { isKnownId, newSecret } from "./authentication.ts";
-import { type ClientOperations, clientOperations } from "./client-operations.ts";
+import { clientNotFound } from "./client-admin.ts";
 import { KeyUseRecorder } from "./key-use-recorder.ts";
 import {
   type ChosenCredentials,
@@ -30,6 +31,7 @@ import {
   normalizeFolders,
   secretFields,
 } from "./new-key.ts";
+import { type RemoveClientContext, removeClient } from "./remove-client.ts";
 import { ensureRootKey, type RootCredentials, type RootKey } from "./root-key.ts";
 
 /** The most keys a client can have; small enough to list without paging. */
@@ -39,7 +41,11 @@ const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] a
 export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
-export interface KeyOperations extends ClientOperations {
+export interface KeyOperations {
+  /** @throws {DepositoError} `client-not-found` */
+  client(clientId: ClientId): Promise<ClientRecord>;
+  /** See `removeClient` in `remove-client.ts`. */
+  removeClient(clientId: ClientId, context?: RemoveClientContext): Promise<ClientRecord | undefined>;
   /** Lists the client's keys, oldest first. A restricted key sees only itself. */
   keys(grant: Grant): Promise<readonly AccessKey[]>;
   /**
@@ -76,7 +82,8 @@ type Options = ServiceOptions &
 export function keyOperations(options: Options): KeyOperations {
   const uses = new KeyUseRecorder(options);
   return {
-    ...clientOperations(options),
+    client: (clientId) => getClient(options, clientId),
+    removeClient: (clientId, context) => removeClient(options, clientId, context),
     keys: async (grant) => await listKeys(options.replication.catalog, grant),
     isKnownId: (id) => isKnownId(options, id),
     recordUse: (grant) => uses.add(grant),
@@ -174,4 +181,11 @@ async function account(
   };
   const { files, bytes, replicaBytes } = await usage(options, request, Number.POSITIVE_INFINITY);
   return { ...client, files, bytes, replicaBytes, quotaBytes: undefined };
+}
+
+async function getClient({ replication }: Options, clientId: ClientId): Promise<ClientRecord> {
+  await replication.barrier();
+  const client = readClient(replication.catalog, clientId);
+  if (client === undefined) throw clientNotFound(clientId);
+  return client;
 }

@@ -2,6 +2,7 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
+import { compareNames } from "../../catalog/model/names.ts";
 import { type AccessKey, foldersOf } from "../../catalog/tables/access-keys.ts";
 import { hashSecret } from "../request/grant.ts";
 import { type ChosenSecrets, isValidSecret, secretRule } from "./chosen-secrets.ts";
@@ -36,7 +37,7 @@ export function normalizeFolders(key: KeyFolders): KeyFolders {
   const all = [...new Set(foldersOf(key))];
   const [folder = "", ...others] = all
     .filter((inner) => !all.some((outer) => outer !== inner && inner.startsWith(outer)))
-    .sort((one, other) => Buffer.compare(Buffer.from(one), Buffer.from(other)));
+    .sort(compareNames);
   return { folder, otherFolders: others.length === 0 ? undefined : others };
 }
 

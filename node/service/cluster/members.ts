@@ -22,7 +22,7 @@ import {
   stayingMembers,
   withSettings,
 } from "../../catalog/placement/members.ts";
-import { clientRange, keyAfter } from "../../catalog/tables/keys.ts";
+import { clientRange } from "../../catalog/tables/keys.ts";
 import { levelOfMember } from "../../catalog/tables/member-codec.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { clientOfRow, readLevel } from "../../catalog/tables/read-rows.ts";

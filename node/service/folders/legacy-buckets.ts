@@ -11,7 +11,7 @@ import { applyPatch, type BucketChange, bucketOf, publicBlocks } from "../../cat
 import { lifecycleOf, markerFields } from "../../catalog/folders/legacy-folders.ts";
 import { readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFolderAndVersionRows } from "../../catalog/model/level.ts";
-import { parseFileName } from "../../catalog/model/names.ts";
+import { compareNames, parseFileName } from "../../catalog/model/names.ts";
 import type { FileAttributes } from "../../catalog/model/types.ts";
 import { type PublicationChange, readPublications } from "../../catalog/tables/publications.ts";
 import { readClient, readFile, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -171,7 +171,7 @@ export function withBucketRules(
     .map(({ expiresLoneMarkers: _, ...known }) => known)
     .filter((each) => Object.keys(each).length > 1);
   const all = [...before.filter(({ folder }) => bucketOf(folder) !== bucket), ...bucketRules].toSorted((one, other) =>
-    Buffer.compare(Buffer.from(one.folder), Buffer.from(other.folder)),
+    compareNames(one.folder, other.folder),
   );
   checkRulesSize(all, before, "all folders");
   return { type: "replace-rules", clientId, seen: rulesDigest(before), rules: all };

@@ -8,15 +8,7 @@ import { type Throttle, throttlePages } from "../../base/flow/background-throttl
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import type { CatalogReader } from "../../catalog/model/types.ts";
 import type { KeyRange } from "../../catalog/tables/key-space.ts";
-import {
-  allFilesRange,
-  blobRange,
-  fileKey,
-  fileRange,
-  keyAfter,
-  parseBlobKey,
-  parseFileKey,
-} from "../../catalog/tables/keys.ts";
+import { allFilesRange, blobRange, fileKey, fileRange, parseBlobKey, parseFileKey } from "../../catalog/tables/keys.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { blobOfRow, fileOfRow, type Row, readFile } from "../../catalog/tables/read-rows.ts";
 import { type ClusterView, remedyForCount } from "../../maintenance/health/file-state.ts";

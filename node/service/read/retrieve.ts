@@ -3,9 +3,11 @@
  * peer or a remote. If a replica fails in mid-stream, the next one continues at the same offset.
  */
 
-import { DepositoError, type ErrorCode, hasCode } from "../../base/errors.ts";
+import type { Clock } from "../../base/clock.ts";
+import { DepositoError, type ErrorCode } from "../../base/errors.ts";
 import type { BlobId, NodeId } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
+import { freeBuffer } from "../../base/transient-buffers.ts";
 import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readRemote } from "../../catalog/remotes/read-remotes.ts";
@@ -14,6 +16,7 @@ import type { ClientTraffic } from "../../maintenance/client-traffic.ts";
 import { reachabilityOf } from "../../maintenance/health/file-state.ts";
 import { presentSources, sourcesOf } from "../../maintenance/read-sources.ts";
 import { isRemoteLoss, type RemoteBlob, readRemoteReplica, remoteBlobOf } from "../../maintenance/remote-replicas.ts";
+import { reportLoss } from "../../peers/rpc/serve-calls.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
 import type { LostReplica } from "../../storage/local-holder.ts";
 import { currentFileState, currentNodes } from "../health/file-health.ts";
@@ -22,7 +25,6 @@ import type { Grant } from "../request/grant.ts";
 import { readRecord } from "../request/read-record.ts";
 import type { OnRemoteRead, Retrieval } from "../types.ts";
 import type { BlobCache } from "./blob-cache.ts";
-import { joinChunks } from "./join-chunks.ts";
 
 /** A shorter read from a remote is not worth a buffer from the pool. */
 const minJoinedBytes = 4 * 1024 * 1024;
@@ -168,7 +170,7 @@ function noteFailure(
   if (!isExpected) logger.warn({ holder, blob: blobId, at, err: error }, "reading a replica failed");
   if (typeof source === "string") failures.nodes.push({ node: source, error });
   else failures.remote = { name: holder, error };
-  if (source === self) reportLocalLoss(reportLost, blobId, error);
+  if (source === self) reportLoss({ reportLost }, blobId, error);
 }
 
 function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range: ByteRange, signal: AbortSignal) {
@@ -177,11 +179,6 @@ function open(options: RetrieveOptions, node: NodeId, record: FileRecord, range:
   return node === options.self
     ? options.holder.read(blobId, range, options.buffers)
     : options.peers.readBlob(node, blobId, range, signal);
-}
-
-function reportLocalLoss(reportLost: (lost: LostReplica) => void, blobId: BlobId, error: DepositoError): void {
-  if (hasCode(error, "blob-damaged")) reportLost({ blobId, how: "damaged" });
-  if (hasCode(error, "blob-not-found")) reportLost({ blobId, how: "gone" });
 }
 
 /**
@@ -258,4 +255,44 @@ export function withTrafficTracking(clients: ClientTraffic, retrieval: Retrieval
     },
     read: (...request) => clients.trackChunks(retrieval.read(...request)),
   };
+}
+
+/** The blocks of a slow remote are passed on as they arrive, so that the client sees progress. */
+const maxHoldMs = 50;
+
+/**
+ * Yields the bytes of `blocks` in chunks that are valid until the next read, and frees each block. After a failure,
+ * the bytes that were not yielded yet are dropped.
+ */
+export async function* joinChunks(
+  blocks: AsyncIterable<Uint8Array>,
+  pool: ReadBufferPool,
+  clock: Pick<Clock, "monotonicMs">,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const buffers = pool.acquire();
+  const [buffer] = buffers;
+  let isComplete = false;
+  try {
+    invariant(buffer !== undefined, () => "the pool returned no buffer");
+    let filled = 0;
+    let yieldedMs = Number.NEGATIVE_INFINITY;
+    for await (const block of blocks) {
+      for (let offset = 0; offset < block.length; ) {
+        const piece = block.subarray(offset, offset + buffer.length - filled);
+        buffer.set(piece, filled);
+        filled += piece.length;
+        offset += piece.length;
+        if (filled < buffer.length && clock.monotonicMs() - yieldedMs < maxHoldMs) continue;
+        yield buffer.subarray(0, filled);
+        filled = 0;
+        yieldedMs = clock.monotonicMs();
+      }
+      freeBuffer(block);
+    }
+    if (filled > 0) yield buffer.subarray(0, filled);
+    isComplete = true;
+  } finally {
+    // A reader that stopped early may still be writing the last chunk to its socket.
+    pool.release(buffers, isComplete);
+  }
 }

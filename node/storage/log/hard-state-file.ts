@@ -16,7 +16,7 @@ import { invariant } from "../../base/invariant.ts";
 import { syncAncestors, syncDirectory } from "../disk/directories.ts";
 import type { FailStop } from "../disk/fail-stop.ts";
 import type { Layout } from "../disk/layout.ts";
-import { type StorageDisk, systemErrorCode } from "../disk/storage-disk.ts";
+import { orMissing, type StorageDisk } from "../disk/storage-disk.ts";
 import { decodeSlot, encodeSlot, type StoredHardState, slotBytes } from "./hard-state-slot.ts";
 
 const fileBytes = 8192;
@@ -122,7 +122,7 @@ async function readSlots(
   options: HardStateOptions,
 ): Promise<readonly (FoundSlot | undefined)[] | undefined> {
   const { disk, failStop } = options;
-  const fd = await failStop.guard(`opening ${layout.hardState}`, () => openExisting(disk, layout.hardState));
+  const fd = await failStop.guard(`opening ${layout.hardState}`, () => orMissing(disk.open(layout.hardState, "read")));
   if (fd === undefined) return undefined;
   try {
     await syncHardStateName(layout, options);
@@ -132,15 +132,6 @@ async function readSlots(
     ]);
   } finally {
     disk.close(fd);
-  }
-}
-
-async function openExisting(disk: StorageDisk, path: string): Promise<number | undefined> {
-  try {
-    return await disk.open(path, "read");
-  } catch (error) {
-    if (systemErrorCode(error) === "ENOENT") return undefined;
-    throw error;
   }
 }
 

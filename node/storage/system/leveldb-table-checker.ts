@@ -10,7 +10,7 @@ import { open, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import type { Clock } from "../../base/clock.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import { LevelDbDamagedError, orMissing, systemErrorCode } from "../disk/storage-disk.ts";
+import { LevelDbDamagedError, orMissing } from "../disk/storage-disk.ts";
 import { findTableDamage, liveTablePaths, verifyTableFile } from "./leveldb-tables.ts";
 
 /** The delay before the first pass, and between later passes, which look for new tables. */

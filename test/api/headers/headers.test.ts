@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { parseRange } from "../../../node/api/headers/byte-range.ts";
 import { parsePreconditions } from "../../../node/api/headers/entity-tags.ts";
 import { formatReprDigest, parseReprDigest } from "../../../node/api/headers/repr-digest.ts";
 import { parseWait } from "../../../node/api/http/wait-preference.ts";
 import { percentDecode } from "../../../node/api/request-target.ts";
+import { parseRange } from "../../../node/api/transfer/send-file.ts";
 import { parseSha256 } from "../../../node/base/ids.ts";
 
 /** An input length at which only a linear-time parser finishes. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { consoleUrlOf } from "../../../node/api/s3/console-redirect.ts";
+import { consoleUrlOf } from "../../../node/api/s3/server.ts";
 import type { NodeId } from "../../../node/base/ids.ts";
 
 const self = "n1" as NodeId;

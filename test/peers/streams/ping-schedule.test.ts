@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PingSchedule } from "../../../node/peers/streams/ping-schedule.ts";
+import { PingSchedule } from "../../../node/peers/streams/outgoing-stream.ts";
 
 /** The actions of an established schedule at its next ticks, up to "give-up". `between` runs after each tick. */
 function actions(between: (schedule: PingSchedule, action: string) => void): string {

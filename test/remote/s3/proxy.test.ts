@@ -4,7 +4,7 @@ import http from "node:http";
 import https from "node:https";
 import { connect } from "node:net";
 import { type TestContext, test } from "node:test";
-import { proxyFor } from "../../../node/remote/s3/proxy.ts";
+import { proxyFor } from "../../../node/remote/s3/connection.ts";
 import { S3Store } from "../../../node/remote/s3/s3-store.ts";
 import type { RemoteStoreSettings } from "../../../node/remote/types.ts";
 import { lacksOpenssl, TestAuthority } from "../../support/certificates.ts";

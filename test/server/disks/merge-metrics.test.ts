@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createMetrics, meterOf } from "../../../node/base/telemetry/metrics.ts";
-import { mergeMetrics } from "../../../node/server/disks/merge-metrics.ts";
+import { mergeMetrics } from "../../../node/server/disks/supervisor.ts";
 
 async function pageOf(nodeId: string, value: number) {
   const metrics = createMetrics();

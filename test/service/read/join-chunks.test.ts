@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { FairSharePool } from "../../../node/base/flow/fair-share-pool.ts";
-import { joinChunks } from "../../../node/service/read/join-chunks.ts";
+import { joinChunks } from "../../../node/service/read/retrieve.ts";
 import { ReadBufferPool } from "../../../node/storage/blobs/read-buffer-pool.ts";
 
 const block = 64 * 1024;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { RowCache } from "../../../node/storage/catalog/row-cache.ts";
+import { RowCache } from "../../../node/storage/catalog/catalog-store.ts";
 
 test("Row cache: returns the same array until the row is written", () => {
   const cache = new RowCache();

@@ -26,6 +26,7 @@ import {
   withUploadOutcome,
 } from "../../../catalog/model/multipart-names.ts";
 import type { FileName } from "../../../catalog/model/names.ts";
+import { compareNames } from "../../../catalog/model/names.ts";
 import { recordTag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { DepositRequest } from "../../../service/request/file-requests.ts";
@@ -220,12 +221,7 @@ export async function readUploads(uploads: ClientUploads, bucket: string): Promi
       if (!(error instanceof S3Error)) throw error; // an S3Error means that the upload was just completed or aborted
     }
   }
-  return found.sort((one, other) => compareKeys(one.key, other.key) || one.startedAt - other.startedAt);
-}
-
-/** Compares keys by their UTF-8 bytes, which is the order of all listings. */
-export function compareKeys(one: string, other: string): number {
-  return Buffer.compare(Buffer.from(one), Buffer.from(other));
+  return found.sort((one, other) => compareNames(one.key, other.key) || one.startedAt - other.startedAt);
 }
 
 export function partNumberOf({ name }: Pick<FileRecord, "name">): number {

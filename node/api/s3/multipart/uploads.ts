@@ -4,6 +4,7 @@
  */
 
 import { DepositoError, hasCode } from "../../../base/errors.ts";
+import { compareNames } from "../../../catalog/model/names.ts";
 import { addOnlyMessage, requireDeposit } from "../../../service/request/permissions.ts";
 import { parseAlgorithm } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
@@ -17,7 +18,6 @@ import type { XmlFields } from "../xml/writer.ts";
 import {
   abortAndRemove,
   clientUploads,
-  compareKeys,
   type ListedUpload,
   newUploadId,
   readUploads,
@@ -157,7 +157,7 @@ function startIndex(entries: readonly ListEntry[], key: string, id: string): num
   const markerIndex = entries.findIndex(({ text, upload }) => text === key && upload?.uploadId === id);
   if (markerIndex !== -1) return markerIndex + 1;
   const isAfterMarker = ({ text, upload }: ListEntry) =>
-    (id !== "" && upload?.key === key) || compareKeys(text, key) > 0;
+    (id !== "" && upload?.key === key) || compareNames(text, key) > 0;
   const next = entries.findIndex(isAfterMarker);
   return next === -1 ? entries.length : next;
 }

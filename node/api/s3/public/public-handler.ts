@@ -10,6 +10,7 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import { matchesPublicReads, mayList, type PublicAccess } from "../../../catalog/folders/public-access.ts";
 import { parseFileName } from "../../../catalog/model/names.ts";
+import type { FileRecord } from "../../../catalog/model/types.ts";
 import { parsePublicName } from "../../../catalog/tables/publications.ts";
 import type { Grant } from "../../../service/request/grant.ts";
 import type { Retrieval } from "../../../service/types.ts";
@@ -17,23 +18,30 @@ import { AttemptLimit } from "../../admission/attempt-limit.ts";
 import type { ClientAccess } from "../../admission/client-access.ts";
 import { largeResponseBytes } from "../../admission/request-queue.ts";
 import type { Exchange } from "../../exchange.ts";
-import { isPageRequest } from "../../headers/browser-display.ts";
+import { isPageRequest, linkSecurityPolicyOf } from "../../headers/browser-display.ts";
+import { storedHeadersOf } from "../../headers/file-headers.ts";
 import type { AdmissionControl } from "../../options.ts";
 import { sendPlainPage } from "../../pages/plain-page.ts";
 import { parseQuery } from "../../request-target.ts";
+import { sendFile } from "../../transfer/send-file.ts";
 import { unsignedPayload } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 import { type Operation, requireOwner, type S3Exchange, type S3Options } from "../exchange.ts";
 import { getLocation, headBucket } from "../operations/bucket/buckets.ts";
 import { applyCorsRules, preflightFromRules } from "../operations/bucket/cors.ts";
-import { isResponseOverride } from "../operations/object/get-object.ts";
+import {
+  flattenHeaders,
+  isResponseOverride,
+  selectBytes,
+  sendIfNotModified,
+  validatorHeaders,
+} from "../operations/object/get-object.ts";
 import { listObjects, listObjectsV2, listPage } from "../operations/object/list-objects.ts";
 import { type Address, parseAddress } from "../request/address.ts";
 import { isUnsigned } from "../request/unsigned.ts";
 import { requestIdHeader, sendEmpty } from "../response/send.ts";
 import { isSubresource } from "../router.ts";
 import { entriesPerPage, renderFolderPage } from "./folder-page.ts";
-import { sendPublicFile } from "./send-public-file.ts";
 
 /** The bucket operations that are open to anonymous users, keyed by method and subresource. */
 const bucketOperations: Readonly<Record<string, Operation>> = {
@@ -254,4 +262,49 @@ function isS3Parameter([name, value]: readonly [string, string]): boolean {
 function wantsList(query: ReadonlyMap<string, string>, isListable: boolean): boolean {
   const has = (name: string): boolean => query.has(name);
   return listOnlyParameters.some(has) || (isListable && ambiguousParameters.some(has));
+}
+
+// Sends a published file to an anonymous reader, with headers that are safe for browsers. `PublicHandler` calls it once
+// it has found the file.
+
+interface PublicFile {
+  readonly retrieval: Retrieval;
+  /** Whether the file is served from an origin that no other client's pages share. */
+  readonly hasOwnOrigin: boolean;
+  /** Whether the file is the error page, sent in place of a missing file. */
+  readonly isErrorPage?: boolean;
+  /** When serving started, on the monotonic clock. */
+  readonly startMs: number;
+}
+
+/** Responds to a GET or HEAD of a public file. @throws {S3Error} `PreconditionFailed`, `InvalidRange` */
+async function sendPublicFile(options: S3Options, exchange: S3Exchange, file: PublicFile): Promise<void> {
+  const { retrieval, isErrorPage = false, startMs } = file;
+  const { record } = retrieval;
+  if (!isErrorPage && sendIfNotModified(options, exchange, record)) return;
+  const errorPageBytes = {
+    status: 404,
+    start: 0,
+    end: record.blob.sizeBytes,
+    checksum: undefined,
+    partsCount: undefined,
+  } as const;
+  const { checksum: _, partsCount, ...bytes } = isErrorPage ? errorPageBytes : selectBytes(exchange, retrieval);
+  const parts = { "x-amz-mp-parts-count": partsCount };
+  const headers = flattenHeaders({ ...publicHeaders(record, file), ...parts, ...requestIdHeader(exchange) });
+  await sendFile(options, options.httpMetrics, exchange, { retrieval, bytes, headers, startMs });
+}
+
+/** The headers for anonymous readers. User metadata, tags and the replica count are shown only to the owner. */
+function publicHeaders(record: FileRecord, { hasOwnOrigin }: PublicFile) {
+  const { contentType } = record;
+  return {
+    ...storedHeadersOf(record),
+    ...validatorHeaders(record),
+    "Accept-Ranges": "bytes",
+    "Content-Type": contentType,
+    "X-Content-Type-Options": "nosniff",
+    "Cross-Origin-Resource-Policy": "cross-origin",
+    "Content-Security-Policy": hasOwnOrigin ? undefined : linkSecurityPolicyOf(contentType),
+  };
 }

@@ -5,7 +5,6 @@ import type { Command } from "../../../../node/catalog/commands/command-types.ts
 import {
   noncurrentName,
   noncurrentPrefixOf,
-  noncurrentPrefixOfName,
   originalName,
   parseFileName,
 } from "../../../../node/catalog/model/names.ts";
@@ -72,7 +71,7 @@ test("Noncurrent versions: stored names sort by the original name, then newest f
     stored.toSorted((one, other) => Buffer.compare(bytes(one), bytes(other))),
     [...stored.slice(0, 2), ...stored.slice(4, 6), ...stored.slice(2, 4), ...stored.slice(6)],
   );
-  const namePrefix = noncurrentPrefixOfName(names[0] as (typeof names)[0]);
+  const namePrefix = `${noncurrentPrefixOf(names[0] as (typeof names)[0])}\0`;
   assert.deepEqual(
     stored.filter((name) => name.startsWith(namePrefix)),
     stored.slice(0, 2),

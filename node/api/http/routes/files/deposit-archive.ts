@@ -19,12 +19,13 @@ import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/fil
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import type { HttpMetrics } from "../../../observability/http-metrics.ts";
 import type { ApiOptions } from "../../../options.ts";
+import { endStartedResponse, securityHeaders, send, startResponse } from "../../../response.ts";
 import { fileBody } from "../../../transfer/file-body.ts";
+import { waitForClient } from "../../../transfer/send-bytes.ts";
 import { checkArchiveHeaders, decodeArchive, tarMediaType } from "../../batch/archive-body.ts";
 import { ArchiveReceiver, type EntryResult, receiverMemoryBytes } from "../../batch/archive-receiver.ts";
 import { batchContextOf } from "../../batch/batch-context.ts";
 import { problemFromError, refusedFile } from "../../batch/item-refusals.ts";
-import { NdjsonResponse, ndjsonMediaType } from "../../batch/ndjson-response.ts";
 import { parseArchiveConditions } from "../../batch/parse-archive-entry.ts";
 import { recordJson } from "../../json/record-json.ts";
 import { idempotencyHeader } from "../../openapi/common-schemas.ts";
@@ -99,6 +100,8 @@ function lineOf(healthView: HealthView, { name, result }: EntryResult, requestId
   return { ...recordJson({ health: (file) => healthView.of(file) }, record), outcome };
 }
 
+const ndjsonMediaType = "application/x-ndjson";
+
 const depositArchiveDoc: RouteDoc = {
   summary: "Deposit every file in a tar archive. Files are stored while the archive is being received",
   request: {
@@ -135,3 +138,53 @@ const depositArchiveDoc: RouteDoc = {
     "unsupported-media-type",
   ],
 };
+
+/**
+ * Many clients read no response until they have sent their whole request, or treat an early response as a refusal. So
+ * the response is held back until the request ends, unless it grows beyond this size.
+ */
+const maxBufferedBytes = 1024 * 1024;
+
+const ndjsonHeaders = { "Cache-Control": "no-store", "Content-Type": ndjsonMediaType, "X-Accel-Buffering": "no" };
+
+/** Streams the results of a bulk request as newline-delimited JSON, with backpressure. */
+class NdjsonResponse {
+  readonly #exchange: Exchange;
+  readonly #idleMs: number;
+  readonly #disconnect = new AbortController();
+  #buffered: string[] = [];
+  #bufferedLength = 0;
+
+  /** A client that reads nothing for `idleMs` is disconnected. */
+  constructor(exchange: Exchange, idleMs: number) {
+    this.#exchange = exchange;
+    this.#idleMs = idleMs;
+    exchange.response.once("close", () => this.#disconnect.abort());
+  }
+
+  /** Resolves when the caller may write more. */
+  async write(documents: readonly object[]): Promise<void> {
+    const { response } = this.#exchange;
+    const text = documents.map((document) => `${JSON.stringify(document)}\n`).join("");
+    this.#buffered.push(text);
+    this.#bufferedLength += text.length;
+    if (this.#bufferedLength < maxBufferedBytes) return;
+    if (!response.headersSent) startResponse(response, 200, { ...securityHeaders, ...ndjsonHeaders });
+    if (response.write(this.#takeBuffered())) return;
+    await waitForClient({ exchange: this.#exchange, idleMs: this.#idleMs }, "drain", this.#disconnect.signal);
+  }
+
+  /** Writes the last line. `status` is used only if the response has not started yet. */
+  end(status: number, last: object): void {
+    const body = Buffer.from(`${this.#takeBuffered()}${JSON.stringify(last)}\n`);
+    if (this.#exchange.response.headersSent) endStartedResponse(this.#exchange, body);
+    else send(this.#exchange, { status, headers: ndjsonHeaders, body });
+  }
+
+  #takeBuffered(): string {
+    const text = this.#buffered.join("");
+    this.#buffered = [];
+    this.#bufferedLength = 0;
+    return text;
+  }
+}

@@ -6,6 +6,7 @@
 import type { WallMs } from "../../../../catalog/model/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
 import type { Service } from "../../../../service/service.ts";
+import { isoTime } from "../../../iso-time.ts";
 import { S3Error } from "../../errors.ts";
 import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { clientUploads, readUploads, removeUpload } from "../../multipart/upload-store.ts";
@@ -66,7 +67,7 @@ async function* bucketsAfter(
       const Name = folder.slice(0, -1);
       const isBucket = bucketName.test(Name) && Name !== allFilesBucket;
       const createdAt = isBucket ? await creationTimeOf(service, grant, folder) : undefined;
-      if (createdAt !== undefined) yield { Name, CreationDate: toIsoTime(createdAt) };
+      if (createdAt !== undefined) yield { Name, CreationDate: isoTime(createdAt) };
     }
     after = page.next;
     isLast = after === undefined;
@@ -82,10 +83,6 @@ async function creationTimeOf(service: Service, grant: Grant, prefix: string): P
   if (createdAt !== undefined) return createdAt;
   const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
   return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
-}
-
-function toIsoTime(ms: number): string {
-  return new Date(ms).toISOString();
 }
 
 /** HeadBucket */
