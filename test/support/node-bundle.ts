@@ -3,6 +3,7 @@
  * first test file to run after a source change builds the bundle, which loads in a third of the CPU time.
  */
 
+import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, globSync, readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync } from "node:fs";
 import { SourceMap } from "node:module";
@@ -96,6 +97,10 @@ async function buildBundle(): Promise<void> {
   }
 }
 
-if (!existsSync(folder)) await buildBundle();
-const now = new Date();
-utimesSync(folder, now, now);
+// Built in a child process, because a top-level `await` would take the tests of an importing file out of their suite.
+if (import.meta.main) void buildBundle();
+else {
+  if (!existsSync(folder)) execFileSync(process.execPath, [import.meta.filename]);
+  const now = new Date();
+  utimesSync(folder, now, now);
+}
