@@ -14,7 +14,8 @@ for (const file of process.argv.slice(2)) {
   const loaded = Promise.withResolvers<void>();
   previous = loaded.promise;
   void suite(file, async () => {
-    await earlier;
+    // The runner finds a test's suite through the chain of promises, so await one that was made inside this suite.
+    await new Promise((resume) => void earlier.then(resume));
     await import(pathToFileURL(resolve(file)).href).finally(loaded.resolve);
   });
 }

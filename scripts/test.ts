@@ -98,7 +98,12 @@ async function runProcess(files: readonly string[], report: (event: TestEvent) =
       const counts = event.data.counts as unknown as Counts; // its published type lacks `failed`
       for (const key of Object.keys(totals) as (keyof Counts)[]) totals[key] += counts[key];
     } else if (!isClosingLine(event)) report(event);
-    if (event.type === "test:complete" && event.data.nesting === 0) recordDuration(event.data);
+    if (event.type !== "test:complete" || event.data.nesting !== 0) continue;
+    recordDuration(event.data);
+    if (others.length > 0 && !/^(test|scripts)\//.test(event.data.name)) {
+      console.error(`✖ "${event.data.name}" ran outside its file's suite, so its hooks applied to other files`);
+      hasFailed = true;
+    }
   }
   clearTimeout(timer);
   if (!succeeded || idleAbort.signal.aborted) hasFailed = true;

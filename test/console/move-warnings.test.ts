@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PublicFolderJson } from "../../client/index.ts";
-import { moveWarnings } from "../../console/state/files/move.ts";
+import { moveWarnings } from "../../console/state/files/move-warnings.ts";
 
 const publications = [
   { folder: "site/", files: "all", list: false, patterns: ["*"] },

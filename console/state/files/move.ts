@@ -1,16 +1,11 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
-import {
-  becomesListed,
-  type PublicChange,
-  publicationsLeftBy,
-  publicChangeOf,
-} from "../../../client/display/public-parts.ts";
-import type { PublicFolderJson, RulesStayReason } from "../../../client/index.ts";
+import type { RulesStayReason } from "../../../client/index.ts";
 import { mayChange } from "../access/own-key.ts";
 import { client } from "../session.ts";
 import { foldersOf, isBatchRunning, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
+import { type MoveWarning, moveWarnings } from "./move-warnings.ts";
 import { parentOf } from "./names.ts";
 import { publicFolders } from "./public-folders.ts";
 import { totalsOf } from "./totals.ts";
@@ -72,25 +67,4 @@ function outermost(entries: readonly Entry[]): readonly Entry[] {
     for (let parent = parentOf(name); parent !== ""; parent = parentOf(parent)) if (names.has(parent)) return false;
     return true;
   });
-}
-
-// Works out what a move or a rename does to public access. A publication belongs to a path, not to the files in it.
-
-type MoveWarning = PublicChange | "becomesListed" | "publicationStays";
-
-/** `names` has the new name of each file and folder that is moved. */
-export function moveWarnings(
-  names: ReadonlyMap<string, string>,
-  publications: readonly PublicFolderJson[],
-): MoveWarning[] {
-  const warnings = new Set<MoveWarning>();
-  for (const [from, to] of names) {
-    const change = publicChangeOf(publications, from, to);
-    if (change !== undefined) warnings.add(change);
-    if (change !== "becomesPublic" && becomesListed(publications, from, to)) warnings.add("becomesListed");
-    if (publicationsLeftBy(publications, from).length > 0) warnings.add("publicationStays");
-  }
-  if (warnings.has("becomesPublic")) warnings.delete("mayBecomePublic");
-  if (warnings.has("stopsBeingPublic")) warnings.delete("mayStopBeingPublic");
-  return [...warnings];
 }
