@@ -366,8 +366,11 @@ describe("restoring", () => {
     const digest = new DigestAccumulator(meta.digest);
     digest.remove(levelKey, catalog.get(levelKey) ?? assert.fail());
     digest.add(levelKey, level.value);
+    const known = catalog.get(levelKey);
     catalog.write([level, metaWrite({ ...meta, digest: digest.value })]);
-    writeFileSync(out, await backupOf(catalog));
+    // This build writes no backup of a level that it does not know, so only the rows show the newer one.
+    const get = (key: Uint8Array) => (Buffer.compare(key, levelKey) === 0 ? known : catalog.get(key));
+    writeFileSync(out, await backupOf({ get, range: (bounds) => catalog.range(bounds) }));
     const restoring = restoreNode({ self, from: out, replace: true, logger });
     await assert.rejects(restoring, fails("data-directory-foreign", /newer deposito/));
     assert.equal(existsSync(self.dataDir), false);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapScrypt } from "../../support/cheap-scrypt.ts";
-import { refusalOf, replaceDirectory, siteOf } from "./site.ts";
+import { until } from "../in-process-server.ts";
+import { replaceDirectory, siteOf } from "./site.ts";
 
 useCheapScrypt();
 
@@ -21,6 +22,7 @@ test("Changed machine: a rolled-back voter that has made more changes than it lo
   for (const _ of [1, 2]) await site.remove(voter);
   await site.start(other);
 
-  assert.match(await refusalOf(other), /has made more changes since/);
+  await until("one of the two stops", () => (voter.failure ?? other.failure) !== undefined);
   assert.equal(voter.failure, undefined);
+  assert.match(other.failure ?? "", /has made more changes since/);
 });

@@ -48,7 +48,9 @@ test("Directory sync: a claim that was killed before its directory sync is made 
   for (const unsynced of [path, "/mnt"]) {
     const simulated = newDisk();
     const disk = withSyncs(simulated.boot(), (synced) => {
-      if (synced === unsynced) throw new Error("killed");
+      if (synced !== unsynced) return;
+      disk.unlink = () => Promise.resolve(); // a killed process cannot withdraw its claim
+      throw new Error("killed");
     });
     const killed = await openDirectory({ path, disk });
     const incarnation = newIncarnation();
@@ -71,24 +73,17 @@ for (const code of ["EACCES", "EINVAL", "EROFS"])
     await directory.close();
   });
 
-test("Directory sync: after a failed sync, a power cut may lose the claim despite later syncs, but never changes its identity", async () => {
-  const found = new Set<boolean>();
-  for (let seed = 1; seed <= 20; seed++) {
-    const simulated = newDisk(seed);
-    const disk = withSyncs(simulated.boot(), (synced) => {
-      if (synced === path) simulated.failNextSync(path);
-    });
-    const failing = await openDirectory({ path, disk });
-    const incarnation = newIncarnation();
-    await assert.rejects(failing.claim(incarnation), { code: "storage-failed" });
-    simulated.crash("kill");
-    const again = await openDirectory({ path, disk: simulated.boot() });
-    assert.equal(again.identity?.incarnation, incarnation);
-    assert.equal(simulated.isDurable(hardState), false, "not durable, although every later sync succeeded");
-    simulated.crash("power-cut");
-    const { identity } = await openDirectory({ path, disk: simulated.boot() });
-    if (identity !== undefined) assert.equal(identity.incarnation, incarnation);
-    found.add(identity !== undefined);
-  }
-  assert.equal(found.size, 2, "some power cuts lose the claim, and others do not");
+test("Directory sync: after a failed sync, which no later one makes up for, the claim is withdrawn", async () => {
+  const simulated = newDisk();
+  const disk = withSyncs(simulated.boot(), (synced) => {
+    if (synced === path) simulated.failNextSync(path);
+  });
+  const failing = await openDirectory({ path, disk });
+  await assert.rejects(failing.claim(newIncarnation()), { code: "storage-failed" });
+  simulated.crash("kill");
+  const again = await openDirectory({ path, disk: simulated.boot() });
+  assert.equal(again.identity, undefined);
+  const { incarnation } = await again.claim(newIncarnation());
+  simulated.crash("power-cut");
+  assert.equal((await openDirectory({ path, disk: simulated.boot() })).identity?.incarnation, incarnation);
 });
