@@ -54,7 +54,7 @@ test("A node is killed while a deposit is in flight", async (t) => {
   const bytes = randomBytes(20 * MiB);
   const deposited = new Map<string, Buffer>();
 
-  // test/service/deposit/deposit-failures.test.ts shows that a kill at any tenth costs one replica.
+  // test/service/deposit/deposit-failures.long.test.ts shows that a kill at any tenth costs one replica.
   for (const tenth of [5, 10]) {
     await t.test(`a holder killed after ${tenth} tenths of 20 MiB: the deposit succeeds`, async () => {
       const [coordinator, victim] = [nodeIds[tenth % 3] ?? "n1", nodeIds[(tenth + 1) % 3] ?? "n1"];
