@@ -154,7 +154,9 @@ export class Job {
     const { clock } = this.#options;
     this.#cancelTimer?.();
     this.#dueMs = clock.monotonicMs() + delayMs;
-    this.#cancelTimer = clock.after(alignedDelay(clock, delayMs), () => this.#start());
+    // Aligning would undo a retry's jitter, and could bring it before the time that a remote has asked for.
+    const timerMs = this.#state === "retrying" ? delayMs : alignedDelay(clock, delayMs);
+    this.#cancelTimer = clock.after(timerMs, () => this.#start());
   }
 
   #start(): void {

@@ -9,9 +9,9 @@ import { systemClock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
+import { version } from "../../base/version.ts";
 import { machineOf } from "../../catalog/placement/machines.ts";
 import { exitCodes } from "../../process/exit-codes.ts";
-import { supervisedVariable } from "../../process/exit-signals.ts";
 import { forceExit } from "../../process/force-exit.ts";
 import { releaseMemoryWhenIdle } from "../../process/release-memory.ts";
 import { systemEnvironment } from "../../startup/environment.ts";
@@ -25,6 +25,7 @@ import { runServer } from "../run-server.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import { inspectDisk } from "./inspect-disk.ts";
 import {
+  diskProcessVariable,
   type FromDisk,
   heartbeatMs,
   type KnownDisk,
@@ -40,7 +41,9 @@ const readinessPollMs = 200;
 
 /** Runs until the supervisor stops this process or disappears. */
 export async function runDiskNode(path: string, terminal: Terminal): Promise<void> {
-  if (process.send === undefined) throw refusal(`${supervisedVariable} is set, but no server supervises this process`);
+  if (process.env[diskProcessVariable] !== version)
+    throw refusal(`deposito ${version} was installed while another release was running: restart the server`);
+  if (process.send === undefined) throw refusal(`${diskProcessVariable} is set, but no server supervises this process`);
   const node = new DiskNode(path);
   process.on("message", (message: ToDisk, socket) => node.receive(message, socket as Socket | undefined));
   const settings = await node.settings;

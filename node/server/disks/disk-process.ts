@@ -1,11 +1,12 @@
 /** The supervisor's handle on the process of one disk: exchanges messages with it, and tracks how well it responds. */
 
 import type { Socket } from "node:net";
-import { supervisedVariable } from "../../process/exit-signals.ts";
+import { version } from "../../base/version.ts";
 import type { ClientPort } from "../../startup/listen.ts";
 import { type Exit, exitText, NodeProcess } from "../node-process.ts";
 import type { Receiver } from "./dispatcher.ts";
 import type { FromDisk, NodeStatus, ToDisk } from "./messages.ts";
+import { diskProcessVariable } from "./messages.ts";
 
 export interface DiskExit extends Exit {
   readonly reason: string;
@@ -34,7 +35,7 @@ export class DiskProcess implements Receiver {
       program: [...process.execArgv, process.argv[1] as string],
       args: ["server", path],
       stdout: "inherit",
-      environment: { [supervisedVariable]: "disk" },
+      environment: { [diskProcessVariable]: version },
       onMessage: (message) => {
         this.#receive(message as FromDisk);
         onMessage(message as FromDisk);

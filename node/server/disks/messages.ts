@@ -8,7 +8,6 @@
  *   drain ────────────────────────► drained
  */
 
-import { supervisedVariable } from "../../process/exit-signals.ts";
 import type { ClientPort } from "../../startup/listen.ts";
 import type { ServerDirectory, ServerManifest } from "../directory/server-directory.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
@@ -16,9 +15,12 @@ import type { DiskState } from "./inspect-disk.ts";
 
 export const heartbeatMs = 1000;
 
+/** Holds the supervisor's version. Never rename it: after an upgrade in place, an older supervisor starts this code. */
+export const diskProcessVariable = "DEPOSITO_DISK_PROCESS";
+
 /** Whether a supervisor started this process for one of its disks. */
 export function isDiskProcess(): boolean {
-  return process.env[supervisedVariable] === "disk";
+  return process.env[diskProcessVariable] !== undefined;
 }
 
 /** A disk of this machine, at a path where it has been seen. */

@@ -86,3 +86,22 @@ test("Job: a step that waits for work is idle, and closing aborts it and takes i
   await job.stepEnded;
   assert.deepEqual([jobs.list(), fatal], [[], []]);
 });
+
+test("Job: a retry is not aligned, so it never comes before the time that was asked for", async () => {
+  const clock = Object.assign(new ManualClock(), { alignMs: 100 });
+  const jobs = new Jobs({ clock, logger: silentLogger, onFatal: assert.ifError });
+  let attempts = 0;
+  const step = async () => {
+    attempts += 1;
+    throw new DepositoError("remote-full", "full", { retryAfterSeconds: 1 });
+  };
+  clock.advance(1400 - (clock.monotonicMs() % 1000));
+  jobs.add({ name: "upload", step }).wake();
+  const seen = [];
+  for (const elapsedMs of [0, 999, 1]) {
+    clock.advance(elapsedMs);
+    await tick();
+    seen.push(attempts);
+  }
+  assert.deepEqual(seen, [1, 1, 2]);
+});

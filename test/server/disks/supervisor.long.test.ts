@@ -245,3 +245,11 @@ test("Disks: wrong guesses do not lock out a program that has signed in through 
     assert.equal(await send("backup-job"), 200);
   }
 });
+
+test("Disks: a disk that a supervisor of another release starts is refused, and founds no server", async (t) => {
+  const directory = (await TestMachine.create(t)).path("d1");
+  const args = ["server", directory, "--address", "127.0.0.1:0", "--console-address", "127.0.0.1:0"];
+  const { code, stderr } = await runDeposito(args, { DEPOSITO_DISK_PROCESS: "1" });
+  assert.deepEqual([code, existsSync(`${directory}/.deposito`)], [1, false]);
+  assert.match(stderr, /was installed while another release was running: restart the server/);
+});
