@@ -4,15 +4,17 @@ import { runCampaign } from "./campaign.ts";
 import { forkKinds } from "./plan.ts";
 import { runSeed } from "./run-seed.ts";
 
-test("Simulator: a campaign runs each of its seeds, and they pass all checks", async () => {
-  const seeds = Array.from({ length: 16 }, (_, index) => 7 + index);
-  const report = await runCampaign({ seeds, overrides: { durationMs: 4000 }, jobs: 1, onSeed: () => undefined });
-  assert.deepEqual(
-    report.failed.map(({ seed, violation }) => `${seed}: ${violation?.message}`),
-    [],
-  );
-  assert.equal(report.seeds, seeds.length);
-});
+// Two seeds per test: CI gives the simulator only spare processor time, and stops a test that takes ten minutes.
+for (let first = 7; first < 23; first += 2)
+  test(`Simulator: a campaign runs the seeds ${first} and ${first + 1}, and they pass all checks`, async () => {
+    const seeds = [first, first + 1];
+    const report = await runCampaign({ seeds, overrides: { durationMs: 4000 }, jobs: 1, onSeed: () => undefined });
+    assert.deepEqual(
+      report.failed.map(({ seed, violation }) => `${seed}: ${violation?.message}`),
+      [],
+    );
+    assert.equal(report.seeds, seeds.length);
+  });
 
 for (const [at, fork] of forkKinds.entries())
   test(`Simulator: a run that ends with a fork by ${fork} passes all checks`, async () => {
