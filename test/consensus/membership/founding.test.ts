@@ -15,7 +15,12 @@ import { currentLevel, firstLevel } from "../../../node/catalog/model/level.ts";
 import type { Address, CatalogView, Founding, MemberInfo, MemberState } from "../../../node/catalog/model/types.ts";
 import { keyText } from "../../../node/catalog/tables/keys.ts";
 import { readLevel } from "../../../node/catalog/tables/read-rows.ts";
-import { agreeOnFounding, createFounding, type FoundOrJoin } from "../../../node/consensus/membership/founding.ts";
+import {
+  agreeOnFounding,
+  askUntilAdded,
+  createFounding,
+  type FoundOrJoin,
+} from "../../../node/consensus/membership/founding.ts";
 import type { Hello, Roster } from "../../../node/peers/calls/hello.ts";
 import { AutoAdvancingClock } from "../../simulator/disk/auto-advancing-clock.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -403,4 +408,28 @@ describe("founding", () => {
     });
     await assert.rejects(waiting, bug);
   });
+});
+
+test("Joining: when every member refuses, the node says why, and asks again until one adds it", async () => {
+  const founding = createFounding("test", [n1, n2], undefined, currentLevel);
+  let roster = rosterOf(founding);
+  const asked: number[] = [];
+  const reasons: string[] = [];
+  const decision = await askUntilAdded({
+    clusterName: "test",
+    self: n3,
+    contacts: [n1.peer, n2.peer],
+    hello: async ({ port }) => ({ self: port === 1 ? n1 : n2, roster }),
+    askToJoin: async ({ port }) => {
+      if (asked.push(port) < 4) throw new DepositoError("node-busy", "another change is in progress");
+      roster = rosterOf(founding, [n1, n2, { ...n3, membershipEpoch: logIndex(5) }], 5);
+    },
+    setHello: () => undefined,
+    onWaiting: (reason) => reasons.push(reason),
+    clock: new AutoAdvancingClock(),
+    logger: silentLogger,
+    signal: new AbortController().signal,
+  });
+  assert.deepEqual([decision, asked], [{ type: "join", roster }, [1, 2, 1, 2]]);
+  assert.match(reasons.join(), /another change is in progress/);
 });

@@ -49,7 +49,7 @@ test("Directory sync: a claim that was killed before its directory sync is made 
     const simulated = newDisk();
     const disk = withSyncs(simulated.boot(), (synced) => {
       if (synced !== unsynced) return;
-      disk.unlink = () => Promise.resolve(); // a killed process cannot withdraw its claim
+      disk.unlink = () => Promise.resolve(false); // a killed process cannot withdraw its claim
       throw new Error("killed");
     });
     const killed = await openDirectory({ path, disk });
