@@ -70,6 +70,17 @@ test("First format: a catalog that lacks a file or task row is reported as damag
   }
 });
 
+test("First format: a file with 16 replicas is upgraded too, and a truncated file row is reported as damaged", () => {
+  const catalog = new TestCatalog({ ...founding(nodes(16)), level: 4 });
+  catalog.deposited(deposit("x", 1, nodes(16)));
+  const oldRows = rowsOfFirstFormat([...catalog.rows.values()]);
+  const upgrade = new FormatUpgrade(viewOf(oldRows));
+  const written = [...upgrade.convert(oldRows), upgrade.metaRow] as Row[];
+  assert.deepEqual(textsOf(written), textsOf([...catalog.rows.values()]));
+  const { key, value } = oldRows.find((row) => isFileKey(row.key)) ?? assert.fail();
+  assert.throws(() => upgrade.convert([{ key, value: value.subarray(0, 30) }]), { code: "catalog-damaged" });
+});
+
 function viewOf(rows: readonly Row[]) {
   const byKey = new Map(rows.map(({ key, value }) => [keyText(key), value]));
   return { get: (key: Uint8Array) => byKey.get(keyText(key)) };

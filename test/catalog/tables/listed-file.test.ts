@@ -65,3 +65,12 @@ test("List: a truncated or extended file row is reported as damaged, never misre
     { numRuns: 500 },
   );
 });
+
+test("List: damage among the optional fields is reported when one of them is read", () => {
+  const [sample] = fc.sample(anyFile, 1) as [FileRecord];
+  const { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders } = sample;
+  const required = { clientId, name, blob, contentType, replicas, version, createdAt, updatedAt, holders };
+  const value = encodeFile({ ...required, modifiedAt: 1.8e12 }).subarray(0, -1);
+  const listed = listedFile(clientId, { key: fileKey(clientId, name), value });
+  assert.throws(() => listed.modifiedAt, { code: "catalog-damaged" });
+});

@@ -73,6 +73,13 @@ test("Rules at level 3: all folders are replaced atomically, or none if the rule
   checkCatalog(catalog);
 });
 
+test("Rules at level 3: a lifecycle configuration that is not JSON adds no rule, and the others stay readable", () => {
+  const catalog = atLevel3();
+  const all = [{ folder: "logs/", removeAfterMs: 5, lifecycle: '{"rules":[{"ExpiredObjectDeleteMarker' }];
+  catalog.apply({ type: "replace-rules", clientId: ann, seen: rulesDigest([]), rules: all });
+  assert.deepEqual(rulesOf(catalog), all);
+});
+
 test("Rules: for each kind of rule, the innermost folder that has one wins", () => {
   const all = [
     { folder: "", replicas: count(2), keepFormerMs: 7 },

@@ -230,3 +230,22 @@ test("readBlob: many paused reads use few connections, and each completes when r
   assert.ok(connections < 50, `${connections} connections`);
   for (const read of reads) assert.ok((await readAll(read)).equals(bytes.subarray(5)));
 });
+
+test("readBlob: a read that found no free stream and fails midway can be resumed elsewhere, unless it was aborted", async () => {
+  const { coordinator, holder } = await pair();
+  const bytes = Buffer.alloc(200_000, 6);
+  const info = blobInfoOf(bytes);
+  holder.holder.put(info, bytes);
+  const client = coordinator.client();
+  const read = (signal = neverAborted) =>
+    client.readBlob(holder.id, info.blobId, { start: 0, end: bytes.length }, signal);
+  const streams = await Promise.all(Array.from({ length: 16 }, () => read()));
+  const reader = new AbortController();
+  const [failing, aborted] = [await read(), await read(reader.signal)];
+  holder.holder.damagedAfterBytes = 0;
+  await assert.rejects(readAll(failing), failsWith("peer-unreachable"));
+  const reason = new Error("the client went away");
+  reader.abort(reason);
+  await assert.rejects(readAll(aborted), reason);
+  await Promise.all(streams.map(readAll));
+});

@@ -65,6 +65,28 @@ test("Remote uploads: requests and responses arrive unchanged", async () => {
   assert.deepEqual(parts, [{ offset: 3, checksum, bytes: "0123" }]);
 });
 
+test("Remote uploads: a body that breaks off fails the append on both nodes, after the bytes that arrived", async () => {
+  const { remote, key, uploads } = await peer();
+  const [arrived, ended] = [Promise.withResolvers<string>(), Promise.withResolvers<void>()];
+  const consume = async ({ bytes }: UploadPart) => {
+    for await (const chunk of bytes) arrived.resolve(Buffer.from(chunk).toString());
+  };
+  const append: UploadHolder["append"] = async (_key, part) => {
+    ended.resolve(assert.rejects(consume(part), failsWith("peer-unreachable")));
+    await ended.promise;
+    return await uploads.status(key);
+  };
+  Object.assign(uploads, { append });
+  const reason = new Error("the client went away");
+  async function* body(): AsyncGenerator<Uint8Array> {
+    yield bytesOf("01");
+    assert.equal(await arrived.promise, "01");
+    throw reason;
+  }
+  await assert.rejects(remote.append(key, { offset: 0, checksum: undefined, bytes: body() }), reason);
+  await ended.promise;
+});
+
 const codes: readonly ErrorCode[] = ["upload-not-found", "upload-conflict", "checksum-mismatch", "not-enough-space"];
 for (const code of [...codes, "too-many-requests", "invalid-header", "size-mismatch"] as const) {
   test(`Remote uploads: ${code} is passed on to the caller`, async () => {
