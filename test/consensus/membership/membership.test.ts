@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { DepositoError, hasCode } from "../../../node/base/errors.ts";
 import { seatOf } from "../../../node/catalog/placement/members.ts";
+import { Applier } from "../../../node/consensus/log/applier.ts";
+import type { Entry } from "../../../node/raft/types.ts";
 import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
 import { register, registerMany } from "../support/clients.ts";
 
@@ -86,6 +88,33 @@ describe("membership: nodes are removed", () => {
       assert.notEqual(incarnation(), previous);
       await world.ready();
       await world.stop(third);
+      await register(returning);
+    }));
+
+  test("a node whose catalog was rolled back by a power cut admits the new incarnation from its log, before applying it", (t) =>
+    simulate({ tuning: { syncEveryEntries: 1 << 20, checkpointEntries: 1 << 20 } }, async (world) => {
+      const [leader, back, returning] = world.roles;
+      const incarnationAt = ({ replicated }: ScriptedNode) =>
+        replicated.members().find(({ id }) => id === returning.id)?.incarnation ?? assert.fail();
+      const previous = incarnationAt(leader);
+      await remove(world, leader, returning);
+      returning.machine.replaceDisk();
+      world.world.checks.forget(returning.id);
+      await world.add(leader, returning);
+      await seated(world, back, returning, "voter");
+      back.machine.crash("power-cut");
+      world.disconnect(back);
+      const { mock: replay } = t.mock.method(Applier.prototype, "enqueue", () => undefined);
+      await world.start(back);
+      assert.equal(incarnationAt(back), previous, "the catalog was rolled back");
+      const { directory } = world.world.hosts.ports.get(back.id)?.options ?? assert.fail();
+      const admits = [previous, incarnationAt(leader)].map((each) => directory.isMember(returning.id, each));
+      assert.deepEqual(admits, [false, true]);
+      replay.restore();
+      for (const call of replay.calls) (call.this as Applier).enqueue(...(call.arguments as [Entry[]]));
+      world.reconnect(back);
+      await world.stop(leader);
+      await world.ready();
       await register(returning);
     }));
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { logIndex, type NodeId, term } from "../../../node/base/ids.ts";
 import { silentLogger } from "../../../node/base/telemetry/logger.ts";
 import { Readiness } from "../../../node/consensus/membership/readiness.ts";
@@ -11,9 +12,9 @@ const [n1, n2] = ["n1", "n2"] as [NodeId, NodeId];
 
 const at = { index: logIndex(1), term: term(1) };
 
-/** The readiness of a node that is connected to a majority. A test can modify `known` afterwards. */
+/** The readiness of a node that is connected to a majority by default. A test can modify `known` afterwards. */
 function readinessOf(
-  known: { leader?: NodeId | undefined; isCompared?: boolean; isReached?: boolean },
+  known: { leader?: NodeId | undefined; isCompared?: boolean; isReached?: boolean; hasMajority?: boolean },
   clock: ManualClock,
   stop: AbortSignal,
 ) {
@@ -23,7 +24,7 @@ function readinessOf(
     logger: silentLogger,
     signal: stop,
     barrier: async () => undefined,
-    hasMajority: () => true,
+    hasMajority: () => known.hasMajority !== false,
     isInstalling: () => false,
     refusal: () => undefined,
     gossipOf: (node) => ({
@@ -44,6 +45,21 @@ function readinessOf(
     }),
   });
 }
+
+test("Readiness: a caught-up node is not ready until it is connected to a majority", async () => {
+  const clock = new ManualClock();
+  const stop = new AbortController();
+  const known = { leader: n2, hasMajority: false };
+  const readiness = readinessOf(known, clock, stop.signal);
+  const started = readiness.start();
+  await setImmediate();
+  assert.deepEqual(readiness.reasons, ["too few other nodes are connected"]);
+  known.hasMajority = true;
+  clock.advance(1000);
+  await started;
+  assert.deepEqual(readiness.reasons, []);
+  stop.abort();
+});
 
 test("Readiness: a caught-up node that is partitioned becomes unready after a few seconds, until it finds a leader", async () => {
   const clock = new ManualClock();

@@ -2,8 +2,13 @@ import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
 import type { LogIndex } from "../../../node/base/ids.ts";
+import type { ObjectId } from "../../../node/catalog/model/remote-types.ts";
+import { readRemoteByName } from "../../../node/catalog/remotes/read-remotes.ts";
+import { prefixRange, table } from "../../../node/catalog/tables/key-space.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
 import type { SnapshotCursor } from "../../../node/peers/types.ts";
+import { deposit, id } from "../../catalog/support/fixture.ts";
+import { addRemote, beginObject, finishObject } from "../../catalog/support/remote-fixture.ts";
 import { SimulatedPeerClient } from "../../simulator/network/peer-client.ts";
 import { type ScriptedNode, type ScriptedWorld, simulate } from "../../simulator/scripted-world.ts";
 import { metricOf, register, registerMany } from "../support/clients.ts";
@@ -37,10 +42,10 @@ function onChunk(
 }
 
 describe("replicated catalog: snapshots", () => {
-  test("a node behind the trimmed log pulls a snapshot while the log grows, and restarts on it", (t) =>
+  test("a node behind the trimmed log pulls a snapshot from a follower while the log grows, and restarts on it", (t) =>
     simulate({ tuning }, async (world) => {
       const behind = await leaveOneBehind(world);
-      const [leader] = world.roles;
+      const [leader, follower] = world.roles;
       const { replicated: previous } = behind;
       const before = previous.applied;
       const seen = new Set<string>();
@@ -48,14 +53,21 @@ describe("replicated catalog: snapshots", () => {
       onChunk(t, world, async (source, at) => {
         const serving = await metricOf(source, "deposito_snapshots_serving");
         const installing = await metricOf(behind, "deposito_snapshot_installing");
-        seen.add(`${serving} served, ${installing} installed`);
+        seen.add(`${serving} served by ${source.id}, ${installing} installed`);
         applied.add(behind.replicated.applied);
         assert.match(behind.replicated.readiness().reasons.join(), /being installed/);
         if (at !== undefined) await registerMany(leader, 10);
       });
+      // A follower is preferred only once its status is known.
+      world.world.hosts.links.heal(behind.id, follower.id);
+      world.world.hosts.links.heal(follower.id, behind.id);
+      await world.world.timeline.sleep(10_000);
       world.reconnect(behind);
       await world.caughtUp(leader);
-      assert.deepEqual([...seen], ["0 served, 1 installed", "1 served, 1 installed"]);
+      assert.deepEqual(
+        [...seen],
+        [0, 1].map((serving) => `${serving} served by ${follower.id}, 1 installed`),
+      );
       assert.deepEqual([...applied], [before], "the old catalog was in use until the node restarted");
       assert.equal(await metricOf(behind, "deposito_snapshots_installed_total"), 1);
       const clientId = await register(behind);
@@ -64,6 +76,35 @@ describe("replicated catalog: snapshots", () => {
       assert.ok(behind.replicated.applied > before + 60);
       await behind.replicated.barrier();
       assert.ok(readClient(behind.replicated.catalog, clientId));
+    }));
+
+  test("a snapshot carries the rows about remotes, and the node goes on from them", (t) =>
+    simulate({ tuning }, async (world) => {
+      const tables = [table.remotes, table.remoteTotals, table.remoteTask, table.remoteObject, table.objectEntry];
+      const remoteRows = ({ replicated: { catalog } }: ScriptedNode) =>
+        Promise.all(tables.map((byte) => catalog.range({ ...prefixRange(Buffer.of(byte)), limit: 10 })));
+      const behind = await leaveOneBehind(world);
+      const [leader] = world.roles;
+      const { replicated, machine } = leader;
+      t.mock.method(machine, "hasDurably", () => true); // these files have rows, but no bytes
+      const clientId = await register(leader);
+      await replicated.propose(addRemote("far"));
+      const remote = readRemoteByName(replicated.catalog, "far")?.id ?? assert.fail();
+      await replicated.propose({ type: "set-rules", clientId, folder: "", remote });
+      for (const blob of [1, 2])
+        await replicated.propose(deposit("x", blob, [leader.id], { clientId, name: `${blob}` }));
+      await replicated.propose(beginObject(remote, id<ObjectId>(1)));
+      await replicated.propose(finishObject(remote, id<ObjectId>(1), [id(1)]));
+      await registerMany(leader, 60);
+      world.reconnect(behind);
+      await world.caughtUp(leader);
+      assert.equal(await metricOf(behind, "deposito_snapshots_installed_total"), 1);
+      const rows = await remoteRows(behind);
+      assert.ok(rows.every(({ length }) => length > 0));
+      assert.deepEqual(rows, await remoteRows(leader));
+      await behind.replicated.propose(deposit("y", 3, [leader.id], { clientId, name: "1" }));
+      await world.caughtUp(behind);
+      assert.deepEqual(await remoteRows(behind), await remoteRows(leader));
     }));
 
   test("log retention is bounded: a node that pulls too slowly starts over, and then catches up", (t) =>
