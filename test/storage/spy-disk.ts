@@ -134,3 +134,11 @@ export function isChange({ operation }: DiskCall): boolean {
 export function systemError(code: string): Error {
   return Object.assign(new Error(`${code}: injected`), { code });
 }
+
+/** Makes `method` fail with EIO for one path. Returns a function that ends the fault. */
+export function failAt(disk: SpyDisk, method: "names" | "sizeAt" | "space", path: string): () => void {
+  const original = disk[method];
+  const failing = (at: string) => (at === path ? Promise.reject(systemError("EIO")) : original(at));
+  Object.assign(disk, { [method]: failing });
+  return () => void Object.assign(disk, { [method]: original });
+}

@@ -10,7 +10,7 @@ import {
 } from "../../node/storage/disk/storage-disk.ts";
 import { baseKey } from "../../node/storage/log/entry-codec.ts";
 import { everything, key, put, requireCatalog } from "./catalog/catalog-rows.ts";
-import { type SpyDisk, spyDisk, systemError } from "./spy-disk.ts";
+import { failAt, type SpyDisk, spyDisk, systemError } from "./spy-disk.ts";
 import {
   appliedRow,
   entries,
@@ -248,6 +248,17 @@ onEachDisk((newLocation) => {
     await assert.rejects(openStores({ path, disk }), failed);
   });
 
+  test("catalog failure: an installation writes nothing while the free space is unknown", async () => {
+    const { path, disk } = await filled();
+    await withStores({ path, disk }, async ({ installCatalog }) => {
+      const installer = await installCatalog();
+      failAt(disk, "space", path);
+      await assert.rejects(installer.write([put("k", "v")]), { code: "storage-unreadable", message: /free space/ });
+      assert.deepEqual(await installer.range(everything), []);
+      await installer.cancel();
+    });
+  });
+
   test("catalog: a cancelled installation rejects further calls", async () => {
     const { path, disk } = await filled();
     const { installCatalog, directory } = await openStores({ path, disk });
@@ -296,5 +307,22 @@ onEachDisk((newLocation) => {
     };
     await assert.rejects(directory.claim(newIncarnation()), { ...failed, message: /no error at all/ });
     await directory.close();
+  });
+
+  test("data directory: a failed claim reports its own cause, even if the cleanup fails too", async () => {
+    const { path, disk: innerDisk } = await newLocation();
+    const disk = spyDisk(innerDisk);
+    const directory = await openDirectory({ path, disk });
+    disk.before = (call) => {
+      if (call.path === layout(path).hardState) throw systemError(call.operation === "unlink" ? "EROFS" : "EIO");
+    };
+    await assert.rejects(directory.claim(newIncarnation()), { ...failed, message: /EIO/ });
+    await directory.close();
+  });
+
+  test("data directory: ballast that cannot be listed does not prevent a start", async () => {
+    const { path, disk } = await filled();
+    failAt(disk, "names", layout(path).lock);
+    await withStores({ path, disk }, async ({ log }) => assert.equal(log.recovered.lastIndex, 20));
   });
 });

@@ -80,6 +80,7 @@ for (const [folder, sizeBytes] of [
     };
     await unmount();
     await rejectsWith("storage-unreadable", list());
+    await rejectsWith("storage-unreadable", store.readUnverified(blob.info.blobId, 0, 1));
     await rejectsWith("storage-unreadable", store.open(blob.info.blobId));
 
     await rm(path, { recursive: true });

@@ -39,7 +39,7 @@ onEachDisk((newLocation) => {
     assert.ok((await open(8)).last > issued);
   });
 
-  test("Staging sequence: on a full disk, opening succeeds and reserving fails with not-enough-space", async () => {
+  test("Staging sequence: on a full disk, opening and closing succeed, and reserving fails with not-enough-space", async () => {
     const { path, disk: innerDisk } = await newLocation();
     await innerDisk.makeDirectory(path);
     const disk = spyDisk(innerDisk);
@@ -48,6 +48,9 @@ onEachDisk((newLocation) => {
     };
     const sequence = await StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
     await assert.rejects(sequence.reserve(), { code: "not-enough-space" });
+    // Closing waits for a reservation in flight, but does not share its failure.
+    const closed = await StagingSequence.open({ layout: layoutOf(path), disk, failStop: new FailStop(), boots: 1 });
+    await Promise.all([assert.rejects(closed.reserve(), { code: "not-enough-space" }), closed.close()]);
     disk.before = () => undefined;
     await sequence.reserve();
     assert.ok(sequence.next() > 0);

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import type { BlobId } from "../../../node/base/ids.ts";
-import { spyDisk, systemError } from "../spy-disk.ts";
+import { failAt, spyDisk, systemError } from "../spy-disk.ts";
 import { blobHarness, onlyFiles } from "./blob-harness.ts";
-import { blobOf, readBack } from "./builders.ts";
+import { blobOf, readBack, rejectsWith } from "./builders.ts";
 
 // An unreadable file must not affect anything else in the store.
 
@@ -69,4 +71,35 @@ test("Blobs: writes and removals do not wait for a shard to be counted, and the 
   await store.counted;
   assert.deepEqual(store.usage(), { files: 4, bytes: 1120 });
   await harness.close();
+});
+
+test("Blobs: a folder that cannot be listed fails the listing or the start, and is not taken for empty", async (t) => {
+  const disk = spyDisk();
+  const harness = await blobHarness({ disk, createsMissingFolders: false });
+  t.after(() => harness.close());
+  await harness.store.store([blobOf(10)]);
+  const heal = failAt(disk, "names", join(harness.dataDir, "segments"));
+  await rejectsWith("storage-unreadable", harness.store.list(undefined, 10));
+  heal();
+  assert.equal((await harness.store.list(undefined, 10)).length, 1);
+
+  failAt(disk, "names", join(harness.dataDir, "blobs"));
+  await assert.rejects(harness.reopen(), { code: "storage-failed", message: /blobs cannot be read now/ });
+});
+
+test("Blobs: a recount that meets an unreadable file does not fail the listing, and the next listing repeats it", async (t) => {
+  const disk = spyDisk();
+  const { store, pathOf, close } = await blobHarness({ disk, segments: onlyFiles });
+  t.after(close);
+  const blob = blobOf(10);
+  await store.store([blob]);
+  await store.counted;
+  const addedByHand = pathOf(`${blob.info.blobId.slice(0, 2)}${blobOf(0).info.blobId.slice(2)}` as BlobId);
+  await copyFile(pathOf(blob.info.blobId), addedByHand);
+  const listedAndCounted = async () => [(await Array.fromAsync(store.blobIds())).flat().length, store.usage().files];
+
+  const heal = failAt(disk, "sizeAt", addedByHand);
+  assert.deepEqual(await listedAndCounted(), [2, 1]);
+  heal();
+  assert.deepEqual(await listedAndCounted(), [2, 2]);
 });

@@ -116,6 +116,21 @@ onEachDisk((newLocation) => {
     assert.equal((await start(location)).rows.length, catalog.rows.size);
   });
 
+  test("Format: a page that fails while it is prefetched fails the migration, not the process", async (t) => {
+    const location = await newLocation();
+    await leaveFirstFormat(location);
+    const directory = await open(location);
+    t.after(() => directory.close());
+    const stores = await directory.open();
+    assert.ok(stores.catalog);
+    const [row] = await stores.catalog.range({ ...allRowsRange, limit: 1 });
+    const unreadable = new Error("the second page is unreadable");
+    const range = t.mock.method(stores.catalog, "range", () => Promise.reject(unreadable) as Promise<readonly Row[]>);
+    range.mock.mockImplementationOnce(async ({ limit }: { limit: number }) => Array(limit).fill(row));
+    const context = { logger: silentLogger, late: { waitReason: undefined }, stop: new AbortController().signal };
+    await assert.rejects(migrateCatalog(context, stores, stores.catalog), unreadable);
+  });
+
   test("Format: without space for a second catalog, the migration does not start, and the error states the space needed", async () => {
     const location = await newLocation();
     await leaveFirstFormat(location);

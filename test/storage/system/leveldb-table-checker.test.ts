@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { readdir, rm, utimes } from "node:fs/promises";
+import { readdir, rename, rm, symlink, utimes } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { LevelDbDamagedError, type LevelDbHandle } from "../../../node/storage/disk/storage-disk.ts";
 import { createDatabase, openDatabase } from "../../../node/storage/system/leveldb-database.ts";
+import { TableChecker } from "../../../node/storage/system/leveldb-table-checker.ts";
 import { systemDisk } from "../../../node/storage/system/system-disk.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
 import { temporaryDirectory } from "../support.ts";
@@ -16,8 +17,8 @@ const key = (at: number) => Buffer.from(String(at).padStart(6, "0"));
 async function filled(): Promise<{ readonly folder: string; readonly tables: readonly string[] }> {
   const folder = await temporaryDirectory();
   const level = await createDatabase(folder, memory);
-  for (let at = 0; at < 3000; at += 1)
-    await level.write([{ key: key(at), value: Buffer.alloc(100, at) }], { sync: false });
+  const rows = Array.from({ length: 3000 }, (_, at) => ({ key: key(at), value: Buffer.alloc(100, at) }));
+  for (let at = 0; at < rows.length; at += 100) await level.write(rows.slice(at, at + 100), { sync: false });
   await level.close();
   const names = (await readdir(folder)).filter((name) => name.endsWith(".ldb"));
   assert.ok(names.length > 1);
@@ -74,4 +75,22 @@ test("LevelDB tables: CHECKED is absent until a full pass ends, so a start after
   await flipByte(systemDisk, damagedTable, 2000);
   await utimes(damagedTable, 1, 1);
   await assert.rejects(openDatabase(folder, memory, clock), LevelDbDamagedError);
+});
+
+test("LevelDB tables: an unreadable table is not taken for damaged, and the next pass checks it", async (t) => {
+  const { folder, tables } = await filled();
+  const [table] = tables as [string];
+  const clock = new ManualClock();
+  const pauses = t.mock.method(clock, "after");
+  const checker = await TableChecker.checkBeforeOpen(folder, clock);
+  t.after(() => checker.close());
+  await rename(table, `${table}.away`);
+  await symlink(table, table); // a loop, which even root cannot read
+  checker.start();
+  await until(clock, () => pauses.mock.calls.some(({ arguments: [delayMs] }) => delayMs === 600_000));
+  assert.equal(checker.damage === undefined, true);
+
+  await flipByte(systemDisk, `${table}.away`, 2000);
+  await rename(`${table}.away`, table);
+  await until(clock, () => checker.damage !== undefined);
 });

@@ -162,7 +162,7 @@ export class SegmentCompactor {
     const { disk, folder, appender } = this.#options;
     const isEnough = async () => (await disk.space(folder)).freeBytes >= targetFreeBytes;
     if (await isEnough()) return;
-    if (this.#isCurrentSparse(minGain)) await appender.seal().catch(() => undefined);
+    if (this.#isCurrentSparse(minGain)) await appender.seal();
     for (const segment of await this.#sparsestSegments()) {
       if ((await isEnough()) || !(await this.#try(segment, () => this.#compact(segment)))) return;
     }

@@ -351,3 +351,22 @@ test("Segments: removed blobs stay removed after a power cut, even if the segmen
     machine.crash("kill");
   }
 });
+
+test("Segments: a write that fails while the compactor seals a sparse segment is reported as fatal once", async (t) => {
+  const disk = spyDisk();
+  const fatal: unknown[] = [];
+  const { store, close } = await blobHarness({ disk, segments: tinySegments, onFatal: (error) => fatal.push(error) });
+  t.after(close);
+  await store.counted;
+  const blob = blobOf(30_000);
+  await store.store([blob]);
+  disk.before = ({ operation }) => {
+    if (operation === "write") throw systemError("EIO");
+  };
+
+  await store.remove([blob.info.blobId]);
+
+  await until(async () => fatal.length > 0);
+  await new Promise(setImmediate); // lets the failure reach the compactor's job
+  assert.deepEqual(fatal.map(String), ["DepositoError: sealing a segment: EIO: injected"]);
+});

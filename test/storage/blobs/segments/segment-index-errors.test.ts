@@ -136,3 +136,25 @@ test("Segments: removing a blob that the count missed does not make the usage ne
 
   assert.deepEqual(store.usage(), { files: 0, bytes: 0 });
 });
+
+test("Segments: an unreadable index fails a listing, and cannot hide a large blob behind its small predecessor", async (t) => {
+  const disk = spyDisk();
+  const { store, close } = await blobHarness({ disk, segments: { limitBytes: 100 } });
+  t.after(close);
+  const small = blobOf(10);
+  const { blobId } = small.info;
+  await store.store([small]);
+  await store.list(undefined, 10); // writes the row to LevelDB
+  disk.reads = () => ({ first: () => Promise.reject(systemError("EIO")) });
+  await rejectsWith("storage-unreadable", store.list(undefined, 10));
+
+  disk.reads = () => ({
+    get() {
+      disk.reads = () => ({});
+      throw systemError("EIO");
+    },
+  });
+  const { info, bytes } = blobOf(200);
+  await store.store([{ info: { ...info, blobId }, bytes }]);
+  assert.ok((await readBack(store, blobId)).equals(bytes));
+});

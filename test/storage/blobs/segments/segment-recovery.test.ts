@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { headerBytes } from "../../../../node/storage/blobs/blob-format.ts";
 import { firstRecordAt } from "../../../../node/storage/blobs/segments/segment-format.ts";
 import { syncAncestors } from "../../../../node/storage/disk/directories.ts";
+import type { StorageDisk } from "../../../../node/storage/disk/storage-disk.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
 import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
@@ -74,6 +75,27 @@ test("Segments: a record that is misread once during crash recovery is still ind
 
   assert.equal(disk.read, read);
   for (const { info, bytes } of blobs) assert.ok((await readBack(store, info.blobId)).equals(bytes));
+  machine.crash("kill");
+});
+
+test("Segments: a segment that cannot be opened for sealing after a crash still counts as read", async () => {
+  const machine = new SimulatedDisk({ clock: new AutoAdvancingClock(), random: seeded(1) });
+  const openStore = async (disk: StorageDisk) => {
+    await disk.makeDirectory("/data");
+    return (await blobHarness({ segments: tinySegments, disk, dataDir: "/data" })).store;
+  };
+  const blob = blobOf(10);
+  await (await openStore(machine.boot())).store([blob]);
+  machine.crash("kill");
+  const disk = spyDisk(machine.boot());
+  const { open } = disk;
+  disk.open = (path, access) => (access === "update" ? Promise.reject(systemError("EACCES")) : open(path, access));
+
+  const store = await openStore(disk);
+
+  // With a segment left unread, an unknown blob would be `storage-unreadable`.
+  await rejectsWith("blob-not-found", store.open(blobOf(0).info.blobId));
+  assert.ok((await readBack(store, blob.info.blobId)).equals(blob.bytes));
   machine.crash("kill");
 });
 

@@ -96,6 +96,20 @@ describe("File blob store: reading", () => {
     await last.chunks.return?.();
   });
 
+  test("a failed prefetch is reported when the consumer asks for that chunk, and not before", async () => {
+    const blob = blobOf(1_100_000);
+    await stream(harness.store, blob);
+    const reader = await harness.store.open(blob.info.blobId);
+    const chunks = reader.read({ start: 0, end: blob.bytes.length }, new ReadBufferPool())[Symbol.asyncIterator]();
+    disk.before = ({ operation, bytes }) => {
+      if (operation === "read" && bytes === blob.bytes.length - 16 * blockBytes) throw systemError("EIO");
+    };
+    assert.equal((await chunks.next()).value?.length, 16 * blockBytes);
+    await new Promise(setImmediate); // an unhandled rejection would surface here
+    disk.before = () => undefined;
+    await rejectsWith("storage-unreadable", chunks.next());
+  });
+
   test("a pooled reader prefetches the next chunk while the consumer holds the previous one", async () => {
     const blob = blobOf(2_000_000);
     await stream(harness.store, blob);

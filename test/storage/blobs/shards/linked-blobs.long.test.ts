@@ -10,7 +10,7 @@ import type { BlobStore } from "../../../../node/storage/types.ts";
 import { seeded } from "../../../raft/support/fixtures.ts";
 import { AutoAdvancingClock } from "../../../simulator/disk/auto-advancing-clock.ts";
 import { SimulatedDisk } from "../../../simulator/disk/simulated-disk.ts";
-import { isChange, type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
+import { failAt, isChange, type SpyDisk, spyDisk, systemError } from "../../spy-disk.ts";
 import { flipByte, onEachDisk, putFile, simulatedLocation } from "../../test-disks.ts";
 import { type BlobHarness, blobHarness, onlyFiles } from "../blob-harness.ts";
 import { blobOf, openFilesBelow, readBack, rejectsWith, stream, type TestBlob } from "../builders.ts";
@@ -98,6 +98,28 @@ onEachDisk((newLocation) => {
     const collected = await store.collect([whole.info.blobId], store.lastWriteSequence);
     assert.deepEqual(collected, { ...usage, lowestRemaining: undefined });
     assert.deepEqual([store.usage(), await namesOf(disk, harness, whole)], [{ files: 0, bytes: 0 }, []]);
+  });
+
+  test("Linked blob: a folder that cannot be listed is unreadable, not damaged, and a later listing deletes it if unused", async () => {
+    await using opened = await open();
+    const { disk, harness } = opened;
+    const { store } = harness;
+    const whole = await linkAlone(store, [300_000]);
+    const { blobId } = whole.info;
+    const breakFolder = () => failAt(disk, "names", `${harness.pathOf(blobId)}.links`);
+    let heal = breakFolder();
+    await rejectsWith("storage-unreadable", store.readUnverified(blobId, 0, 1));
+    heal();
+
+    const reader = await store.open(blobId);
+    await store.remove([blobId]);
+    heal = breakFolder();
+    await reader.close();
+    assert.deepEqual(await store.list(undefined, 10), []);
+    assert.deepEqual(await namesOf(disk, harness, whole), [`${blobId}.links`]);
+    heal();
+    await store.list(undefined, 10);
+    assert.deepEqual(await namesOf(disk, harness, whole), []);
   });
 
   test("Linked blob: an open reader can finish after the blob is removed, and the link folder is deleted afterwards", async () => {
