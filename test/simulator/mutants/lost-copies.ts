@@ -39,7 +39,7 @@ export const lostCopyMutants: readonly Mutant[] = [
     name: "the footer of a sealed segment overwrites its first record",
     hurtsCopies: true,
     durationMs: 4000,
-    foundBy: ["NothingLost"],
+    foundBy: ["NothingLost", "OnlySyncedReplicas"],
     edits: [
       {
         file: "storage/blobs/segments/segment-files.ts",

@@ -127,6 +127,8 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a sync report counts after the log was rewritten",
+    fault: "strand the leader",
+    durationMs: 8000,
     foundBy: ["ApplyAfterSync", "AckAfterSync", ...lostCommitChecks],
     edits: [
       { file: "raft/log.ts", from: "    if (rewritten || !this.matches(last)) return;\n", to: "    void rewritten;\n" },
@@ -273,6 +275,12 @@ export const mutants: readonly Mutant[] = [
         file: "maintenance/leader/version-expiry.ts",
         from: "if (expiresAt(endedAt, retentionMs) <= this.#options.nowMs) return true;",
         to: "if (expiresAt(endedAt, 0) <= this.#options.nowMs) return true;",
+      },
+      // `decide` refuses a removal that is marked as an expiry and comes too early.
+      {
+        file: "maintenance/leader/version-expiry.ts",
+        from: 'const isExpiry = (isExpired && hasFeature(level, "guardedPeriods")) || undefined;',
+        to: "const isExpiry = undefined;",
       },
     ],
   },
