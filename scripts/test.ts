@@ -31,7 +31,7 @@ const hasLongForm = /from ".*support\/long-form\.ts"/;
  * files share a process with files of the same folder, so that their imports load only once.
  */
 const isolatedTests = /^test\/(cluster|console|promises)\/|\.long\.test\.ts$/;
-const filesPerProcess = 20;
+const filesPerProcess = 60;
 const slowestTests = /^test\/(cluster|promises|simulator)\//;
 /** A process without any test event for this long is hung, even on a slow machine, and is killed. */
 const idleTimeoutMs = 600_000;
