@@ -75,8 +75,9 @@ export interface ReplicationObserver {
 
 /** Intervals, timeouts and limits of replication. */
 export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
-  /** The catalog is synced, and the log trimmed, after this many entries. */
+  /** The catalog is synced, and the log trimmed, after this many entries or bytes. One entry may hold 256 files. */
   readonly syncEveryEntries: number;
+  readonly syncEveryBytes: number;
   /** Catalog digests are compared at every multiple of this index. Must be the same on all nodes. */
   readonly checkpointEntries: number;
   /** A command's id is remembered for this many entries, for deduplication. Must be the same on all nodes. */
@@ -92,7 +93,9 @@ export interface ReplicationTuning extends RetentionLimits, ApplyLimits {
 
 export const defaultTuning: ReplicationTuning = {
   syncEveryEntries: 8192,
+  syncEveryBytes: 8 << 20,
   keepEntries: 8192,
+  keepBytes: 8 << 20,
   activePeerBytes: 1 << 30,
   activePeerCatalogRatio: 4,
   awayPeerCatalogRatio: 0.25,

@@ -144,6 +144,7 @@ export class ReplicatedCatalog implements Replication {
       checkpoints: this.checkpoints,
       retention: new LogRetention({
         ...tuning,
+        log: options.stores.log,
         diskUsage: () => options.stores.space(),
         demands: () => [...this.snapshots.logDemands, ...logDemandsOf(this.#peerIds, gossipOf, clock)],
       }),

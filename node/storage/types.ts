@@ -138,6 +138,10 @@ export interface LogStore {
   };
   /** The current size, excluding trimmed entries. */
   readonly size: LogSize;
+  /** The last index that is followed by at least `sizeBytes` of entries; the base if the log is smaller. */
+  indexBeforeLast(sizeBytes: number): LogIndex;
+  /** The position of a stored entry or of the base. */
+  positionAt(index: LogIndex): LogPosition;
   /**
    * Makes the term, vote and entries durable. `append` overwrites the log from its first index on, and must not leave a
    * gap. Resolves after the last sync; the caller may then acknowledge the change to peers. Saving `commitIndex` is

@@ -191,6 +191,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
       activePeerBytes: retention.pick([0, 500, 1 << 30]),
       activePeerCatalogRatio: retention.pick([0, 0, 4]),
       awayPeerCatalogRatio: retention.pick([0, 0, 0.25]),
+      keepBytes: retention.pick([2000, 1 << 30]),
       checkpointEntries: random.pick([8, 16, 64]),
       commandWindowEntries: bounds.pick([32, 128, 65_536]),
       maxProposalBatchBytes: new SeededRandom(seed, "rounds").pick([0, 0, 1 << 20]),

@@ -1,6 +1,6 @@
 /**
  * Applies committed Raft entries to the catalog, in order and in batches. Changes are visible at once, but the catalog
- * is synced to disk only every `syncEveryEntries` entries. After a crash, the rest is replayed from the Raft log.
+ * is synced to disk only every `syncEveryEntries` entries or `syncEveryBytes`. After a crash, the rest is replayed from the Raft log.
  *
  * A checkpoint here is a log index at which nodes compare their catalogs (`checkpoints.ts`). It does not imply a sync.
  */
@@ -43,8 +43,9 @@ export interface ApplierOptions extends ApplyLimits {
   /** Called when the catalog is durable and the log can be trimmed up to `through`. */
   readonly onTrimmable: (through: LogPosition) => void;
   readonly onFatal: (error: unknown) => void;
-  /** The catalog is synced, and the log trimmed, after this many entries. */
+  /** The catalog is synced, and the log trimmed, after this many entries or bytes. */
   readonly syncEveryEntries: number;
+  readonly syncEveryBytes: number;
   readonly commandWindowEntries: number;
 }
 
@@ -60,7 +61,9 @@ export class Applier {
   readonly #queue: ApplyQueue;
   #running: Promise<void> | undefined;
   #stopped = false;
-  #syncedIndex: LogIndex;
+  /** The first batch is synced, or a node that often restarts would never trim its log. */
+  #syncedIndex = Number.NEGATIVE_INFINITY;
+  #unsyncedBytes = 0;
   /** Row writes since the last flush. A row that several commands change counts each time. */
   #unwrittenRows = 0;
 
@@ -68,7 +71,6 @@ export class Applier {
     this.#options = options;
     this.#queue = new ApplyQueue(options);
     this.#meta = readMeta(options.catalog);
-    this.#syncedIndex = this.#meta.applied.index;
   }
 
   get meta(): CatalogMeta {
@@ -148,7 +150,7 @@ export class Applier {
         configurationChanged: applied.configured,
         remotesChanged: applied.remotesChanged,
       });
-      this.#options.retention.applied(this.#meta.applied, depthOf(entries).sizeBytes);
+      this.#unsyncedBytes += depthOf(entries).sizeBytes;
       await this.#flushIfDue(catalog);
     }
   }
@@ -167,14 +169,15 @@ export class Applier {
    * the log.
    */
   async #flushIfDue(catalog: CatalogStore): Promise<void> {
-    const { checkpoints, retention, onTrimmable, syncEveryEntries } = this.#options;
+    const { checkpoints, retention, onTrimmable, syncEveryEntries, syncEveryBytes } = this.#options;
     const { index } = this.#meta.applied;
-    const sync = index - this.#syncedIndex >= syncEveryEntries;
+    const sync = index - this.#syncedIndex >= syncEveryEntries || this.#unsyncedBytes >= syncEveryBytes;
     if (!sync && !checkpoints.isAt(index) && this.#unwrittenRows < maxUnwrittenRows) return;
     this.#unwrittenRows = 0;
     await catalog.write([], { sync });
     if (!sync) return;
     this.#syncedIndex = index;
+    this.#unsyncedBytes = 0;
     const through = await retention.trimThrough(index);
     if (through !== undefined) onTrimmable(through);
   }

@@ -8,7 +8,7 @@ import { type LogIndex, logIndex, type NodeId } from "../../base/ids.ts";
 import { votersOf } from "../../raft/configuration.ts";
 import { isQuorum } from "../../raft/quorum.ts";
 import type { Configuration, LogPosition } from "../../raft/types.ts";
-import type { CatalogSpace } from "../../storage/types.ts";
+import type { CatalogSpace, LogStore } from "../../storage/types.ts";
 import type { Gossip } from "../types.ts";
 
 /** The part of this node's log that another node will need. */
@@ -60,8 +60,9 @@ export function appliedByOthers(self: NodeId, configuration: Configuration, goss
 }
 
 export interface RetentionLimits {
-  /** How many applied entries to keep for followers that lag slightly. */
+  /** How much to keep for followers that lag slightly: these entries or these bytes, whichever is less. */
   readonly keepEntries: number;
+  readonly keepBytes: number;
   /**
    * For an active peer, the log is kept up to this size or this multiple of the catalog's size, whichever is larger.
    */
@@ -74,44 +75,28 @@ export interface RetentionLimits {
 }
 
 export interface LogRetentionOptions extends RetentionLimits {
+  readonly log: Pick<LogStore, "indexBeforeLast" | "positionAt">;
   readonly demands: () => readonly LogDemand[];
   readonly diskUsage: () => Promise<CatalogSpace>;
 }
 
-/** A position at which the log may be trimmed, with the bytes that this process had applied up to it. */
-interface TrimPoint {
-  readonly position: LogPosition;
-  readonly bytesThrough: number;
-}
-
 /** Trimming delays other log writes, so each trim is limited to this many entries. */
 const maxTrimmedEntries = 32_768;
-const trimPointsPerWindow = 64;
 
 /**
  * The retention policy for entries that are durable in the catalog. They never occupy more than the remaining free
  * space.
  *
- *   ── trimmed ──┤ what other members lack  │ keepEntries │
+ *   ── trimmed ──┤ what other members lack  │ keepEntries, keepBytes │
  *                └── bounded: beyond that a node pulls the catalog ──► durable
  */
 export class LogRetention {
   readonly #options: LogRetentionOptions;
-  /** The ends of applied batches, oldest first. */
-  #trimPoints: TrimPoint[] = [];
-  #appliedBytes = 0;
+  /** The end of the last trim, which may still be queued. */
+  #trimmedThrough = 0;
 
   constructor(options: LogRetentionOptions) {
     this.#options = options;
-  }
-
-  /** Records that a batch of `sizeBytes`, ending at `position`, was applied. */
-  applied(position: LogPosition, sizeBytes: number): void {
-    this.#appliedBytes += sizeBytes;
-    const spacingEntries = this.#options.keepEntries / trimPointsPerWindow;
-    const before = this.#trimPoints.at(-1)?.position.index ?? 0;
-    if (position.index - before >= spacingEntries)
-      this.#trimPoints.push({ position, bytesThrough: this.#appliedBytes });
   }
 
   /**
@@ -119,26 +104,23 @@ export class LogRetention {
    * catalog.
    */
   async trimThrough(durable: LogIndex): Promise<LogPosition | undefined> {
-    const { keepEntries, activePeerBytes, activePeerCatalogRatio, awayPeerCatalogRatio, demands, diskUsage } =
+    const { log, keepEntries, keepBytes, activePeerBytes, activePeerCatalogRatio, awayPeerCatalogRatio } =
       this.#options;
-    const measured = await diskUsage().catch(() => undefined);
+    const measured = await this.#options.diskUsage().catch(() => undefined);
     if (measured === undefined) return undefined; // retried at the next sync
     const { catalogBytes, freeBytes } = measured;
-    const activePeerFloor = this.#lastIndexOlderThan(
-      Math.min(freeBytes, Math.max(activePeerBytes, activePeerCatalogRatio * catalogBytes)),
-    );
-    const awayPeerFloor = this.#lastIndexOlderThan(Math.min(freeBytes, awayPeerCatalogRatio * catalogBytes));
-    const needed = demands().map(({ after, isActive }) => Math.max(after, isActive ? activePeerFloor : awayPeerFloor));
-    const wanted = Math.max(Math.min(durable - keepEntries, ...needed), activePeerFloor);
-    const first = this.#trimPoints[0]?.position.index ?? 0;
-    const through = Math.min(wanted, durable, first + maxTrimmedEntries);
-    const firstKept = this.#trimPoints.findIndex(({ position }) => position.index > through);
-    return this.#trimPoints.splice(0, firstKept < 0 ? this.#trimPoints.length : firstKept).at(-1)?.position;
-  }
-
-  /** The last trim point that is followed by at least `sizeBytes` of log; 0 if the log is smaller. */
-  #lastIndexOlderThan(sizeBytes: number): number {
-    const last = this.#trimPoints.findLast(({ bytesThrough }) => this.#appliedBytes - bytesThrough >= sizeBytes);
-    return last?.position.index ?? 0;
+    const floorFor = (sizeBytes: number) => log.indexBeforeLast(Math.min(freeBytes, sizeBytes));
+    const activePeerFloor = floorFor(Math.max(activePeerBytes, activePeerCatalogRatio * catalogBytes));
+    const awayPeerFloor = floorFor(awayPeerCatalogRatio * catalogBytes);
+    const needed = this.#options
+      .demands()
+      .map(({ after, isActive }) => Math.max(after, isActive ? activePeerFloor : awayPeerFloor));
+    const recent = Math.max(durable - keepEntries, log.indexBeforeLast(keepBytes));
+    const wanted = Math.max(Math.min(recent, ...needed), activePeerFloor);
+    const base = Math.max(this.#trimmedThrough, log.indexBeforeLast(Number.POSITIVE_INFINITY));
+    const through = logIndex(Math.min(wanted, durable, base + maxTrimmedEntries));
+    if (through <= base) return undefined;
+    this.#trimmedThrough = through;
+    return { index: through, term: log.positionAt(through).term };
   }
 }

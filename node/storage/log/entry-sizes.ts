@@ -14,6 +14,14 @@ export class EntrySizes {
     return { entries: this.#sizes.length, sizeBytes: this.#sizeBytes };
   }
 
+  /** How many of the last entries it takes to reach `sizeBytes`; all if the log is smaller. */
+  countOfLast(sizeBytes: number): number {
+    if (sizeBytes > this.#sizeBytes) return this.#sizes.length;
+    let count = 0;
+    for (let sum = 0; sum < sizeBytes; count += 1) sum += this.#sizes[this.#sizes.length - 1 - count] as number;
+    return count;
+  }
+
   push(sizeBytes: number): void {
     this.#sizes.push(sizeBytes);
     this.#sizeBytes += sizeBytes;

@@ -89,6 +89,10 @@ export class LogStoreOnDisk implements LogStore {
     return total;
   }
 
+  indexBeforeLast(sizeBytes: number): LogIndex {
+    return logIndex(this.#last.index - this.#sizes.countOfLast(sizeBytes));
+  }
+
   async persist(change: Parameters<LogStore["persist"]>[0]) {
     this.#context.failStop.check();
     const first = change.append[0];
@@ -107,7 +111,7 @@ export class LogStoreOnDisk implements LogStore {
       first.index > this.#commitIndex,
       () => `cannot replace entry ${first.index}: the commit index is ${this.#commitIndex}`,
     );
-    const before = this.#positionAt(logIndex(first.index - 1));
+    const before = this.positionAt(logIndex(first.index - 1));
     const { writes, sizes, last } = this.#batchFor(change.append, before);
     const lowersAcked = first.index <= this.#last.index && this.#hasAckedEntries;
     if (vote !== undefined || lowersAcked) {
@@ -148,7 +152,7 @@ export class LogStoreOnDisk implements LogStore {
 
   async trim(through: LogPosition): Promise<void> {
     this.#context.failStop.check();
-    const { term } = this.#positionAt(through.index);
+    const { term } = this.positionAt(through.index);
     invariant(
       term === through.term,
       () => `cannot trim at ${through.index}: expected term ${through.term}, found ${term}`,
@@ -156,7 +160,7 @@ export class LogStoreOnDisk implements LogStore {
     while (this.#base.index < through.index) {
       // One batch moves the base and deletes the entries, so a crash cannot leave a gap and no sync is needed. Delete
       // by key, because a range deletion would make LevelDB read blocks that may be damaged.
-      const base = this.#positionAt(logIndex(Math.min(through.index, this.#base.index + entriesPerTrim)));
+      const base = this.positionAt(logIndex(Math.min(through.index, this.#base.index + entriesPerTrim)));
       const writes: Write[] = [{ key: baseKey, value: encodeBase(base) }];
       for (let index = this.#base.index + 1; index <= base.index; index += 1) {
         writes.push({ key: entryKey(index), value: undefined });
@@ -234,7 +238,7 @@ export class LogStoreOnDisk implements LogStore {
     return { writes, sizes, last };
   }
 
-  #positionAt(index: LogIndex): ChainedPosition {
+  positionAt(index: LogIndex): ChainedPosition {
     if (index === this.#last.index) return this.#last;
     if (index === this.#base.index) return this.#base;
     invariant(

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { systemClock } from "../../../node/base/clock.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
-import { logIndex, newClientId, newCommandId } from "../../../node/base/ids.ts";
+import { logIndex, newClientId, newCommandId, term } from "../../../node/base/ids.ts";
 import { readMeta } from "../../../node/catalog/apply/apply.ts";
 import { commandWindowEntries } from "../../../node/catalog/model/limits.ts";
 import { readClient } from "../../../node/catalog/tables/read-rows.ts";
@@ -44,6 +44,7 @@ function bench(
   scope: TestContext,
   work: (bench: Bench) => Promise<void>,
   wrap: (catalog: CatalogStore) => CatalogStore = (catalog) => catalog,
+  syncEveryBytes = 1 << 20,
 ): Promise<void> {
   return withDisk(join(temporaryFolder(scope), "n1"), foundingOf("n1"), async (stores) => {
     const checkpoints = new Checkpoints(4);
@@ -74,7 +75,12 @@ function bench(
       onDecided: (_durationMs, entries) => parts.written.push(entries),
       onTrimmable: (through) => parts.durable.push(through),
       retention: new LogRetention({
+        log: {
+          indexBeforeLast: () => logIndex(1),
+          positionAt: (index) => ({ index, term: term(1) }),
+        },
         keepEntries: 4,
+        keepBytes: 1 << 20,
         activePeerBytes: 1 << 20,
         activePeerCatalogRatio: 1,
         awayPeerCatalogRatio: 0,
@@ -86,6 +92,7 @@ function bench(
         for (const each of waiting) each.resolve();
       },
       syncEveryEntries: 8,
+      syncEveryBytes,
       commandWindowEntries,
       maxUnappliedEntries: 1000,
       maxUnappliedBytes: 1 << 20,
@@ -128,7 +135,7 @@ describe("applier", () => {
     });
   });
 
-  test("the catalog is synced periodically, and the log is trimmed up to the sync, minus the retained entries", async (t) => {
+  test("the catalog is synced after a start and then periodically, and the log is trimmed up to the sync, minus the retained entries", async (t) => {
     const syncs: boolean[] = [];
     const watch = (catalog: CatalogStore): CatalogStore => ({
       get: (key) => catalog.get(key),
@@ -146,11 +153,24 @@ describe("applier", () => {
         b.applier.enqueue(commandEntries(2, 12));
         await b.until(12);
         await b.applier.stop();
-        assert.deepEqual(syncs, [false, false, true]);
+        assert.deepEqual(syncs, [true, false, true]);
         assert.deepEqual(b.durable, [{ index: 8, term: 1 }]);
       },
       watch,
     );
+  });
+
+  test("large entries are synced and trimmed after fewer of them", async (t) => {
+    const work = async (b: Bench) => {
+      b.applier.enqueue(commandEntries(2, 12));
+      await b.until(12);
+      await b.applier.stop();
+      assert.deepEqual(
+        b.durable.map(({ index }) => index),
+        [4, 8],
+      );
+    };
+    await bench(t, work, undefined, 4 * commandEntry(2).data.length);
   });
 
   test("the log is not trimmed while a peer needs it, and the next trim catches up", async (t) => {

@@ -5,29 +5,35 @@ import {
   appliedByOthers,
   type LogDemand,
   LogRetention,
+  type LogRetentionOptions,
   logDemandsOf,
-  type RetentionLimits,
 } from "../../../node/consensus/log/log-retention.ts";
 import type { Gossip } from "../../../node/consensus/types.ts";
 import { idleFollower, nodeStatus } from "../../support/node-status.ts";
 
 const at = (index: number) => ({ index: logIndex(index), term: term(1) });
 
-/** A retention that has seen `through` entries of 100 bytes applied one at a time. The catalog has 4,000 bytes. */
-function retention(through: number, limits: Partial<RetentionLimits> = {}) {
+/** A retention whose log has `last` entries of 100 bytes. The catalog has 4,000 bytes. */
+function retention(last: number, options: Partial<LogRetentionOptions> = {}) {
   const needs: LogDemand[] = [];
   const disk = { catalogBytes: 4000, freeBytes: 1 << 30 };
+  const log = {
+    last,
+    indexBeforeLast: (sizeBytes: number) => logIndex(Math.max(0, log.last - Math.ceil(sizeBytes / 100))),
+    positionAt: at,
+  };
   const kept = new LogRetention({
+    log,
     demands: () => needs,
     diskUsage: async () => disk,
     keepEntries: 10,
-    activePeerBytes: 1 << 20,
+    keepBytes: 1 << 20,
+    activePeerBytes: 1 << 30,
     activePeerCatalogRatio: 4,
     awayPeerCatalogRatio: 0.5,
-    ...limits,
+    ...options,
   });
-  for (let index = 1; index <= through; index += 1) kept.applied(at(index), 100);
-  return { disk, needs, kept };
+  return { disk, needs, kept, log };
 }
 
 const active = (after: number): LogDemand => ({ after: logIndex(after), isActive: true });
@@ -62,11 +68,11 @@ test("Log retention: for an active peer the log may grow to a multiple of the ca
 });
 
 test("Log retention: for a peer that is away the log is kept up to a fraction of the catalog, which it could pull instead", async () => {
-  const { kept, needs, disk } = retention(100);
+  const { kept, needs, disk, log } = retention(100);
   needs.push(away(0));
   assert.deepEqual(await kept.trimThrough(logIndex(100)), at(80));
   disk.catalogBytes = 1 << 20;
-  for (let index = 101; index <= 200; index += 1) kept.applied(at(index), 100);
+  log.last = 200;
   assert.equal(await kept.trimThrough(logIndex(200)), undefined);
 });
 
@@ -80,29 +86,22 @@ test("Log retention: the log never uses more space than it leaves free", async (
 });
 
 test("Log retention: nothing is trimmed while the free space cannot be read", async () => {
-  const { kept } = retention(100);
-  const unreadable = new LogRetention({
-    demands: () => [],
-    diskUsage: () => Promise.reject(new Error("EIO")),
-    keepEntries: 0,
-    activePeerBytes: 0,
-    activePeerCatalogRatio: 0,
-    awayPeerCatalogRatio: 0,
-  });
-  unreadable.applied(at(1), 100);
-  assert.equal(await unreadable.trimThrough(logIndex(1)), undefined);
-  assert.notEqual(await kept.trimThrough(logIndex(100)), undefined);
+  const { kept } = retention(100, { diskUsage: () => Promise.reject(new Error("EIO")) });
+  assert.equal(await kept.trimThrough(logIndex(100)), undefined);
 });
 
 test("Log retention: a large backlog is trimmed in several passes", async () => {
   const { kept } = retention(100_000);
-  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(32_769));
-  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(65_538));
+  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(32_768));
+  assert.deepEqual(await kept.trimThrough(logIndex(100_000)), at(65_536));
 });
 
-test("Log retention: when many entries are kept, only some batch boundaries are tracked", async () => {
-  const { kept } = retention(1000, { keepEntries: 640 });
-  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(360), "every tenth is tracked");
+test("Log retention: of large entries, fewer are kept, unless a peer needs them", async () => {
+  const { kept, needs } = retention(1000, { keepEntries: 8192, keepBytes: 2000 });
+  needs.push(active(900));
+  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(900));
+  needs.pop();
+  assert.deepEqual(await kept.trimThrough(logIndex(1000)), at(980));
 });
 
 test("Log retention: gossip shows what each peer needs, also when a snapshot is pulled from another node", () => {

@@ -1,5 +1,6 @@
 /** A fake log store that lets a test decide when each write finishes, and whether it succeeds. */
 
+import assert from "node:assert/strict";
 import { logIndex, term } from "../../../node/base/ids.ts";
 import type { Entry, LogPosition } from "../../../node/raft/types.ts";
 import type { LogStore } from "../../../node/storage/types.ts";
@@ -13,6 +14,8 @@ export interface GatedWrite {
 
 /** A log whose writes stay pending until the test settles them. `started` lists all writes so far, in order. */
 export class GatedLog implements LogStore {
+  readonly indexBeforeLast = () => assert.fail("the driver does not choose where to trim");
+  readonly positionAt = this.indexBeforeLast;
   readonly recovered: LogStore["recovered"] = {
     hardState: { term: term(1), votedFor: undefined },
     base: { index: logIndex(1), term: term(1) },
