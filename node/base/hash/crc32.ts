@@ -6,22 +6,27 @@
 import { createRequire } from "node:module";
 import { crc32 as zlibCrc32 } from "node:zlib";
 
-type Crc32 = (bytes: Uint8Array, seed: number) => number;
+type Addon = Readonly<Record<"crc32" | "crc32c", (bytes: Uint8Array, seed: number) => number>>;
 
 /** Below this size, calling the addon costs more than it saves. */
 const addonMinBytes = 1024;
-const addonCrc32 = loadAddon();
+const addon = loadAddon();
 
 /** `seed` is the checksum of the preceding bytes. */
 export function crc32(bytes: Uint8Array, seed = 0): number {
-  return addonCrc32 !== undefined && bytes.length >= addonMinBytes ? addonCrc32(bytes, seed) : zlibCrc32(bytes, seed);
+  return (addonFor(bytes)?.crc32 ?? zlibCrc32)(bytes, seed);
+}
+
+/** The addon, if it is installed and worth calling for these bytes. */
+export function addonFor(bytes: Uint8Array): Addon | undefined {
+  return bytes.length >= addonMinBytes ? addon : undefined;
 }
 
 /** The package is optional: it has no binary for some platforms. */
-function loadAddon(): Crc32 | undefined {
+function loadAddon(): Addon | undefined {
   const require = createRequire(import.meta.url);
   try {
-    return (require("@node-rs/crc32") as { readonly crc32: Crc32 }).crc32;
+    return require("@node-rs/crc32") as Addon;
   } catch {
     return undefined;
   }

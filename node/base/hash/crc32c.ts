@@ -3,11 +3,18 @@
  * matters, because a node checks all its LevelDB tables at every start.
  */
 
+import { addonFor } from "./crc32.ts";
+
+/** `seed` is the checksum of the preceding bytes. */
+export function crc32c(bytes: Uint8Array, seed = 0): number {
+  return (addonFor(bytes)?.crc32c ?? crc32cByTables)(bytes, seed);
+}
+
 /**
  * Processes 16 bytes per iteration, read as 32-bit words, with one lookup table per byte (after "slicing by eight",
- * Kounavis and Berry 2005). `seed` is the checksum of the preceding bytes.
+ * Kounavis and Berry 2005).
  */
-export function crc32c(bytes: Uint8Array, seed = 0): number {
+function crc32cByTables(bytes: Uint8Array, seed: number): number {
   const { buffer, byteOffset, length } = bytes;
   const alignedStart = Math.min(length, -byteOffset & 3); // offset of the first aligned word
   const blockCount = (length - alignedStart) >> 4;

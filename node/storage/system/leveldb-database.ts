@@ -29,6 +29,12 @@ type Database = Level<Uint8Array, Uint8Array>;
 type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
 
 /**
+ * LevelDB keeps 1,000 tables open, and reopens others for each read. At this size they hold the rows of some 17 million
+ * files. A compaction rewrites up to 25 tables at once, which must fit into the disk's reserve.
+ */
+const tableBytes = 8 << 20;
+
+/**
  * Implements `StorageDisk.createLevelDb`, and syncs the new folder and its parent. Creating is separate from opening
  * because LevelDB would otherwise silently replace a database whose `CURRENT` file is missing with an empty one.
  */
@@ -70,6 +76,7 @@ async function start(
     compression: false,
     writeBufferSize: writeBufferBytes,
     cacheSize: cacheBytes,
+    maxFileSize: tableBytes,
     ...openOptions,
   });
   try {
