@@ -59,6 +59,7 @@ import { openBlobStore } from "./storage/blobs/blob-store.ts";
 import { openDataDirectory } from "./storage/data-directory.ts";
 import { Ballast } from "./storage/disk/ballast.ts";
 import { layoutOf } from "./storage/disk/layout.ts";
+import { openSavedCounts } from "./storage/saved-counts.ts";
 import { openScrubProgressFile } from "./storage/scrub-progress-file.ts";
 import type { DataDirectory } from "./storage/types.ts";
 import { UploadStore } from "./storage/uploads/upload-store.ts";
@@ -321,11 +322,12 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const { disk, random, clock } = environment;
   const { minFreeBytes } = config.limits;
   const segments = environment.segments(minFreeBytes);
-  const storeOptions = { dataDir: path, boots, disk };
+  const storeOptions = { dataDir: path, boots, disk, logger };
+  const counts = await openSavedCounts(storeOptions);
   const { urgentThrottle: throttle, bufferMemory: memory } = context.clientTraffic;
   const blobs = await openBlobStore({
     ...storeOptions,
-    logger,
+    counts,
     metrics,
     onFatal,
     clock,
@@ -335,7 +337,10 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
     throttle,
     memory,
   });
-  resources.defer(() => blobs.close());
+  resources.defer(async () => {
+    await blobs.close();
+    await counts.save();
+  });
   const lowSpaceBytes = lowSpaceFactor * minFreeBytes;
   const layout = layoutOf(path);
   const ballast = await Ballast.open({ layout, disk, random, logger, minFreeBytes });
@@ -372,7 +377,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   resources.defer(() => holder.close());
   const scrubFile = await openScrubProgressFile({ dataDir: path, disk, logger });
   const uploadFiles = await UploadStore.open({ dataDir: path, disk, logger });
-  return { blobs, holder, freeBytes, scrubFile, uploadFiles };
+  return { blobs, holder, freeBytes, scrubFile, counts, uploadFiles };
 }
 
 async function openApis(
@@ -419,6 +424,7 @@ async function openApis(
     metrics,
     snapshotCatalog: () => replicated.catalog.snapshot(),
     scanProgress: disk.scrubFile,
+    counts: disk.counts,
     uploadFiles: disk.uploadFiles,
     sendStatusSoon: cluster.sendStatusSoon,
     sealedSecrets: config.nodes.some(({ s3 }) => s3 !== undefined)

@@ -1,6 +1,7 @@
 /** The dependencies and settings that the node passes to `createService`. Each operation picks those it needs. */
 
 import type { MaintenanceOptions } from "../maintenance/options.ts";
+import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
 import type { SealedSecrets } from "./access/sealed-secrets.ts";
@@ -18,6 +19,7 @@ export interface ServiceOptions extends MaintenanceOptions {
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   /** Sends this node's status to its peers ahead of its turn. */
   readonly sendStatusSoon?: () => void;
+  readonly counts?: SavedCounts | undefined;
   readonly uploadFiles: UploadStore;
   /** Undefined if no node in the configuration serves S3. */
   readonly sealedSecrets?: SealedSecrets | undefined;

@@ -20,6 +20,7 @@ import type { Remotes } from "../remote/remotes.ts";
 import type { RequestLatencies } from "../service/cluster/request-latencies.ts";
 import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
+import { type SavedCounts } from "../storage/saved-counts.ts";
 import type { ScanProgressStore } from "../storage/scrub-progress-file.ts";
 import type { BlobStore, CatalogStore, OpenedStores, ScrubProgress } from "../storage/types.ts";
 import type { UploadStore } from "../storage/uploads/upload-store.ts";
@@ -104,6 +105,7 @@ export interface LocalDisk {
   readonly holder: BlobHolder;
   readonly freeBytes: () => number;
   readonly scrubFile: ScanProgressStore;
+  readonly counts: SavedCounts;
   readonly uploadFiles: UploadStore;
 }
 

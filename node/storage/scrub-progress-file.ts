@@ -1,18 +1,16 @@
 /**
  * Saves the progress of the scrub (the periodic verification of all local blobs) in the file `scrub`, so that it
- * resumes after a restart. The file holds a CRC32 as 8 hexadecimal digits, a space, and JSON.
+ * resumes after a restart.
  */
 
-import { crc32 } from "node:zlib";
 import { z } from "zod";
 import { idSchema } from "../base/id-schema.ts";
 import { type BlobId, parseBlobId } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
+import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 import type { StorageDisk } from "./disk/storage-disk.ts";
 import type { ScrubProgressStore } from "./types.ts";
-
-const maxBytes = 4096;
 
 export interface ScrubFileOptions {
   readonly dataDir: string;
@@ -29,53 +27,25 @@ export interface ScanProgressStore extends ScrubProgressStore {
 /** Loads the saved progress. If the file is missing or damaged, the scrub starts over. A failed save is only logged. */
 export async function openScrubProgressFile(options: ScrubFileOptions): Promise<ScanProgressStore> {
   const { dataDir, disk, logger } = options;
-  const { scrub, newScrub } = layoutOf(dataDir);
-  const last = await read(options);
+  const path = layoutOf(dataDir).scrub;
+  const last = await readCheckedJson(disk, path, schema).catch((error: unknown) => {
+    const message = "the scrub progress file is damaged or cannot be read; the scrub starts over";
+    logger.warn({ path, error: String(error) }, message);
+  });
   const store: ScanProgressStore = {
     saved: last?.found,
     comparedUpTo: last?.comparedUpTo,
+    catalogCheckedInRound: last?.catalogCheckedInRound,
     async save(progress) {
-      const json = Buffer.from(JSON.stringify({ ...progress, comparedUpTo: store.comparedUpTo }));
+      const { comparedUpTo, catalogCheckedInRound } = store;
       try {
-        await disk.unlink(newScrub);
-        const fd = await disk.create(newScrub);
-        try {
-          await disk.write(fd, [Buffer.from(`${crcOf(json)} `), json], 0);
-          await disk.syncFile(fd);
-        } finally {
-          disk.close(fd);
-        }
-        await disk.rename(newScrub, scrub);
+        await writeCheckedJson(disk, path, { ...progress, comparedUpTo, catalogCheckedInRound });
       } catch (error) {
         logger.warn({ error: String(error) }, "could not save the scrub progress");
       }
     },
   };
   return store;
-}
-
-async function read({ dataDir, disk, logger }: ScrubFileOptions): Promise<z.output<typeof schema> | undefined> {
-  const path = layoutOf(dataDir).scrub;
-  try {
-    if ((await disk.sizeAt(path)) === undefined) return undefined;
-    const fd = await disk.open(path, "read");
-    try {
-      const bytes = Buffer.alloc(Math.min(disk.sizeOf(fd), maxBytes));
-      const text = bytes.subarray(0, await disk.read(fd, bytes, 0));
-      const json = text.subarray(9);
-      if (text.toString("latin1", 0, 9) === `${crcOf(json)} `) return schema.parse(JSON.parse(json.toString("utf8")));
-    } finally {
-      disk.close(fd);
-    }
-    logger.warn({ path }, "the scrub progress file is damaged; the scrub starts over");
-  } catch (error) {
-    logger.warn({ path, error: String(error) }, "the scrub progress file cannot be read; the scrub starts over");
-  }
-  return undefined;
-}
-
-function crcOf(json: Buffer): string {
-  return crc32(json).toString(16).padStart(8, "0");
 }
 
 const wallMs = z.number().int().min(0);
@@ -85,8 +55,9 @@ const schema = z
     cursor: idSchema(parseBlobId).optional(),
     previousRoundStartedAt: wallMs.optional(),
     comparedUpTo: idSchema(parseBlobId).optional(),
+    catalogCheckedInRound: wallMs.optional(),
   })
-  .transform(({ roundStartedAt, cursor, previousRoundStartedAt, comparedUpTo }) => ({
+  .transform(({ roundStartedAt, cursor, previousRoundStartedAt, ...others }) => ({
     found: { roundStartedAt, cursor, previousRoundStartedAt },
-    comparedUpTo,
+    ...others,
   }));

@@ -311,6 +311,8 @@ export interface ScrubProgress {
 export interface ScrubProgressStore {
   /** The progress that the previous process saved last. */
   readonly saved: ScrubProgress | undefined;
+  /** The `roundStartedAt` of the last round that has verified the catalog. Saved with the progress. */
+  catalogCheckedInRound?: WallMs | undefined;
   /** Never fails, because losing the progress only repeats some work. */
   save(progress: ScrubProgress): Promise<void>;
 }

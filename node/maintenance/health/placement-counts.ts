@@ -6,12 +6,14 @@
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
 import type { LogIndex } from "../../base/ids.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
+import { digestHex } from "../../catalog/tables/digest.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
 import { asListed, listedFile } from "../../catalog/tables/listed-file.ts";
 import { readMeta } from "../../catalog/tables/meta.ts";
 import type { ChangedRow } from "../../catalog/tables/overlay.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import type { Replication } from "../../consensus/types.ts";
+import type { Counts, SavedCounts } from "../../storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../../storage/types.ts";
 import type { FileReplicas } from "./file-state.ts";
 
@@ -24,10 +26,13 @@ export interface Placement extends FileReplicas {
 interface PlacementCounter extends Placement {
   files: number;
   bytes: number;
+  /** The row of a file that was in this group. It stands for the group in the saved counts. */
+  readonly sample: { readonly key: string; readonly value: string };
 }
 
 export interface PlacementCountsOptions {
-  readonly cluster: Pick<Replication, "applied" | "files">;
+  readonly cluster: Pick<Replication, "applied" | "catalog" | "files">;
+  readonly counts?: SavedCounts | undefined;
   readonly snapshotCatalog: () => Promise<CatalogSnapshot>;
   readonly throttle: Throttle;
 }
@@ -37,7 +42,7 @@ const pageRows = 200;
 const maxCachedKeys = 10_000;
 
 /**
- * Each node scans its own catalog once per process, and then updates the counts incrementally:
+ * Each node scans its own catalog once, updates the counts incrementally, and saves them when it stops:
  *
  *   a snapshot of the catalog ──► counted page by page ──┐
  *   the changes applied since then ──────────────────────┴─► one count for each set of nodes
@@ -49,7 +54,17 @@ export class PlacementCounts {
   #isComplete = false;
 
   constructor(options: PlacementCountsOptions) {
+    const { cluster, counts } = options;
     this.#options = options;
+    counts?.provide("placements", () => this.#countsToSave());
+    const saved = counts?.previous.placements;
+    if (saved === undefined || saved.digest !== digestHex(readMeta(cluster.catalog).digest)) return;
+    for (const { key, value, files, bytes } of saved.groups) {
+      const row = { key: Buffer.from(key, "base64"), value: Buffer.from(value, "base64") };
+      Object.assign(this.#counterFor(fileOf(row), row), { files, bytes });
+    }
+    cluster.files.watchAll((rows) => this.#applyChanges(rows));
+    this.#isComplete = true;
   }
 
   /** Undefined until all files are counted. */
@@ -62,7 +77,7 @@ export class PlacementCounts {
   }
 
   /**
-   * Counts all files, then follows changes until `signal` aborts.
+   * Counts all files, unless `signal` aborts. It then follows changes for as long as the catalog is open.
    * @throws catalog read errors; the call can be retried
    */
   async start(signal: AbortSignal): Promise<undefined> {
@@ -89,8 +104,15 @@ export class PlacementCounts {
       stop();
       throw error;
     }
-    signal.addEventListener("abort", stop, { once: true });
     this.#isComplete = true;
+  }
+
+  #countsToSave(): Counts["placements"] {
+    if (!this.#isComplete) return undefined;
+    const groups = [...this.#counters.values()].flatMap(({ sample, files, bytes }) =>
+      files > 0 ? { ...sample, files, bytes } : [],
+    );
+    return { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups };
   }
 
   #applyChanges(rows: readonly ChangedRow[]): void {
@@ -101,26 +123,39 @@ export class PlacementCounts {
   }
 
   #add(row: Row, files: 1 | -1): void {
-    const { clientId, name } = parseFileKey(row.key);
-    const file = asListed(listedFile(clientId, row, name));
+    const file = fileOf(row);
     const { placementKey } = file;
     let counter = this.#byKey.get(placementKey);
     if (counter === undefined) {
       if (this.#byKey.size === maxCachedKeys) this.#byKey.clear();
-      this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
+      this.#byKey.set(placementKey, (counter = this.#counterFor(file, row)));
     }
     counter.files += files;
     counter.bytes += files * file.sizeBytes;
   }
 
-  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas): PlacementCounter {
+  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas, { key, value }: Row): PlacementCounter {
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
     const text = `${replicas} ${cappedFrom} ${nodes.join()} ${remote?.id} ${remote?.state} ${intactLocation({ remote }) !== undefined}`;
-    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, remote, files: 0, bytes: 0 };
+    const sample = { key: Buffer.from(key).toString("base64"), value: Buffer.from(value).toString("base64") };
+    const counter = this.#counters.get(text) ?? {
+      replicas,
+      cappedFrom,
+      holders: present,
+      remote,
+      sample,
+      files: 0,
+      bytes: 0,
+    };
     this.#counters.set(text, counter);
     return counter;
   }
+}
+
+function fileOf(row: Row): ReturnType<typeof asListed> {
+  const { clientId, name } = parseFileKey(row.key);
+  return asListed(listedFile(clientId, row, name));
 }
 
 async function* filePages(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {

@@ -20,6 +20,7 @@ import type { Metrics } from "../../base/telemetry/metrics.ts";
 import { FailStop } from "../disk/fail-stop.ts";
 import { layoutOf } from "../disk/layout.ts";
 import type { StorageDisk } from "../disk/storage-disk.ts";
+import type { SavedCounts } from "../saved-counts.ts";
 import type {
   BlobReader,
   BlobStore,
@@ -71,6 +72,8 @@ export interface BlobStoreOptions {
   readonly jobs?: Jobs | undefined;
   /** Throttles the initial count and compaction. By default they run at full speed. */
   readonly throttle?: Throttle | undefined;
+  /** Without them, the store counts its blobs after each opening. */
+  readonly counts?: SavedCounts | undefined;
   /** The memory budget for read and write buffers. */
   readonly memory?: FairSharePool | undefined;
 }
@@ -104,7 +107,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
   if (options.createsMissingFolders !== true) await requireBlobFolders(disk, layout);
   const sequence = await StagingSequence.open({ layout, disk, failStop, boots });
   const shards = await failStop.guard("opening the blob store", () =>
-    ShardStore.open(dataDir, { ...shared, maxSegmentBlobBytes: tuning.limitBytes }),
+    ShardStore.open(dataDir, { ...shared, maxSegmentBlobBytes: tuning.limitBytes }, options.counts),
   );
   const segments = await SegmentStore.open({
     ...shared,
@@ -116,6 +119,7 @@ export async function openBlobStore(options: BlobStoreOptions): Promise<BlobStor
     nextWriteSequence: () => sequence.next(),
     throttle,
     jobs,
+    counts: options.counts,
   });
   const maxSegmentBlobBytes = tuning.limitBytes;
   const parts = {

@@ -16,6 +16,10 @@ export class FailStop {
     this.#onFailure = onFailure;
   }
 
+  get hasFailed(): boolean {
+    return this.#firstFailure !== undefined;
+  }
+
   /** @throws {DepositoError} `storage-failed` if an earlier guarded write failed. */
   check(): void {
     if (this.#firstFailure !== undefined) {

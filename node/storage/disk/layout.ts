@@ -19,6 +19,8 @@
  *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
  *   ├── members             addresses of members that the configuration lacks      (member-addresses-file.ts)
  *   ├── members.new         temporary file for replacing `members`; never read
+ *   ├── counts              what the node had counted when it last stopped         (saved-counts.ts)
+ *   ├── counts.new          temporary file for replacing `counts`; never read
  *   ├── scrub               the progress of the scrub                              (scrub-progress-file.ts)
  *   └── scrub.new           temporary file for replacing `scrub`; never read
  *
@@ -46,9 +48,8 @@ export function layoutOf(root: string) {
     newStaged: join(root, "staged.new"),
     uploads: join(root, "uploads"),
     members: join(root, "members"),
-    newMembers: join(root, "members.new"),
+    counts: join(root, "counts"),
     scrub: join(root, "scrub"),
-    newScrub: join(root, "scrub.new"),
     ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),
     log: (generation: number) => join(root, `log-${generation}`),
     catalog: (generation: number) => join(root, `catalog-${generation}`),
@@ -76,6 +77,8 @@ const knownNames: readonly string[] = [
   "uploads",
   "members",
   "members.new",
+  "counts",
+  "counts.new",
   "scrub",
   "scrub.new",
 ];

@@ -4,6 +4,7 @@ import { unthrottled } from "../../../node/base/flow/background-throttle.ts";
 import { logIndex, type NodeId } from "../../../node/base/ids.ts";
 import type { CatalogReader } from "../../../node/catalog/model/types.ts";
 import { RiskCounter } from "../../../node/maintenance/health/risk-counter.ts";
+import type { Counts } from "../../../node/storage/saved-counts.ts";
 import type { CatalogSnapshot } from "../../../node/storage/types.ts";
 import { FakeFiles } from "../../consensus/support/fake-files.ts";
 import { foundingOf } from "../../consensus/support/node-disk.ts";
@@ -31,16 +32,22 @@ async function setUp() {
     return { ...frozen, range };
   };
   let meanwhile = async () => undefined as unknown;
-  const survey = new RiskCounter({
-    cluster: replication,
-    snapshotCatalog,
-    isSilent: () => false,
-    remotes: () => [],
-    clock: new ManualClock(),
-    throttle: unthrottled,
-    jobs: testJobs(),
-  });
+  let readCounts = (): unknown => undefined;
+  const create = (previous: Counts) =>
+    new RiskCounter({
+      counts: { previous, provide: (_kind, read) => (readCounts = read) },
+      cluster: replication,
+      snapshotCatalog,
+      isSilent: () => false,
+      remotes: () => [],
+      clock: new ManualClock(),
+      throttle: unthrottled,
+      jobs: testJobs(),
+    });
+  const survey = create({});
   return {
+    create,
+    saved: () => JSON.parse(JSON.stringify({ placements: readCounts() })) as Counts,
     log,
     files,
     replication,
@@ -95,6 +102,22 @@ test("Risk: changes after the scan show at once, without reading any file", asyn
   await note(n3, true);
   assert.deepEqual(survey.read(), { short: 1, colocated: 0, atRisk: 0, unreadable: 0, lost: 0, isExact: true });
   assert.equal(pages(), 1);
+});
+
+test("Risk: saved counts spare the next start its scan, unless the catalog has changed since", async () => {
+  const { files, note, counted, pages, create, saved } = await setUp();
+  await files.deposit("f", [n2], 2);
+  await files.deposit("g", [n1, n2, n3], 3);
+  await note(n2, true);
+  assert.deepEqual(saved(), {}, "nothing is counted yet");
+  const before = await counted();
+  const counts = saved();
+  const next = create(counts);
+  assert.deepEqual(next.read(), before);
+  await files.deposit("h", [n1, n2], 2);
+  assert.deepEqual(next.read(), { short: 3, colocated: 0, atRisk: 1, unreadable: 1, lost: 0, isExact: true });
+  assert.equal(pages(), 1);
+  assert.equal(create(counts).read().isExact, false);
 });
 
 test("Risk: a file that is created, replaced or deleted during the scan is counted at most once", async () => {

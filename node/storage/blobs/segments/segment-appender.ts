@@ -109,11 +109,14 @@ export class SegmentAppender {
     return this.submit({ blobs: 0, bytes: 0, apply });
   }
 
-  /** Waits for all queued requests and seals the segment. Do not call `submit` afterwards. */
+  /**
+   * Waits for all queued requests, seals the segment, and moves the checkpoint past it, so that the next start replays
+   * nothing. Do not call `submit` afterwards.
+   */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
     // `failStop` records any failure.
-    if (this.#segment !== undefined) await this.#seal(this.#segment).catch(() => undefined);
+    await this.#finishSegment().catch(() => undefined);
     if (this.#segment !== undefined) this.#close(this.#segment);
     this.#segment = undefined;
   }

@@ -22,7 +22,6 @@ import {
   type StorageDisk,
 } from "../../disk/storage-disk.ts";
 import { idBytes, readId, readUInt64, type StoredBlob, writeId, writeUInt64 } from "../blob-format.ts";
-import { IdBloomFilter } from "./id-bloom-filter.ts";
 import { SegmentSet } from "./segment-set.ts";
 
 /** A blob in a segment, and the offset of its record. */
@@ -82,41 +81,40 @@ const rowsPerPage = 250;
 export class SegmentIndex {
   readonly #db: LevelDbStore;
   readonly #options: SegmentIndexOptions;
-  readonly #bloomFilter = new IdBloomFilter();
   /** Blobs whose rows were found damaged. */
   readonly #damaged = new Set<BlobId>();
   #pending = new Map<BlobId, IndexEntry | undefined>();
   /** The rows that are being written to LevelDB. */
   #writing: RowChanges = new Map();
   #flushing: Promise<void> | undefined;
+  #checkpoint: number;
+
+  /** Whether a row was damaged or unreadable since opening. Counts of the rows may then be wrong. */
+  hasMisread = false;
 
   readonly compacting: SegmentSet;
   readonly unread: SegmentSet;
 
-  private constructor({ store, compacting, unread }: Opened, options: SegmentIndexOptions) {
+  private constructor({ store, compacting, unread }: Opened, options: SegmentIndexOptions, checkpoint = 0) {
+    this.#checkpoint = checkpoint;
     this.#db = store;
     this.compacting = compacting;
     this.unread = unread;
     this.#options = options;
   }
 
-  /**
-   * Opens the index and returns it with its checkpoint. An unusable index is replaced by an empty one with checkpoint
-   * 0.
-   */
-  static async open(
-    options: SegmentIndexOptions,
-  ): Promise<{ readonly index: SegmentIndex; readonly checkpoint: number }> {
+  /** Opens the index. An unusable one is replaced by an empty one with checkpoint 0. */
+  static async open(options: SegmentIndexOptions): Promise<SegmentIndex> {
     const { layout, disk, failStop, logger } = options;
     const dbOptions: LevelDbOptions = { path: layout.segmentIndex, memory, disk, failStop, openDatabases: new Set() };
     const names = await failStop.guard("looking for the segment index", () => listDirectory(disk, layout.root));
     if (names.includes(basename(dbOptions.path))) {
       const found = await openExisting(dbOptions);
-      if (typeof found !== "string") return { index: new SegmentIndex(found, options), checkpoint: found.checkpoint };
+      if (typeof found !== "string") return new SegmentIndex(found, options, found.checkpoint);
       logger.error({ finding: found }, "the segment index is unusable; rebuilding it from the segments");
       await failStop.guard("removing a damaged index", () => disk.removeTree(dbOptions.path));
     }
-    return { index: new SegmentIndex(await openSegmentSets(await createLevelDb(dbOptions)), options), checkpoint: 0 };
+    return new SegmentIndex(await openSegmentSets(await createLevelDb(dbOptions)), options);
   }
 
   /**
@@ -142,7 +140,6 @@ export class SegmentIndex {
   last(blobId: BlobId): IndexEntry | "damaged" | undefined {
     for (const changes of [this.#pending, this.#writing]) if (changes.has(blobId)) return changes.get(blobId);
     const key = keyOf(blobId);
-    if (!this.#bloomFilter.mayContain(key)) return undefined;
     let value: Uint8Array | undefined;
     try {
       value = this.#db.get(key);
@@ -202,6 +199,12 @@ export class SegmentIndex {
   async checkpoint(segment: number): Promise<void> {
     await this.sync();
     await this.#db.write([checkpointRow(segment)], { sync: true });
+    this.#checkpoint = segment;
+  }
+
+  /** All segments before this one are durably indexed; 0 for a new index. */
+  get checkpointed(): number {
+    return this.#checkpoint;
   }
 
   /**
@@ -220,10 +223,7 @@ export class SegmentIndex {
     return { rows: this.#decodeAll(found), next: last && readId(Buffer.from(last.key), 1) };
   }
 
-  /**
-   * Returns a point-in-time view. The caller must flush earlier changes first. Iterating over all its rows also
-   * completes the Bloom filter.
-   */
+  /** Returns a point-in-time view. The caller must flush earlier changes first. */
   snapshot(): { rows(after?: BlobId): AsyncGenerator<readonly SegmentRow[]>; close(): Promise<void> } {
     const snapshot = this.#db.snapshot();
     return { rows: (after) => this.#rowsOf(snapshot, after), close: () => snapshot.close() };
@@ -244,13 +244,11 @@ export class SegmentIndex {
     // Read in pages: a page is either complete or fails, whereas a long iterator reports skipped rows only at its end.
     for (let isLast = false; !isLast; ) {
       const rows = await snapshot.first(range, rowsPerPage);
-      for (const { key } of rows) this.#bloomFilter.add(key);
       yield this.#decodeAll(rows);
       const last = rows.at(-1);
       if (last !== undefined) range = { ...range, from: Buffer.concat([last.key, Buffer.of(0)]) };
       isLast = rows.length < rowsPerPage;
     }
-    this.#bloomFilter.isComplete = true;
   }
 
   async #flush(): Promise<void> {
@@ -260,7 +258,6 @@ export class SegmentIndex {
         this.#writing = this.#pending;
         this.#pending = new Map();
         const writes = [...this.#writing].map(encodeRow);
-        for (const { key } of writes) this.#bloomFilter.add(key);
         await this.#db.write(writes, { sync: false });
         this.#writing = new Map();
       }
@@ -277,6 +274,7 @@ export class SegmentIndex {
    */
   #failure(what: string, error: unknown): Error {
     const { failStop } = this.#options;
+    this.hasMisread = true;
     return classifyDiskError(error, "reading") === "corrupt"
       ? failStop.fail("the segment index is damaged on disk; restart this node to rebuild it", error)
       : readFailure(what, error, "storage-unreadable");
@@ -290,6 +288,7 @@ export class SegmentIndex {
     const decoded = decodeIndexEntry(row);
     if (decoded === undefined) {
       if (row.key.length === blobKeyBytes) this.#damaged.add(readId(Buffer.from(row.key), 1));
+      this.hasMisread = true;
       this.#options.onDamage();
       this.#options.logger.error(
         { key: Buffer.from(row.key).toString("hex") },

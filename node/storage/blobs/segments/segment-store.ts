@@ -14,6 +14,7 @@ import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import type { Layout } from "../../disk/layout.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
+import type { Counts, SavedCounts } from "../../saved-counts.ts";
 import type { CollectResult, SmallBlob, StoreResult } from "../../types.ts";
 import {
   type BlobContent,
@@ -48,11 +49,20 @@ export interface SegmentStoreOptions {
   /** Throttles background work. */
   readonly throttle: Throttle;
   readonly jobs: Jobs;
+  readonly counts: SavedCounts | undefined;
 }
 
 /** The result of a removal, plus the ids that were not found in any segment. */
 export interface SegmentCollectResult extends CollectResult {
   readonly notInSegments: readonly BlobId[];
+}
+
+interface Recovered {
+  readonly files: SegmentFiles;
+  readonly index: SegmentIndex;
+  readonly nextSegment: number;
+  /** The previous run's counts, if the index is as that run left it. */
+  readonly saved: Counts["segments"];
 }
 
 /** Called when a read fails. */
@@ -87,7 +97,7 @@ export class SegmentStore {
   #initialSnapshot: ReturnType<SegmentIndex["snapshot"]> | undefined;
   #countedThrough: BlobId | undefined;
 
-  private constructor(options: SegmentStoreOptions, files: SegmentFiles, index: SegmentIndex, nextSegment: number) {
+  private constructor(options: SegmentStoreOptions, { files, index, nextSegment, saved }: Recovered) {
     this.#options = options;
     this.#files = files;
     this.#index = index;
@@ -95,7 +105,9 @@ export class SegmentStore {
     const parts = { ...options, files, index, usage: this.#usage };
     this.#appender = new SegmentAppender({ ...parts, nextSegment, onFreed });
     this.#compactor = new SegmentCompactor({ ...parts, appender: this.#appender, folder: options.layout.segments });
-    this.#initialSnapshot = index.snapshot();
+    if (saved === undefined) this.#initialSnapshot = index.snapshot();
+    else this.#usage.restore(saved.live);
+    options.counts?.provide("segments", () => this.#countsToSave());
   }
 
   /** Creates any missing directories, and brings the index up to date with the segments. */
@@ -105,9 +117,12 @@ export class SegmentStore {
       SegmentFiles.open({ path: layout.segments, disk, failStop }),
     );
     const onDamage = () => metrics.damaged.inc();
-    const { index, checkpoint } = await SegmentIndex.open({ layout, disk, failStop, logger, onDamage });
+    const index = await SegmentIndex.open({ layout, disk, failStop, logger, onDamage });
+    const checkpoint = index.checkpointed;
+    const previous = options.counts?.previous.segments;
+    const isUnchanged = previous?.checkpoint === checkpoint && files.numbers.every((number) => number < checkpoint);
     const nextSegment = await recoverSegments({ files, index, checkpoint, logger });
-    return new SegmentStore(options, files, index, nextSegment);
+    return new SegmentStore(options, { files, index, nextSegment, saved: isUnchanged ? previous : undefined });
   }
 
   /**
@@ -250,14 +265,16 @@ export class SegmentStore {
    * @throws the signal's reason; {DepositoError} `storage-unreadable`
    */
   async count(throttle: Throttle, signal: AbortSignal): Promise<void> {
+    if (this.#usage.isCounted) return;
     const snapshot = this.#initialSnapshot;
-    if (snapshot === undefined) return;
-    for await (const rows of throttlePages(throttle, signal, snapshot.rows(this.#countedThrough))) {
-      for (const row of rows) this.#usage.recordMove(undefined, row);
-      this.#countedThrough = rows.at(-1)?.blob.blobId ?? this.#countedThrough;
+    if (snapshot !== undefined) {
+      for await (const rows of throttlePages(throttle, signal, snapshot.rows(this.#countedThrough))) {
+        for (const row of rows) this.#usage.recordMove(undefined, row);
+        this.#countedThrough = rows.at(-1)?.blob.blobId ?? this.#countedThrough;
+      }
+      this.#initialSnapshot = undefined;
+      await snapshot.close();
     }
-    this.#initialSnapshot = undefined;
-    await snapshot.close();
     this.#usage.markCounted();
     this.#compactor.schedule(this.#files.numbers);
   }
@@ -276,8 +293,16 @@ export class SegmentStore {
     await this.#compactor.stop();
     await this.#appender.close();
     await this.#initialSnapshot?.close();
+    // The saved counts must not outlast rows that a power failure would lose. `failStop` records any failure.
+    await this.#index.sync().catch(() => undefined);
     await this.#index.close();
     this.#files.close();
+  }
+
+  #countsToSave(): Counts["segments"] {
+    const live = this.#usage.saved;
+    const isExact = live !== undefined && !this.#index.hasMisread && !this.#options.failStop.hasFailed;
+    return isExact ? { checkpoint: this.#index.checkpointed, live } : undefined;
   }
 
   async *#idsWhere(after: BlobId | undefined, matches: (segment: number) => boolean) {

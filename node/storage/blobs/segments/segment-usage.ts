@@ -3,8 +3,11 @@
  * and the blob store to report its usage.
  */
 
+import type { Counts } from "../../saved-counts.ts";
 import { blobRecordBytes } from "./segment-format.ts";
 import type { SegmentRow } from "./segment-index.ts";
+
+type SavedUsage = NonNullable<Counts["segments"]>["live"];
 
 /** Totals are zero until all rows that the index had at opening have been counted. */
 export class SegmentUsage {
@@ -16,6 +19,18 @@ export class SegmentUsage {
   recordMove(from: SegmentRow | undefined, to: SegmentRow | undefined): void {
     if (from !== undefined) this.#add(from, -1);
     if (to !== undefined) this.#add(to, 1);
+  }
+
+  /** Takes over the counts of an earlier run, instead of a `recordMove` for each row. */
+  restore(saved: SavedUsage): void {
+    for (const { segment, ...live } of saved) this.#live.set(segment, live);
+  }
+
+  /** Undefined while the count is incomplete, or if it has missed a row. */
+  get saved(): SavedUsage | undefined {
+    const all = [...this.#live].map(([segment, live]) => ({ segment, ...live }));
+    const isSound = all.every(({ count, bytes }) => count >= 0 && bytes >= 0);
+    return this.#isCounted && isSound ? all.filter(({ count }) => count > 0) : undefined;
   }
 
   /** Called once every existing row has been passed to `recordMove`. */

@@ -112,6 +112,11 @@ export class LinkFolders {
     this.#cleanupCandidates.add(blobId);
   }
 
+  /** Whether a folder may still have to be removed. */
+  get needsCleanUp(): boolean {
+    return this.#cleanupCandidates.size > 0;
+  }
+
   /** Removes the folders that a crash left, or that could not be examined before. */
   async cleanUp(isStopped: () => boolean = () => false): Promise<void> {
     const known = [...this.#cleanupCandidates];

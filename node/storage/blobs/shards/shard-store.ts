@@ -7,6 +7,7 @@ import { join } from "node:path";
 import type { BlobId, WriteSequence } from "../../../base/ids.ts";
 import { syncDirectory } from "../../disk/directories.ts";
 import { type Layout, layoutOf } from "../../disk/layout.ts";
+import type { Counts, SavedCounts } from "../../saved-counts.ts";
 import type { CollectResult } from "../../types.ts";
 import { inParallel } from "../in-parallel.ts";
 import { Shard, type ShardOptions } from "./shard.ts";
@@ -41,7 +42,11 @@ export class ShardStore {
   }
 
   /** Creates any missing directories below `dataDir`, and empties the staging directory. */
-  static async open(dataDir: string, options: Omit<ShardOptions, "path" | "parent">): Promise<ShardStore> {
+  static async open(
+    dataDir: string,
+    options: Omit<ShardOptions, "path" | "parent">,
+    counts?: SavedCounts,
+  ): Promise<ShardStore> {
     const { blobs, stage, legacyStage, segments } = layoutOf(dataDir);
     const { disk } = options;
     await disk.makeDirectory(blobs);
@@ -57,7 +62,10 @@ export class ShardStore {
     const shards = new ShardStore({ blobs, stage }, { ...options, parent });
     const present = new Set(await disk.names(blobs));
     const existing = shardNames.filter((name) => present.has(name));
-    await inParallel(existing, 8, (name) => shards.#shardAt(shardNumber(name)).openExisting());
+    await inParallel(existing, 8, (name) =>
+      shards.#shardAt(shardNumber(name)).openExisting(counts?.previous.shards?.[name]),
+    );
+    counts?.provide("shards", () => shards.#countsToSave());
     return shards;
   }
 
@@ -135,6 +143,16 @@ export class ShardStore {
   async close(): Promise<void> {
     await Promise.all(this.#created.map((shard) => shard.close()));
     this.#options.disk.close(this.#options.parent);
+  }
+
+  #countsToSave(): Counts["shards"] {
+    if (this.#options.failStop.hasFailed) return undefined;
+    return Object.fromEntries(
+      shardNames.flatMap((name, number) => {
+        const saved = this.#shards[number]?.saved;
+        return saved === undefined ? [] : [[name, saved]];
+      }),
+    );
   }
 
   #shardAt(number: number): Shard {

@@ -11,6 +11,7 @@ import { readFailure } from "../../disk/disk-errors.ts";
 import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
+import type { Counts } from "../../saved-counts.ts";
 import type { CollectResult } from "../../types.ts";
 import { payloadBytes } from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
@@ -35,6 +36,8 @@ export interface ShardOptions {
   /** Blobs of at most this size are normally stored in segments. */
   readonly maxSegmentBlobBytes: number;
 }
+
+type ShardCount = NonNullable<Counts["shards"]>[string];
 
 interface QueuedChange {
   /** Returns whether it changed directory entries, which must then be synced. */
@@ -89,10 +92,12 @@ export class Shard {
     this.links = new LinkFolders({ ...options, waitDurable: () => this.waitDurable() });
   }
 
-  /** Opens and syncs a directory that an earlier process created. */
-  async openExisting(): Promise<void> {
+  /** Opens and syncs a directory that an earlier process created. Without its `saved` count, the shard is uncounted. */
+  async openExisting(saved?: ShardCount): Promise<void> {
     const { disk, path } = this.#options;
-    this.#counted = false;
+    this.#counted = saved !== undefined;
+    if (saved !== undefined)
+      [this.#files, this.#bytes, this.#smallFiles] = [saved.files, saved.bytes, saved.smallFiles];
     this.#directory = await disk.open(path, "read");
     // That process may have crashed before syncing its changes, and this process will rely on them.
     await disk.syncDirectory(this.#directory);
@@ -253,6 +258,16 @@ export class Shard {
    */
   usage(): { readonly files: number; readonly bytes: number } {
     return { files: Math.max(0, this.#files), bytes: Math.max(0, this.#bytes) };
+  }
+
+  /**
+   * The count for the next start, if it is exact and no folder awaits its removal. An empty shard is always counted
+   * again, because a node leaves the cluster once its disk is empty, and an operator may add files meanwhile.
+   */
+  get saved(): ShardCount | undefined {
+    const count = { files: this.#files, bytes: this.#bytes, smallFiles: this.#smallFiles };
+    const isSound = count.files > 0 && count.bytes >= 0 && count.smallFiles >= 0;
+    return isSound && !this.hasUnknownBlobs && !this.links.needsCleanUp ? count : undefined;
   }
 
   /**

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { type Throttle, unthrottled } from "../../node/base/flow/background-throttle.ts";
+import { silentLogger } from "../../node/base/telemetry/logger.ts";
+import { type BlobStoreOnDisk, openBlobStore } from "../../node/storage/blobs/blob-store.ts";
+import { openSavedCounts } from "../../node/storage/saved-counts.ts";
+import { tinySegments } from "./blobs/blob-harness.ts";
+import { blobOf, readBack, stream, temporaryFolder } from "./blobs/builders.ts";
+import { spyDisk, systemError } from "./spy-disk.ts";
+
+const [small, other, large] = [blobOf(1000), blobOf(2000), blobOf(200_000)];
+const all = { files: 3, bytes: 203_000 };
+
+/** A store with three blobs that was closed cleanly. `run` opens it, and reports what the opening and the count read. */
+async function stopped(t: TestContext) {
+  const { path: dataDir, remove } = await temporaryFolder();
+  t.after(remove);
+  const disk = spyDisk();
+  const sizeAt = t.mock.method(disk, "sizeAt");
+  let boots = 0;
+  const run = async (
+    work: (store: BlobStoreOnDisk) => Promise<unknown> = async () => undefined,
+    { saves = true } = {},
+  ) => {
+    let indexPages = 0;
+    const throttle: Throttle = {
+      run: (signal, step) => {
+        indexPages += 1;
+        return unthrottled.run(signal, step);
+      },
+    };
+    const options = { dataDir, boots: ++boots, disk, logger: silentLogger };
+    const counts = await openSavedCounts(options);
+    disk.done.length = 0;
+    sizeAt.mock.resetCalls();
+    const onFatal = () => undefined;
+    const store = await openBlobStore({
+      ...options,
+      counts,
+      throttle,
+      segments: tinySegments,
+      metrics: undefined,
+      onFatal,
+    });
+    // Before compaction can read a segment.
+    const isReplayed = disk.done.some(({ operation, path }) => operation === "read" && path.includes("segments"));
+    await store.counted;
+    const countsLarge = sizeAt.mock.calls.some(({ arguments: [path] }) => path.endsWith(large.info.blobId));
+    const found = { ...store.usage(), countsSmall: indexPages > 0, countsLarge };
+    await work(store);
+    await store.close();
+    if (saves) await counts.save();
+    return { ...found, isReplayed };
+  };
+  await run(async (store) => {
+    for (const blob of [small, other, large]) await stream(store, blob);
+  });
+  return { dataDir, disk, run };
+}
+
+const fromSaved = { countsSmall: false, countsLarge: false, isReplayed: false };
+const counted = { countsSmall: true, countsLarge: true, isReplayed: false };
+
+test("Saved counts: after a clean stop, a start replays no segment and counts no blob", async (t) => {
+  const { run } = await stopped(t);
+  const remove = async (store: BlobStoreOnDisk) => {
+    assert.deepEqual(await readBack(store, other.info.blobId), other.bytes);
+    await store.remove([small.info.blobId]);
+  };
+  assert.deepEqual(await run(remove), { ...all, ...fromSaved });
+  assert.deepEqual(await run(), { files: 2, bytes: 202_000, ...fromSaved });
+});
+
+test("Saved counts: they are not used after a run that saved none, such as a crash or an earlier release", async (t) => {
+  const { run } = await stopped(t);
+  await run((store) => store.remove([small.info.blobId]), { saves: false });
+  assert.deepEqual(await run(), { files: 2, bytes: 202_000, ...counted });
+});
+
+test("Saved counts: a damaged file or a rebuilt index means counting again", async (t) => {
+  const { dataDir, run } = await stopped(t);
+  await writeFile(join(dataDir, "counts"), "00000000 {}");
+  assert.deepEqual(await run(), { ...all, ...counted });
+  await rm(join(dataDir, "segment-index"), { recursive: true });
+  assert.deepEqual(await run(), { ...all, countsSmall: true, countsLarge: false, isReplayed: true });
+});
+
+test("Saved counts: a store whose disk has failed saves none", async (t) => {
+  const { disk, run } = await stopped(t);
+  await run(async (store) => {
+    disk.before = ({ operation }) => {
+      if (operation === "unlink") throw systemError("EIO");
+    };
+    await assert.rejects(store.remove([large.info.blobId]), { code: "storage-failed" });
+    disk.before = () => undefined;
+  });
+  assert.deepEqual(await run(), { ...all, ...counted });
+});
