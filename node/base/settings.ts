@@ -37,9 +37,11 @@ export interface GcSettings {
    * be in the log yet.
    */
   readonly collectEveryMs: number;
+  /** A pass ends after this many blobs in a row that are in order, and the next one resumes there. */
+  readonly blobsPerPass: number;
 }
 
-export const defaultGcSettings: GcSettings = { collectEveryMs: 10 * 60_000 };
+export const defaultGcSettings: GcSettings = { collectEveryMs: 10 * 60_000, blobsPerPass: 100_000 };
 
 /** The size of the cache for small files that this node recently received from or sent to clients. */
 export const defaultBlobCacheBytes = 32 << 20;

@@ -1,11 +1,37 @@
 /**
  * Derives figures from a node's scrub cursor, for metrics and file health reports: when a replica was last verified,
- * and how much of the current round is done.
+ * how much of the current round is done, and whether a round can end in time.
  */
 
 import type { BlobId } from "../base/ids.ts";
+import type { RepairSettings } from "../base/settings.ts";
 import type { WallMs } from "../catalog/model/types.ts";
 import type { ScrubProgress } from "../storage/types.ts";
+
+/** The fraction of the scrub interval that a round takes. The remainder is slack for slow reads. */
+const roundShare = 0.45;
+/** The fixed cost of checking a replica, charged to the rate limit in addition to its bytes. */
+export const checkOverheadBytes = 4096;
+
+export function roundMsOf({ scrubIntervalHours }: Pick<RepairSettings, "scrubIntervalHours">): number {
+  return scrubIntervalHours * 3_600_000 * roundShare;
+}
+
+/** The warning for operators about nodes that hold more than a round can read, or undefined if there are none. */
+export function slowScrubWarning(
+  nodes: readonly { readonly id: string; readonly present: number; readonly bytes: number }[],
+  repair: Pick<RepairSettings, "scrubIntervalHours" | "maxMiBPerSecond">,
+): string | undefined {
+  const neededRate = ({ present, bytes }: (typeof nodes)[number]) =>
+    (bytes + present * checkOverheadBytes) / 2 ** 20 / (roundMsOf(repair) / 1000);
+  const slow = nodes.filter((node) => neededRate(node) > repair.maxMiBPerSecond);
+  if (slow.length === 0) return undefined;
+  const rate = Math.ceil(Math.max(...slow.map(neededRate)));
+  return (
+    `the scrub cannot verify all replicas of ${slow.map(({ id }) => id).join(", ")} every ${repair.scrubIntervalHours} hours. ` +
+    `Raise repair.maxMiBPerSecond to more than ${rate}, raise repair.scrubIntervalHours, or add a node`
+  );
+}
 
 /**
  * A lower bound on when a present replica was last verified, from its node's scrub progress. Undefined if the scrub has

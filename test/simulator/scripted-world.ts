@@ -50,7 +50,7 @@ function planOf({ nodes = 3, tuning, level }: ScriptOptions): Plan {
     minReplicas: 1,
     tuning: { ...defaultTuning, ...shortLog, ...tuning },
     network: { ...faultless, typicalDelayMs: 1, roundTripMs: 0, bytesPerMs: Infinity, buffersDuringCuts: false },
-    gcSettings: { collectEveryMs: 60_000 },
+    gcSettings: { collectEveryMs: 60_000, blobsPerPass: 100_000 },
     scrubIntervalHours: 168,
   };
 }

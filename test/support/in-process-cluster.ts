@@ -395,7 +395,7 @@ export class InProcessCluster implements TestNetwork {
         ...this.#options.limits,
       },
       repair: { graceMs: 30_000, scrubIntervalHours: 168, maxMiBPerSecond: 64, ...this.#options.repair },
-      gc: { collectEveryMs: 60_000 },
+      gc: { collectEveryMs: 60_000, blobsPerPass: 100_000 },
       remoteTuning: this.#options.remoteTuning,
       blobCacheBytes: this.#options.blobCacheBytes ?? 0,
       metrics,

@@ -27,7 +27,7 @@ export interface BlobIdRange {
 
 /**
  * Merges the disk's blob ids with this node's replicas in the catalog, in id order and one page at a time. Calls
- * `onProgress` with the last id of each page.
+ * `onProgress` with the last id and the size of each page, and stops if that returns false.
  *
  *   disk      ── a ── b ──────── d ──►      c: a replica without a blob
  *   catalog   ── a ── b ── c ────────►      d: a blob with no replica and no task
@@ -40,7 +40,7 @@ export async function* compareDisk(
   disk: Pick<LocalDisk, "blobIds">,
   signal: AbortSignal,
   { after: start, through }: BlobIdRange = {},
-  onProgress: (last: BlobId) => void = () => undefined,
+  onProgress: (last: BlobId, count: number) => boolean = () => true,
 ): AsyncGenerator<DiskDifference, void, void> {
   const { self } = source;
   const replicasIn = (from: BlobId | undefined, to: BlobId | undefined) =>
@@ -62,7 +62,7 @@ export async function* compareDisk(
         for (const blobId of tasks) unreferenced.delete(blobId);
     if (unreferenced.size > 0) yield { type: "unnamed", blobIds: [...unreferenced] };
     after = last;
-    onProgress(last);
+    if (!onProgress(last, storedIds.length)) return;
   }
   for await (const gone of replicasIn(after, through)) yield { type: "gone", blobIds: gone };
 }

@@ -11,6 +11,9 @@
  * content, the copy stays until another holder has verified its own (`replica-proofs.ts`), even if no row assigns it to
  * this node.
  *
+ * A pass covers only a part of a large disk, unless it finds something to do. So an idle node's work does not grow with
+ * its files, and the time for a round does.
+ *
  * A leaving node is removed once its disk is empty. No command can reference its copies, so it skips the pause.
  */
 
@@ -20,6 +23,7 @@ import { type BlobId, newBlobId, type WriteSequence, writeSequence } from "../..
 import { memberInEpoch } from "../../catalog/placement/members.ts";
 import { readMembers, readReplica } from "../../catalog/tables/read-rows.ts";
 import { minWriteSequence } from "../../storage/blobs/segments/segment-store.ts";
+import type { CollectResult } from "../../storage/types.ts";
 import type { MaintenanceOptions } from "../options.ts";
 import { compareDisk } from "./disk-comparison.ts";
 import { createGcMetrics } from "./metrics.ts";
@@ -99,11 +103,12 @@ export class GarbageCollector {
     this.#dueMs = startedMs + collectEveryMs;
     const { lastWriteSequence } = holder;
     if (isFinishingRemoval) this.#agedUpTo = lastWriteSequence;
-    const lowestLeft = await this.#collectOrphans(signal);
+    const from = this.#cursor;
+    const lowestLeft = await this.#collectOrphans(from, signal);
     const upTo = isFinishingRemoval ? this.#agedUpTo : this.#safeFence();
     if (lowestLeft !== undefined && lowestLeft <= upTo) {
       await this.#advanceFence(upTo);
-      await this.#collectOrphans(signal);
+      await this.#collectOrphans(from, signal);
     }
     this.#agedUpTo = lastWriteSequence;
     const nowMs = clock.monotonicMs();
@@ -141,42 +146,56 @@ export class GarbageCollector {
   }
 
   /**
-   * Makes one pass over the disk. Returns the lowest staged number of the unreferenced blobs above the fence, if any.
+   * Makes one pass, which starts after `from`. Returns the lowest staged number of the unreferenced blobs above the
+   * fence, if any.
    */
-  async #collectOrphans(signal: AbortSignal): Promise<WriteSequence | undefined> {
-    const { self, replication, holder, reportGone, urgentThrottle, scanProgress } = this.#options;
-    const throttle = this.#isFinishingRemoval() ? urgentThrottle : this.#options.throttle;
+  async #collectOrphans(from: BlobId, signal: AbortSignal): Promise<WriteSequence | undefined> {
+    const { self, replication, holder, reportGone, urgentThrottle, scanProgress, gc } = this.#options;
+    const isUrgent = this.#isFinishingRemoval();
+    const throttle = isUrgent ? urgentThrottle : this.#options.throttle;
     let lowestLeft: WriteSequence | undefined;
-    const noteRemaining = (remaining: WriteSequence | undefined) => {
-      lowestLeft = minWriteSequence(lowestLeft, remaining);
+    let blobsInOrder = 0;
+    const isEnough = () => !isUrgent && blobsInOrder >= gc.blobsPerPass;
+    const collect = async (blobIds: readonly BlobId[]) => {
+      const { files, lowestRemaining } = await this.#collect(blobIds);
+      lowestLeft = minWriteSequence(lowestLeft, lowestRemaining);
+      if (files > 0) blobsInOrder = 0;
     };
-    const startCursor = this.#cursor;
-    const onPassed = (last: BlobId) => {
+    const onPassed = (last: BlobId, count: number) => {
       this.#cursor = last;
       scanProgress.comparedUpTo = last;
+      blobsInOrder += count;
+      return !isEnough();
     };
-    for (const range of [{ after: startCursor }, { through: startCursor }])
+    for (const range of [{ after: from }, { through: from }]) {
+      if (isEnough()) break;
       for await (const difference of compareDisk({ self, replication, throttle }, holder, signal, range, onPassed)) {
         signal.throwIfAborted();
         if (difference.type === "gone") {
+          blobsInOrder = 0;
           await reportGone(difference.blobIds);
           continue;
         }
         for (let offset = 0; offset < difference.blobIds.length; offset += collectBatchSize)
-          noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));
+          await collect(difference.blobIds.slice(offset, offset + collectBatchSize));
       }
-    // Small blobs whose segment is missing. The referenced ones were reported as gone above; collect the rest.
+    }
+    // Small blobs whose segment is missing. They may lie outside this pass.
     for await (const blobIds of throttlePages(throttle, signal, holder.missingIds())) {
-      const unreferenced = blobIds.filter((blobId) => readReplica(replication.catalog, self, blobId) === undefined);
-      if (unreferenced.length > 0) noteRemaining(await this.#collect(unreferenced));
+      const isReferenced = (blobId: BlobId) => readReplica(replication.catalog, self, blobId) !== undefined;
+      const [referenced, unreferenced] = [blobIds.filter(isReferenced), blobIds.filter((id) => !isReferenced(id))];
+      if (isEnough() && referenced.length > 0) await reportGone(referenced);
+      if (unreferenced.length > 0)
+        lowestLeft = minWriteSequence(lowestLeft, (await this.#collect(unreferenced)).lowestRemaining);
     }
     this.#metrics.passCompleted();
     return lowestLeft;
   }
 
-  async #collect(blobIds: readonly BlobId[]): Promise<WriteSequence | undefined> {
+  async #collect(blobIds: readonly BlobId[]): Promise<Pick<CollectResult, "files" | "lowestRemaining">> {
     const { self, replication, holder, logger, proofs } = this.#options;
-    let lowestLeft: WriteSequence | undefined;
+    let lowestRemaining: WriteSequence | undefined;
+    let files = 0;
     await proofs.deleteWhenProven(self, blobIds, async (deletable) => {
       const { catalog, epoch } = replication;
       // Read the fence before the rows: once a fence is applied, no new row can reference a copy at or below it.
@@ -186,9 +205,10 @@ export class GarbageCollector {
       this.#metrics.collected(collected);
       if (collected.files > 0)
         logger.info({ files: collected.files, bytes: collected.bytes }, "deleted orphaned blobs");
-      lowestLeft = minWriteSequence(lowestLeft, collected.lowestRemaining);
+      lowestRemaining = minWriteSequence(lowestRemaining, collected.lowestRemaining);
+      files += collected.files;
     });
-    return lowestLeft;
+    return { files, lowestRemaining };
   }
 
   async #advanceFence(upTo: WriteSequence): Promise<void> {

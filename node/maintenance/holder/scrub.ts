@@ -28,19 +28,17 @@ import type { MaintenanceOptions } from "../options.ts";
 import { sourcesOf } from "../read-sources.ts";
 import { remoteBlobOf } from "../remote-replicas.ts";
 import { checkReplica, type ReplicaCondition } from "../replica-check.ts";
-import { idFraction, roundRatio } from "../scrub-progress.ts";
+import { checkOverheadBytes, idFraction, roundMsOf, roundRatio } from "../scrub-progress.ts";
 import { createScrubMetrics } from "./metrics.ts";
 import { pullFromRemote } from "./remote-pulls.ts";
 import { throttledScan } from "./throttled-scan.ts";
 
-/** The fraction of the scrub interval that a round takes. The remainder is slack for slow reads. */
-const roundShare = 0.45;
+/** Replicas are checked in this many groups, because waking up costs more than checking a small one. */
+const wakesPerRound = 4096;
 const retryMs = 5000;
 const saveEveryMs = 30_000;
 /** The runtime's timers overflow after a few weeks, so long sleeps are split. */
 const maxPauseMs = 3_600_000;
-/** The fixed cost of checking a replica, charged to the rate limit in addition to its bytes. */
-const checkOverheadBytes = 4096;
 
 export interface ScrubOptions
   extends Pick<
@@ -123,7 +121,7 @@ export class Scrub {
     // The first round after a restore is urgent, so it does not yield to clients.
     const throttle = this.#isUrgent ? unthrottled : this.#options.throttle;
     const { cursor: after } = this.#progress;
-    if (after === undefined) await this.#checkCatalog(throttle, signal);
+    if (after === undefined && !this.#hasCheckedCatalog) await this.#checkCatalog(throttle, signal);
     const read = (row: Row) => {
       const { blob, present } = blobOfRow(row);
       return present.includes(self) ? blob : undefined;
@@ -160,11 +158,17 @@ export class Scrub {
     this.#options.logger.warn({ blob: blobId, isRenewed }, "the scrub could not read a replica from the disk");
   }
 
+  get #hasCheckedCatalog(): boolean {
+    return !this.#isUrgent && this.#options.record.catalogCheckedInRound === this.#progress.roundStartedAt;
+  }
+
   async #checkCatalog(throttle: Throttle, signal: AbortSignal): Promise<void> {
     const view = await this.#options.snapshotCatalog();
     try {
       const rows = await checkCatalog(view, { throttle, signal, takeBytes: (bytes) => this.#rate.acquire(bytes) });
-      if (rows !== undefined) this.#metrics.checkedRows(rows);
+      if (rows === undefined) return;
+      this.#metrics.checkedRows(rows);
+      this.#options.record.catalogCheckedInRound = this.#progress.roundStartedAt;
     } finally {
       await view.close();
     }
@@ -197,11 +201,13 @@ export class Scrub {
   }
 
   get #roundMs(): number {
-    return this.#options.repair.scrubIntervalHours * 3_600_000 * roundShare;
+    return roundMsOf(this.#options.repair);
   }
 
   #dueMs(blobId: BlobId): number {
-    return this.#isUrgent ? 0 : this.#startedMs + this.#roundMs * idFraction(blobId);
+    return this.#isUrgent
+      ? 0
+      : this.#startedMs + (this.#roundMs * Math.ceil(idFraction(blobId) * wakesPerRound)) / wakesPerRound;
   }
 
   async #sleepUntil(dueMs: number, signal: AbortSignal): Promise<void> {

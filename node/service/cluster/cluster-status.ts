@@ -15,6 +15,7 @@ import { lowSpaceWarning } from "../../maintenance/disk/capacity.ts";
 import { type ClusterView, reachabilityOf, reachabilityOfRemote } from "../../maintenance/health/file-state.ts";
 import { currentRemotes, type RemoteView } from "../../maintenance/health/remote-state.ts";
 import type { RiskCounter } from "../../maintenance/health/risk-counter.ts";
+import { slowScrubWarning } from "../../maintenance/scrub-progress.ts";
 import type { NodeStatus } from "../../peers/streams/node-status.ts";
 import type { Configuration } from "../../raft/types.ts";
 import { currentQuorums } from "../health/availability.ts";
@@ -39,6 +40,7 @@ export function clusterStatus(
     const status = gossip.of(id)?.status;
     return status === undefined ? [] : [{ id, freeBytes: status.freeBytes, usedBytes: status.bytes }];
   });
+  const held = members.map(({ id }) => ({ id, ...(totals.nodes.get(id) ?? noNodeTotals) }));
   const remotes = currentRemotes(replication, gossip).map((remote) =>
     remoteStatus(replication.catalog, remote, clock.wallMs()),
   );
@@ -71,7 +73,7 @@ export function clusterStatus(
     quorums,
     failureCost: failureCostOf(members, quorums, remotes, riskCounter),
     remotes,
-    trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits),
+    trouble: replication.operatorAlert() ?? lowSpaceWarning(disks, limits) ?? slowScrubWarning(held, options.repair),
   };
 }
 

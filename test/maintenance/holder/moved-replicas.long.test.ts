@@ -68,7 +68,7 @@ function yearlyCollector(at: number): GarbageCollector {
     throttle: unthrottled,
     urgentThrottle: unthrottled,
     logger,
-    gc: { collectEveryMs: 365 * 24 * 3_600_000 },
+    gc: { collectEveryMs: 365 * 24 * 3_600_000, blobsPerPass: 100_000 },
     metrics: undefined,
     jobs: new Jobs({ clock, logger, onFatal: (error) => cluster.fatal.push(error) }),
     reportGone: async () => undefined,

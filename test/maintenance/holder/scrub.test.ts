@@ -9,7 +9,7 @@ import { createMetrics } from "../../../node/base/telemetry/metrics.ts";
 import { blobRange } from "../../../node/catalog/tables/keys.ts";
 import { readMeta } from "../../../node/catalog/tables/meta.ts";
 import { Scrub, type ScrubOptions } from "../../../node/maintenance/holder/scrub.ts";
-import { verifiedAt } from "../../../node/maintenance/scrub-progress.ts";
+import { slowScrubWarning, verifiedAt } from "../../../node/maintenance/scrub-progress.ts";
 import type { ScrubProgress } from "../../../node/storage/types.ts";
 import { count, deposit, nodes, TestCatalog } from "../../catalog/support/fixture.ts";
 import { ManualClock } from "../../support/manual-clock.ts";
@@ -257,6 +257,29 @@ describe("Scrub", () => {
 });
 
 describe("Scrub of a catalog", () => {
+  test("a round verifies the catalog once, even if the node restarts before it reaches a replica", async () => {
+    const { scrub, clock, catalog, saved, options } = scrubbing([], () => undefined);
+    await pass(clock, 1000);
+    await scrub.close();
+    let checks = 0;
+    const snapshotCatalog = async () => {
+      checks += 1;
+      return catalog.snapshot();
+    };
+    const again = new Scrub({
+      ...options,
+      metrics: undefined,
+      snapshotCatalog,
+      record: { ...options.record, saved: saved.at(-1) },
+    });
+    again.start();
+    await pass(clock, 1000);
+    assert.equal(checks, 0);
+    await pass(clock, 1.5 * hourMs);
+    assert.equal(checks, 1);
+    await again.close();
+  });
+
   test("an altered row is a fatal error, even if its checksum is valid", async () => {
     const { scrub, clock, catalog, fatal, options } = scrubbing([1], () => undefined);
     await pass(clock, 1000);
@@ -266,7 +289,11 @@ describe("Scrub of a catalog", () => {
     assert.ok(row);
     catalog.write([{ key: row.key, value: Buffer.concat([row.value, Buffer.of(1)]) }]);
     assert.ok(readMeta(catalog));
-    const again = new Scrub({ ...options, metrics: undefined });
+    const again = new Scrub({
+      ...options,
+      metrics: undefined,
+      record: { saved: undefined, save: async () => undefined },
+    });
     again.start();
     await pass(clock, 1000);
     assert.equal((fatal[0] as DepositoError | undefined)?.code, "catalog-damaged");
@@ -318,4 +345,12 @@ test("Scrub: an unexpected error is fatal", async () => {
   await pass(clock, 1000);
   assert.deepEqual(fatal, [bug]);
   await scrub.close();
+});
+
+test("Scrub: a node that holds more than a round can read is named, with the rate that it needs", () => {
+  const repair = { scrubIntervalHours: 168, maxMiBPerSecond: 64 };
+  const holding = (id: string, tebibytes: number, present = 1000) => ({ id, present, bytes: tebibytes * 2 ** 40 });
+  assert.equal(slowScrubWarning([holding("n1", 16.5)], repair), undefined);
+  const nodes = [holding("n1", 16.5), holding("n2", 16.5, 50_000_000), holding("n3", 33)];
+  assert.match(slowScrubWarning(nodes, repair) ?? "", /of n2, n3 every 168 hours.*more than 128,/);
 });

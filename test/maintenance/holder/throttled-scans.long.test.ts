@@ -171,7 +171,7 @@ describe("Scans of all of a node's files", () => {
       throttle: blocking,
       urgentThrottle: blocking,
       logger: silentLogger,
-      gc: { collectEveryMs: 1000 },
+      gc: { collectEveryMs: 1000, blobsPerPass: 100_000 },
       metrics: undefined,
       jobs: testJobs(),
       reportGone: async () => undefined,
@@ -217,7 +217,7 @@ describe("Scans of all of a node's files", () => {
       throttle,
       urgentThrottle: throttle,
       logger: silentLogger,
-      gc: { collectEveryMs: 1000 },
+      gc: { collectEveryMs: 1000, blobsPerPass: 100_000 },
       metrics: undefined,
       jobs: testJobs(clock),
       reportGone: async () => assert.fail("no blob is missing"),
@@ -232,6 +232,51 @@ describe("Scans of all of a node's files", () => {
     assert.equal(scanProgress.comparedUpTo, blobIds[149]);
     // It continues after the interruption instead of first repeating what it had done.
     assert.deepEqual(passed.slice(150, 200), blobIds.slice(150, 200));
+  });
+
+  test("a pass over a large disk ends early unless it finds something, and the next resumes there", async () => {
+    const clock = new ManualClock();
+    const scanProgress: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
+    const gone: BlobId[] = [];
+    const [vanished, inMissingSegment] = [blobIds[160], blobIds.at(-1)] as [BlobId, BlobId];
+    async function* blobIdsAfter(after?: BlobId): AsyncGenerator<readonly BlobId[]> {
+      const rest = blobIds.filter((blobId) => blobId !== vanished && (after === undefined || blobId > after));
+      for (let at = 0; at < rest.length; at += 50) yield rest.slice(at, at + 50);
+    }
+    const ends: number[] = [];
+    const ended = Promise.withResolvers<void>();
+    async function* missingIds(): AsyncGenerator<readonly BlobId[]> {
+      ends.push(blobIds.indexOf(scanProgress.comparedUpTo as BlobId));
+      if (ends.length === 1) yield [inMissingSegment];
+      if (ends.length === 2) ended.resolve();
+    }
+    const collection = new GarbageCollector({
+      self: n1,
+      replication: { catalog, totals: () => founded.meta.totals } as Partial<
+        GarbageCollectorOptions["replication"]
+      > as GarbageCollectorOptions["replication"],
+      holder: { blobIds: blobIdsAfter, missingIds, lastWriteSequence: writeSequence(0) } as Partial<
+        GarbageCollectorOptions["holder"]
+      > as GarbageCollectorOptions["holder"],
+      proofs: {} as GarbageCollectorOptions["proofs"],
+      clock,
+      random: systemRandom,
+      scanProgress,
+      throttle,
+      urgentThrottle: throttle,
+      logger: silentLogger,
+      gc: { collectEveryMs: 1000, blobsPerPass: 100 },
+      metrics: undefined,
+      jobs: testJobs(clock),
+      reportGone: async (ids) => void gone.push(...ids),
+    });
+    collection.start();
+    const time = setInterval(() => clock.advance(1000), 1);
+    await ended.promise;
+    clearInterval(time);
+    await collection.close();
+    assert.deepEqual(ends.slice(0, 2), [99, 250]);
+    assert.deepEqual(gone, [inMissingSegment, vanished]);
   });
 
   test("a blob's row shows whether a given node has a replica", () => {
