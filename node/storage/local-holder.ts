@@ -8,6 +8,7 @@
 
 import type { BlobId, NodeId, Sha256, WriteSequence } from "../base/ids.ts";
 import type { BlobInfo } from "../catalog/model/types.ts";
+import { type CallerChecksum } from "./blobs/blob-format.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { FileExtent, SmallBlob, StoreResult } from "./types.ts";
 
@@ -62,7 +63,7 @@ export interface LocalHolder {
   openSink(
     blobId: BlobId,
     expectedBytes: number | undefined,
-    hasChecksum?: boolean,
+    hasChecksum?: CallerChecksum,
     spool?: FileExtent,
   ): Promise<BlobSink>;
   /**

@@ -17,6 +17,7 @@ import type {
 import type { BlobInfo, CatalogReader, CatalogView, Founding, WallMs, Write } from "../catalog/model/types.ts";
 import type { Entry, HardState, LogPosition } from "../raft/types.ts";
 import type { StoredBlob } from "./blobs/blob-format.ts";
+import { type CallerChecksum } from "./blobs/blob-format.ts";
 import type { ReadBufferPool } from "./blobs/read-buffer-pool.ts";
 import type { HardStateWrites } from "./log/hard-state-file.ts";
 import type { Outdated } from "./log/hard-state-slot.ts";
@@ -228,7 +229,7 @@ export interface BlobStore {
    * the caller passes a checksum to `commit`, and a large blob is not hashed.
    * @throws {DepositoError} `not-enough-space`, which `write` and `commit` may also throw.
    */
-  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: boolean): Promise<BlobWriter>;
+  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum?: CallerChecksum): Promise<BlobWriter>;
   /**
    * Stages a new blob made of hard links to bytes that are already on this disk. Older releases cannot read such a
    * blob.

@@ -6,7 +6,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { markTransient } from "../../base/transient-buffers.ts";
+import { concatAndFree, markTransient } from "../../base/transient-buffers.ts";
 import type { Body } from "../../service/request/file-requests.ts";
 import type { EventLoopThrottle } from "../admission/event-loop-throttle.ts";
 import type { CredentialGuard } from "../exchange.ts";
@@ -28,6 +28,9 @@ export interface UploadBodyOptions {
   readonly access?: CredentialGuard | undefined;
 }
 
+/** Gathering ends at this many chunks, because a slow client may send one byte in each. */
+const maxGatheredChunks = 128;
+
 /**
  * A request body that can be read once. Chunks are read on demand, so a waiting body holds only one chunk in memory.
  * Reading fails with `upload-aborted` if the client disconnects, `upload-timeout` if it pauses too long, or the error
@@ -41,6 +44,11 @@ export class UploadBody implements Body {
   #ended = false;
   #failure: DepositoError | undefined;
   #wake: (() => void) | undefined;
+  #wantedBytes = (): number => 1;
+  /** The socket's chunks that will form the next chunk of this body. */
+  #gathered: Uint8Array[] = [];
+  #gatheredBytes = 0;
+  #lastArrivalMs = 0;
 
   constructor(options: UploadBodyOptions) {
     this.#options = options;
@@ -74,6 +82,10 @@ export class UploadBody implements Body {
     return chunks.length === 1 ? chunks[0] : Buffer.concat(chunks);
   }
 
+  gather(wantedBytes: () => number): void {
+    this.#wantedBytes = wantedBytes;
+  }
+
   [Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, undefined> {
     const { digests = [] } = this.#options;
     return digests.length === 0 ? this.#bytes() : verifyDigests(this.#bytes(), digests);
@@ -89,10 +101,9 @@ export class UploadBody implements Body {
       await this.#options.access?.confirm(); // the credentials may have been replaced in the meantime
       return yield* this.#bufferedChunks();
     }
-    const onReadable = (): void => this.#wake?.();
     const onEnd = (): void => this.#end();
     const onClose = (): void => this.#fail(aborted);
-    request.on("readable", onReadable).on("end", onEnd).on("error", onClose).on("close", onClose);
+    request.pause().on("data", this.#onData).on("end", onEnd).on("error", onClose).on("close", onClose);
     const { access } = this.#options;
     const stopWatch = access?.watch();
     let isConfirmed = access === undefined;
@@ -108,7 +119,9 @@ export class UploadBody implements Body {
       }
     } finally {
       stopWatch?.();
-      request.off("readable", onReadable).off("end", onEnd).off("error", onClose).off("close", onClose);
+      request.off("data", this.#onData).off("end", onEnd).off("error", onClose).off("close", onClose);
+      // Another reader, such as one that discards the rest, must not be left waiting.
+      if (request.listenerCount("data") > 0) request.resume();
     }
   }
 
@@ -138,17 +151,38 @@ export class UploadBody implements Body {
     return readableLength === 0 && (complete || this.#receivedBytes === Number(headers["content-length"]));
   }
 
+  readonly #onData = (chunk: Uint8Array): void => {
+    this.#add(chunk);
+    if (!this.#hasEnough) return;
+    this.#options.request.pause();
+    this.#wake?.();
+  };
+
+  #add(chunk: Uint8Array): void {
+    this.#gathered.push(chunk);
+    this.#gatheredBytes += chunk.length;
+    this.#lastArrivalMs = this.#options.clock.monotonicMs();
+  }
+
+  get #hasEnough(): boolean {
+    return this.#gathered.length >= maxGatheredChunks || this.#gatheredBytes >= Math.max(1, this.#wantedBytes());
+  }
+
   async #next(): Promise<Uint8Array | undefined> {
     const { request, throttle } = this.#options;
-    for (;;) {
-      if (request.readableLength > 0) await throttle?.next();
-      // Read even after a failure, because a resumable upload keeps every byte that arrived.
-      const chunk = request.read() as Uint8Array | null;
-      if (chunk !== null) return this.#countChunk(chunk);
-      if (this.#failure !== undefined) throw this.#failure;
-      if (this.#ended) return undefined;
+    if (!this.#ended && this.#failure === undefined) {
+      request.resume();
       await this.#wait();
     }
+    if (this.#gathered.length === 0) {
+      if (this.#failure !== undefined) throw this.#failure;
+      return undefined;
+    }
+    await throttle?.next();
+    const chunks = this.#gathered;
+    this.#gathered = [];
+    this.#gatheredBytes = 0;
+    return this.#countChunk(chunks.length === 1 ? (chunks[0] as Uint8Array) : concatAndFree(chunks));
   }
 
   #countChunk(chunk: Uint8Array): Uint8Array {
@@ -158,11 +192,17 @@ export class UploadBody implements Body {
     return markTransient(chunk);
   }
 
+  /** Resolves when enough has been gathered, or the body has ended or failed. */
   #wait(): Promise<void> {
     const { clock, idleMs } = this.#options;
     const startMs = clock.monotonicMs();
     return new Promise<void>((resolve) => {
-      const cancel = clock.after(idleMs, () => this.#fail(() => timedOut(idleMs)));
+      const check = (): void => {
+        const remainingMs = this.#lastArrivalMs + idleMs - clock.monotonicMs();
+        if (this.#lastArrivalMs > startMs && remainingMs > 0) cancel = clock.after(remainingMs, check);
+        else this.#fail(() => timedOut(idleMs));
+      };
+      let cancel = clock.after(idleMs, check);
       this.#wake = () => {
         cancel();
         this.#clientWaitMs += clock.monotonicMs() - startMs;
@@ -178,7 +218,11 @@ export class UploadBody implements Body {
   }
 
   #fail(failure: () => DepositoError): void {
-    if (!this.#ended) this.#failure ??= failure();
+    if (this.#ended || this.#failure !== undefined) return;
+    this.#failure = failure();
+    // A resumable upload keeps every byte that arrived.
+    const request = this.#options.request.pause().off("data", this.#onData);
+    for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read()) this.#add(bytes);
     this.#wake?.();
   }
 }

@@ -32,6 +32,43 @@ export class RunningDigests {
   }
 }
 
+/** Bytes `[start, end)` of a body. */
+export interface Section {
+  readonly start: number;
+  readonly end: number;
+}
+
+/**
+ * Asks for the SHA-256 of a section whose bytes are still to come. Sections are not empty, ascend and do not overlap.
+ * If `check` throws, the hashing of the whole body fails with that error.
+ */
+export type SectionHasher = (section: Section, check: (sha256: string) => void) => void;
+
+/** Computes the SHA-256 of sections of a stream of bytes. */
+export class SectionDigests {
+  readonly #sections: Section[] = [];
+  #position = 0;
+  #hash: Hash | undefined;
+
+  /** Adds more sections and the next bytes. Returns the hex digests of the sections that end within these bytes. */
+  update(sections: readonly Section[], bytes: Uint8Array): readonly string[] {
+    for (const section of sections) this.#sections.push(section);
+    const from = this.#position;
+    this.#position += bytes.length;
+    const digests: string[] = [];
+    for (const { start, end } of this.#sections) {
+      if (start >= this.#position) break;
+      this.#hash ??= createHash("sha256");
+      this.#hash.update(bytes.subarray(Math.max(0, start - from), end - from));
+      if (end > this.#position) break;
+      digests.push(this.#hash.digest("hex"));
+      this.#hash = undefined;
+    }
+    this.#sections.splice(0, digests.length);
+    return digests;
+  }
+}
+
 /** A checksum that is computed incrementally. */
 export interface RunningChecksum {
   update(bytes: Uint8Array): void;

@@ -1,47 +1,51 @@
-/**
- * Computes the SHA-256 and other digests of a body: in a worker thread for large bodies, so that the event loop stays
- * free, or inline. The worker's code is in `hash-thread-worker.ts`.
- */
+/** The pool of worker threads that hash large bodies. The workers' code is in `hash-thread-worker.ts`. */
 
+import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import { splitChunks } from "../chunks.ts";
+import { systemClock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
-import type { Sha256 } from "../ids.ts";
-import { type DigestAlgorithm, type Digests, RunningDigests } from "./digests.ts";
+import type { DigestAlgorithm, Digests, Section } from "./digests.ts";
 
 /** A message to the worker. `start` and `end` are offsets in the shared memory. */
 export type HashRequest =
   | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
-  | { readonly type: "add"; readonly body: number; readonly start: number; readonly end: number }
+  | {
+      readonly type: "add";
+      readonly body: number;
+      readonly start: number;
+      readonly end: number;
+      readonly sections: readonly Section[];
+    }
   | { readonly type: "digest" | "drop"; readonly body: number };
 
 export type HashResponse =
-  | { readonly type: "free"; readonly start: number }
+  | { readonly type: "free"; readonly body: number; readonly start: number; readonly sections: readonly string[] }
   | { readonly type: "digest"; readonly body: number; readonly digests: Digests };
 
-/** Computes the SHA-256 of one body, and other digests in the same pass. Await each call before making the next. */
-export interface BodyHash {
-  /** Adds the next bytes. Resolves when the caller may reuse the chunks. */
-  add(chunks: readonly Uint8Array[]): Promise<void> | void;
-  digest(): Promise<Sha256>;
-  /** An alternative to `digest` that returns all digests, including the SHA-256. */
-  digests(): Promise<BodyDigests>;
-  /** Releases the hash. Must be called after both success and failure; is idempotent. */
+/** The hashing of one body. */
+export interface HashJob {
+  /** Adds more sections, and the next bytes. Resolves when the caller may reuse the chunks. */
+  add(chunks: readonly Uint8Array[], sections: readonly Section[]): Promise<void> | void;
+  /** Resolves after the digests of all sections have been reported. */
+  digests(): Promise<Digests>;
   drop(): void;
 }
 
-export type BodyDigests = Digests & { readonly sha256: Sha256 };
+type SectionListener = (digests: readonly string[]) => void;
 
-const slotBytes = 512 * 1024;
-const slots = 10;
+/** One event loop cannot receive bytes faster than this many threads hash them. */
+const maxThreads = Math.min(availableParallelism(), 4);
+/** A thread takes about 15 MiB, so it ends after this long without work. */
+const idleThreadMs = 60_000;
+const slotBytes = 1024 * 1024;
+const slots = 4;
 // TypeScript in the repository, JavaScript in the published package.
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
 
-type HashJob = Pick<BodyHash, "add" | "drop"> & { readonly digests: () => Promise<Digests> };
-
 /**
- * The main thread's handle on the worker. When no slot is free, `add` waits, which applies backpressure to the client.
+ * The main thread's handle on a worker. When no slot is free, `add` waits, which applies backpressure to the client.
  *
  *   add ──copy──► slot of the shared memory ──"add"──► worker
  *                   ▲──────────────"free"─────────────────┘
@@ -50,34 +54,42 @@ class HashThread {
   readonly #memory = new SharedArrayBuffer(slots * slotBytes);
   readonly #bytes = Buffer.from(this.#memory);
   readonly #worker = new Worker(workerFile, { workerData: this.#memory, execArgv: [] });
-  readonly #bodies = new Set<number>();
+  readonly #bodies = new Map<number, SectionListener>();
   readonly #freeSlots = Array.from({ length: slots }, (_, index) => index * slotBytes);
   /** Bodies waiting for a slot, in FIFO order. */
   readonly #slotWaiters: PromiseWithResolvers<number>[] = [];
   readonly #digests = new Map<number, PromiseWithResolvers<Digests>>();
   #lastBodyId = 0;
+  #cancelEnd = (): void => undefined;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(onFailure: () => void) {
+  constructor() {
     this.#worker.on("message", (response: HashResponse) => {
-      if (response.type === "digest") this.#digests.get(response.body)?.resolve(response.digests);
-      else this.#release(response.start);
+      if (response.type === "digest") return this.#digests.get(response.body)?.resolve(response.digests);
+      this.#bodies.get(response.body)?.(response.sections);
+      this.#release(response.start);
     });
     this.#worker.on("error", (error) => {
-      onFailure();
+      threads.delete(this);
       this.#failure = { error };
       for (const { reject } of [...this.#slotWaiters, ...this.#digests.values()]) reject(error);
     });
   }
 
-  startJob(algorithms: readonly DigestAlgorithm[]): HashJob {
+  get jobCount(): number {
+    return this.#bodies.size;
+  }
+
+  startJob(algorithms: readonly DigestAlgorithm[], onSections: SectionListener): HashJob {
     const body = ++this.#lastBodyId;
-    this.#bodies.add(body);
+    this.#bodies.set(body, onSections);
+    this.#cancelEnd();
     this.#worker.ref();
     this.#post({ type: "begin", body, algorithms });
     return {
-      add: async (chunks) => {
-        for (const parts of splitChunks(slotBytes, chunks)) await this.#add(body, parts);
+      add: async (chunks, sections) => {
+        for (const [at, parts] of splitChunks(slotBytes, chunks).entries())
+          await this.#add(body, parts, at === 0 ? sections : []);
       },
       digests: async () => {
         if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the upload was aborted");
@@ -91,17 +103,25 @@ class HashThread {
         if (!this.#bodies.delete(body)) return;
         this.#digests.delete(body);
         this.#post({ type: "drop", body });
-        // An idle thread must not keep the process alive.
-        if (this.#bodies.size === 0) this.#worker.unref();
+        if (this.#bodies.size === 0) this.#becomeIdle();
       },
     };
+  }
+
+  #becomeIdle(): void {
+    // An idle thread must not keep the process alive.
+    this.#worker.unref();
+    this.#cancelEnd = systemClock.after(idleThreadMs, () => {
+      threads.delete(this);
+      void this.#worker.terminate();
+    });
   }
 
   #throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  async #add(body: number, parts: readonly Uint8Array[]): Promise<void> {
+  async #add(body: number, parts: readonly Uint8Array[], sections: readonly Section[]): Promise<void> {
     this.#throwIfFailed();
     const start = this.#freeSlots.pop() ?? (await this.#waitForSlot());
     if (!this.#bodies.has(body)) return this.#release(start); // the body was dropped while it waited
@@ -111,7 +131,7 @@ class HashThread {
       this.#bytes.fill(part, end, end + part.length);
       end += part.length;
     }
-    this.#post({ type: "add", body, start, end });
+    this.#post({ type: "add", body, start, end, sections });
   }
 
   #waitForSlot(): Promise<number> {
@@ -131,31 +151,15 @@ class HashThread {
   }
 }
 
-/**
- * Shared by the whole process, like the system's thread pool. Started for the first large body, and again after a
- * failure.
- */
-let thread: HashThread | undefined;
+/** Shared by the whole process, like the system's thread pool. A thread is started when all others are at work. */
+const threads = new Set<HashThread>();
 
-/** Hashes a body in the worker thread. */
-export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
-  thread ??= new HashThread(() => (thread = undefined));
-  return bodyHashOf(thread.startJob(["sha256", ...extraAlgorithms]));
-}
-
-/** Hashes a body synchronously on the calling thread. */
-export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
-  const running = new RunningDigests(["sha256", ...extraAlgorithms]);
-  return bodyHashOf({
-    add: (chunks) => {
-      for (const chunk of chunks) running.update(chunk);
-    },
-    digests: async () => running.digests(),
-    drop: () => undefined,
-  });
-}
-
-function bodyHashOf(job: HashJob): BodyHash {
-  const digests = job.digests as () => Promise<BodyDigests>;
-  return { ...job, digests, digest: async () => (await digests()).sha256 };
+/** Starts hashing a body on the thread that has the fewest. `onSections` gets the digests of its sections, in order. */
+export function startHashJob(algorithms: readonly DigestAlgorithm[], onSections: SectionListener): HashJob {
+  let [thread] = [...threads].sort((one, other) => one.jobCount - other.jobCount);
+  if (thread === undefined || (thread.jobCount > 0 && threads.size < maxThreads)) {
+    thread = new HashThread();
+    threads.add(thread);
+  }
+  return thread.startJob(algorithms, onSections);
 }

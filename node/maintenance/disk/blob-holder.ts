@@ -8,12 +8,13 @@ import { totalLength } from "../../base/chunks.ts";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { sleep } from "../../base/flow/abort.ts";
-import { hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
+import { hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { BlobId, NodeId, WriteSequence } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/telemetry/logger.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import type { PeerClient } from "../../peers/types.ts";
+import { type CallerChecksum } from "../../storage/blobs/blob-format.ts";
 import type { ReadBufferPool } from "../../storage/blobs/read-buffer-pool.ts";
 import type { BlobSink, LinkedParts, LinkRequest } from "../../storage/local-holder.ts";
 import type {
@@ -76,12 +77,12 @@ export class BlobHolder implements LocalDisk {
   async openSink(
     blobId: BlobId,
     expectedBytes: number | undefined,
-    hasChecksum = false,
+    hasChecksum: CallerChecksum = false,
     spool?: FileExtent,
   ): Promise<BlobSink> {
     const reservation = this.#budget.reserve(expectedBytes);
     try {
-      const linkedWriter = spool && hasChecksum ? await this.#stageFromSpool(blobId, spool) : undefined;
+      const linkedWriter = spool && hasChecksum !== false ? await this.#stageFromSpool(blobId, spool) : undefined;
       const writer = linkedWriter ?? (await this.#options.blobs.stage(blobId, expectedBytes, hasChecksum));
       return this.#createSink(writer, reservation);
     } catch (error) {

@@ -5,7 +5,7 @@
 
 import { hash } from "node:crypto";
 import { DepositoError } from "../../base/errors.ts";
-import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/hash-thread.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-hash.ts";
 import type { Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { TextDetector } from "../../base/media-type.ts";
@@ -121,6 +121,7 @@ export class BodyReader {
    */
   async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
     this.#hash ??= this.#startHash();
+    this.#declared.body.gather?.(() => wantedBytes() - this.#bufferedBytes);
     while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#readChunk();
     const chunks = this.#takePiece();
     await this.#hash.add(chunks);
@@ -157,7 +158,7 @@ export class BodyReader {
   #startHash(): BodyHash {
     const { body, declaredBytes = this.#maxFileBytes } = this.#declared;
     const isUnread = this.#sizeBytes === 0 && !this.#ended;
-    if (isUnread) this.#delegated = body.delegateDigests?.();
+    if (isUnread) this.#delegated = body.delegateDigests?.((section, check) => this.#hash?.hashSection(section, check));
     return (declaredBytes < minWorkerHashBytes ? hashInline : hashInWorker)(this.#delegated?.algorithms);
   }
 

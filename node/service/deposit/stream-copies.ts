@@ -54,10 +54,10 @@ export async function streamCopies(
   };
   try {
     await permit.acquire();
-    // `true` is `hasChecksum`: holders verify a CRC, and only this node computes the SHA-256.
+    // Other holders verify a CRC (`hasChecksum`), and only this node computes the SHA-256.
     const openSink = (node: NodeId) =>
       node === options.self
-        ? options.holder.openSink(blobId, expectedBytes, true, plan.spool)
+        ? options.holder.openSink(blobId, expectedBytes, checksums, plan.spool)
         : options.peers.openSink(node, blobId, expectedBytes, true);
     const { replication } = options;
     await fanOut.open(plan.candidates, plan.count, openSink, (untried, holding) =>

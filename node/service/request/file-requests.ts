@@ -1,6 +1,7 @@
 /** The deposit and edit requests that the HTTP API and the S3 API pass to the service, and the body of a deposit. */
 
 import type { DigestAlgorithm, Digests } from "../../base/hash/digests.ts";
+import { type SectionHasher } from "../../base/hash/digests.ts";
 import type { BlobId, LogIndex, Sha256 } from "../../base/ids.ts";
 import type { CompletedUpload, Preconditions } from "../../catalog/commands/command-types.ts";
 import type { FileMetadata } from "../../catalog/model/file-metadata.ts";
@@ -16,8 +17,16 @@ export interface Body extends AsyncIterable<Uint8Array> {
    * iterate.
    */
   takeBuffered?(): Uint8Array | undefined;
-  /** Makes the reader, which hashes the body anyway, compute the body's digests. Call it before the first chunk. */
-  delegateDigests?(): DelegatedDigests;
+  /**
+   * Tells the body how many more bytes the reader will collect before it acts. The body may then gather that many into
+   * one chunk, because each chunk costs time on its way to the reader.
+   */
+  gather?(wantedBytes: () => number): void;
+  /**
+   * Makes the reader, which hashes the body anyway, compute the body's digests. Call it before the first chunk.
+   * `hashSection` lets the body ask for the digests of its parts too.
+   */
+  delegateDigests?(hashSection: SectionHasher): DelegatedDigests;
 }
 
 export interface DelegatedDigests {

@@ -241,6 +241,13 @@ export function isIntact(record: Buffer, { blob, tableCrc }: BlobHeader): boolea
   return true;
 }
 
+/**
+ * Whether the caller of a writer has hashed the bytes, and will pass their checksum to `commit`. The writer then skips
+ * SHA-256. A caller in the same process may give its own table, to which it adds all bytes before it writes them. The
+ * writer then skips the CRCs too.
+ */
+export type CallerChecksum = boolean | BlockTable;
+
 /** Builds the CRC table of a streamed blob. It takes 4 bytes per 64 KiB, so 640 KiB for a blob of 10 GiB. */
 export class BlockTable {
   readonly #checksums: BlockChecksums;

@@ -32,7 +32,7 @@ import type {
 } from "../types.ts";
 import { BlobCounter } from "./blob-counter.ts";
 import type { BlobFile } from "./blob-file.ts";
-import type { StoredBlob } from "./blob-format.ts";
+import type { CallerChecksum, StoredBlob } from "./blob-format.ts";
 import { type BlobMetrics, createBlobMetrics, recordFailedRead, registerUsageGauges } from "./blob-metrics.ts";
 import { isPlainFile, readHeader, readUnverified, VerifyingReader } from "./blob-reader.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -179,7 +179,7 @@ export class BlobStoreOnDisk implements BlobStore {
     this.#counter = counter;
   }
 
-  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum = false): Promise<BlobWriter> {
+  stage(blobId: BlobId, expectedBytes: number | undefined, hasChecksum: CallerChecksum = false): Promise<BlobWriter> {
     return this.#track(async () => {
       const { maxSegmentBlobBytes, failStop, sequence, writeBuffers } = this.#parts;
       await sequence.reserve();
@@ -328,7 +328,7 @@ export class BlobStoreOnDisk implements BlobStore {
     await this.#parts.sequence.close();
   }
 
-  async #stage(blobId: BlobId, hasChecksum = false): Promise<FileBlobWriter> {
+  async #stage(blobId: BlobId, hasChecksum: CallerChecksum = false): Promise<FileBlobWriter> {
     const onEnd = (finishedWriter: BlobWriter) => this.#writers.delete(finishedWriter);
     const writer = await FileBlobWriter.open({ ...this.#writerOptions(blobId), hasChecksum, onEnd });
     this.#writers.add(writer);

@@ -129,6 +129,32 @@ describe("an upload's body", async () => {
     await assert.rejects(second, { code: "upload-timeout" });
   });
 
+  test("chunks are gathered up to the size that the reader wants, and a client that keeps sending does not time out", async () => {
+    const { connection, request, clock, body } = await receive("Content-Length: 9");
+    body.gather(() => 4);
+    const chunks = body[Symbol.asyncIterator]();
+    const send = async (text: string) => {
+      clock.nowMs += 60;
+      const arrived = once(request, "data");
+      connection.write(text);
+      await arrived;
+    };
+    const fireTimer = () => [...clock.armed].slice(-1)[0]?.();
+    const first = chunks.next();
+    await send("ab");
+    clock.nowMs += 60;
+    fireTimer();
+    await send("cde");
+    assert.equal(String((await first).value), "abcde");
+    const second = chunks.next();
+    await send("f");
+    clock.nowMs += 100;
+    fireTimer();
+    assert.equal(String((await second).value), "f");
+    await assert.rejects(chunks.next(), { code: "upload-timeout" });
+    connection.socket.destroy();
+  });
+
   test("clientWaitMs excludes the time that the reader took", async () => {
     const { connection, clock, body } = await receive("Content-Length: 6");
     const chunks = body[Symbol.asyncIterator]();

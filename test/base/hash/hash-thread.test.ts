@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { hash, randomBytes } from "node:crypto";
+import { availableParallelism } from "node:os";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
-import { type BodyHash, hashInline, hashInWorker } from "../../../node/base/hash/hash-thread.ts";
+import { type BodyHash, hashInline, hashInWorker } from "../../../node/base/hash/body-hash.ts";
 
 test("Hash thread: concurrent bodies get the same digests as on the event loop, however they are chunked", async () => {
   const bodies = Array.from({ length: 40 }, (_, at) => randomBytes(at * 30_011));
@@ -21,6 +22,51 @@ test("Hash thread: concurrent bodies get the same digests as on the event loop, 
       bodies.map((body) => hash("sha256", body)),
     );
   }
+});
+
+test("Hash thread: each section gets its digest however it lies among the chunks, and a failed check fails the body", async () => {
+  const body = randomBytes(3_000_000);
+  const sections = [
+    [0, 1],
+    [1, 700_000],
+    [700_001, 700_002],
+    [900_000, 2_999_999],
+  ] as const;
+  for (const createHash of [hashInWorker, hashInline])
+    for (const failing of [undefined, 0, 3]) {
+      const hashing = createHash();
+      const seen: string[] = [];
+      const hashAll = async () => {
+        for (const [from, until] of [
+          [0, 700_000],
+          [700_000, 900_001],
+          [900_001, body.length],
+        ] as const) {
+          for (const [at, [start, end]] of sections.entries())
+            if (from <= start && start < until)
+              hashing.hashSection({ start, end }, (sha256) =>
+                at === failing ? assert.fail("refused") : seen.push(sha256),
+              );
+          await hashing.add([body.subarray(from, from + 1), body.subarray(from + 1, until)]);
+        }
+        return await hashing.digest();
+      };
+      if (failing === undefined) {
+        assert.equal(await hashAll(), hash("sha256", body));
+        assert.deepEqual(
+          seen,
+          sections.map((section) => hash("sha256", body.subarray(...section))),
+        );
+      } else await assert.rejects(hashAll(), /refused/);
+      hashing.drop();
+    }
+});
+
+test("Hash thread: concurrent bodies are spread over threads", { skip: availableParallelism() < 2 }, async (t) => {
+  const post = t.mock.method(Worker.prototype, "postMessage");
+  const hashes = [hashInWorker(), hashInWorker()];
+  assert.equal(new Set(post.mock.calls.map((call) => call.this)).size, 2);
+  for (const hashing of hashes) hashing.drop();
 });
 
 test("Hash thread: bodies that are dropped midway release their capacity", async () => {

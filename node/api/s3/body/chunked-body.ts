@@ -4,6 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
+import type { SectionHasher } from "../../../base/hash/digests.ts";
 import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 
@@ -16,6 +17,8 @@ export interface ChunkedBody {
   readonly hasTrailer: boolean;
   /** The value of `x-amz-decoded-content-length`, if the client sent it. */
   readonly decodedBytes: number | undefined;
+  /** If set, the consumer hashes the signed chunks, and fails if a signature is wrong. */
+  readonly hashSection?: SectionHasher | undefined;
   /** Receives the trailing headers before the decoded stream ends. */
   readonly onTrailer: (fields: ReadonlyMap<string, string>) => void;
 }
@@ -23,6 +26,8 @@ export interface ChunkedBody {
 const maxLineBytes = 8 * 1024;
 /** Bounds the trailer, which is held in memory. SDKs send only a checksum and a signature in it. */
 const maxTrailerLines = 32;
+/** Smaller chunks are hashed here. That also bounds the number of signatures that wait for their digests. */
+const minDelegatedBytes = 8 * 1024;
 
 /**
  * Yields the payload of a body without its chunk framing:
@@ -39,20 +44,22 @@ export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Arra
   let receivedBytes = 0;
   for (;;) {
     const { sizeBytes, chunkSignature } = parseChunkHeader(await reader.readLine());
-    const digest = body.signing === undefined ? undefined : createHash("sha256");
+    const start = receivedBytes;
     receivedBytes += sizeBytes;
     if (receivedBytes > (body.decodedBytes ?? Number.POSITIVE_INFINITY)) throw lengthMismatch(receivedBytes, body);
+    // Each signature is checked against the one that the client sent before it, so the checks need not run in order.
+    const check = body.signing && signatureCheck(body.signing, signature, chunkSignature);
+    signature = chunkSignature;
+    const hashSection = sizeBytes >= minDelegatedBytes ? body.hashSection : undefined;
+    if (check !== undefined) hashSection?.({ start, end: receivedBytes }, check);
+    const digest = check !== undefined && hashSection === undefined ? createHash("sha256") : undefined;
     for (let remaining = sizeBytes; remaining > 0; ) {
       const piece = await reader.readUpTo(remaining);
       remaining -= piece.byteLength;
       digest?.update(piece);
       yield piece;
     }
-    if (body.signing !== undefined && digest !== undefined) {
-      const expected = signChunk(body.signing, signature, digest.digest("hex"));
-      if (!signaturesMatch(chunkSignature ?? "", expected)) throw signatureMismatch("a chunk");
-      signature = expected;
-    }
+    if (digest !== undefined) check?.(digest.digest("hex"));
     if (sizeBytes === 0) break;
     if ((await reader.readLine()) !== "")
       throw new S3Error("InvalidRequest", "a chunk is longer than its declared size");
@@ -61,8 +68,14 @@ export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Arra
   await readTrailer(reader, body, signature);
 }
 
-function parseChunkHeader(line: string): { readonly sizeBytes: number; readonly chunkSignature: string | undefined } {
-  const [, size = "", chunkSignature] = chunkHeaderPattern.exec(line) ?? [];
+function signatureCheck(signing: SigningKey, previous: string, provided: string): (sha256: string) => void {
+  return (sha256) => {
+    if (!signaturesMatch(provided, signChunk(signing, previous, sha256))) throw signatureMismatch("a chunk");
+  };
+}
+
+function parseChunkHeader(line: string): { readonly sizeBytes: number; readonly chunkSignature: string } {
+  const [, size = "", chunkSignature = ""] = chunkHeaderPattern.exec(line) ?? [];
   if (size === "") throw new S3Error("InvalidRequest", "a chunk does not begin with its size");
   return { sizeBytes: Number.parseInt(size, 16), chunkSignature };
 }

@@ -4,7 +4,7 @@
  */
 
 import type { IncomingHttpHeaders } from "node:http";
-import { type DigestAlgorithm, type Digests, RunningDigests } from "../../../base/hash/digests.ts";
+import { type DigestAlgorithm, type Digests, RunningDigests, type SectionHasher } from "../../../base/hash/digests.ts";
 import { parseSha256, type Sha256 } from "../../../base/ids.ts";
 import type { FileAttributes } from "../../../catalog/model/types.ts";
 import type { Body, DelegatedDigests } from "../../../service/request/file-requests.ts";
@@ -52,13 +52,14 @@ const framings: ReadonlyMap<string, Framing> = new Map([
 /**
  * The decoded bytes of an upload. The last piece is held back until every signature, length and checksum except
  * `sha256` has been verified, so a consumer that reaches the end has valid data. A consumer that calls
- * `delegateDigests` must trigger the checksum verification itself.
+ * `delegateDigests` gets every piece at once, and must read to the end and trigger the verification itself.
  */
 export class ObjectBody implements Body {
   readonly #options: ObjectBodyOptions;
   readonly #declared: DeclaredBody;
   readonly #algorithms: readonly DigestAlgorithm[];
-  #isDelegated = false;
+  /** Set once the digests are delegated. */
+  #hashSection: SectionHasher | undefined;
   #trailer: ReadonlyMap<string, string> = new Map();
   #computedAttributes: Pick<FileAttributes, "s3Tag" | "checksum"> | undefined;
 
@@ -103,21 +104,26 @@ export class ObjectBody implements Body {
     return bytes;
   }
 
-  delegateDigests(): DelegatedDigests {
-    this.#isDelegated = true;
+  gather(wantedBytes: () => number): void {
+    this.#options.bytes.gather?.(wantedBytes);
+  }
+
+  delegateDigests(hashSection: SectionHasher): DelegatedDigests {
+    this.#hashSection = (section, check) => hashSection(section, (sha256) => withServiceErrors(() => check(sha256)));
     return { algorithms: this.#algorithms, verify: (digests) => this.#verify(digests) };
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void, void> {
-    const running = this.#isDelegated ? undefined : new RunningDigests(this.#algorithms);
     try {
+      if (this.#hashSection !== undefined) return yield* this.#decode();
+      const running = new RunningDigests(this.#algorithms);
       let held: Uint8Array | undefined;
       for await (const chunk of this.#decode()) {
-        running?.update(chunk);
+        running.update(chunk);
         if (held !== undefined) yield held;
         held = chunk;
       }
-      if (running !== undefined) this.#verify(running.digests());
+      this.#verify(running.digests());
       if (held !== undefined) yield held;
     } catch (cause) {
       throw cause instanceof S3Error ? cause.toServiceError() : cause;
@@ -130,8 +136,15 @@ export class ObjectBody implements Body {
     if (framing === undefined) return claimsAwsChunked(this.#options) ? this.#decodeIfFramed() : bytes;
     const { isSigned, hasTrailer } = framing;
     if (isSigned && signing === undefined) throw new Error("signed chunks without a key");
-    const onTrailer = this.#onTrailer;
-    return decodeChunks({ bytes, signing: isSigned ? signing : undefined, hasTrailer, decodedBytes, onTrailer });
+    const [onTrailer, hashSection] = [this.#onTrailer, this.#hashSection];
+    return decodeChunks({
+      bytes,
+      signing: isSigned ? signing : undefined,
+      hasTrailer,
+      decodedBytes,
+      onTrailer,
+      hashSection,
+    });
   }
 
   readonly #onTrailer = (fields: ReadonlyMap<string, string>): void => {
@@ -152,11 +165,7 @@ export class ObjectBody implements Body {
   }
 
   #verify(digests: Digests): void {
-    try {
-      this.#computedAttributes = this.#checkDigests(digests);
-    } catch (cause) {
-      throw cause instanceof S3Error ? cause.toServiceError() : cause;
-    }
+    this.#computedAttributes = withServiceErrors(() => this.#checkDigests(digests));
   }
 
   #checkDigests(digests: Digests) {
@@ -175,6 +184,14 @@ export class ObjectBody implements Body {
 
   get #expectsTrailer(): boolean {
     return this.#options.headers["x-amz-trailer"] !== undefined;
+  }
+}
+
+function withServiceErrors<Result>(work: () => Result): Result {
+  try {
+    return work();
+  } catch (cause) {
+    throw cause instanceof S3Error ? cause.toServiceError() : cause;
   }
 }
 

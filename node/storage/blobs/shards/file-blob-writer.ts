@@ -12,18 +12,14 @@ import type { FailStop } from "../../disk/fail-stop.ts";
 import { guardStaging } from "../../disk/guard-staging.ts";
 import type { StorageDisk } from "../../disk/storage-disk.ts";
 import type { BlobWriter } from "../../types.ts";
-import { BlockTable, encodeHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
+import { BlockTable, type CallerChecksum, encodeHeader, headerBytes, type StoredBlob } from "../blob-format.ts";
 import type { BlobMetrics } from "../blob-metrics.ts";
 import { type WriteBufferPool, writeBufferBytes } from "../write-buffer-pool.ts";
 import type { Shard } from "./shard.ts";
 
 export interface FileBlobWriterOptions {
   readonly blobId: BlobId;
-  /**
-   * Whether the caller has already hashed the bytes and will pass their checksum to `commit`. The writer then skips
-   * SHA-256.
-   */
-  readonly hasChecksum: boolean;
+  readonly hasChecksum: CallerChecksum;
   readonly stagePath: string;
   readonly shard: Shard;
   readonly disk: StorageDisk;
@@ -80,8 +76,8 @@ export class FileBlobWriter implements BlobWriter {
     this.blobId = options.blobId;
     this.#options = options;
     this.#fd = fd;
-    this.#sha256 = options.hasChecksum ? undefined : createHash("sha256");
-    this.#table = new BlockTable(options.blobId);
+    this.#sha256 = options.hasChecksum === false ? createHash("sha256") : undefined;
+    this.#table = options.hasChecksum instanceof BlockTable ? options.hasChecksum : new BlockTable(options.blobId);
   }
 
   static async open(options: FileBlobWriterOptions): Promise<FileBlobWriter> {
@@ -194,7 +190,7 @@ export class FileBlobWriter implements BlobWriter {
   /** Adds the next payload bytes to the hash, the CRC table and the size. */
   #add(bytes: Uint8Array): void {
     this.#sha256?.update(bytes);
-    this.#table.add(bytes);
+    if (this.#table !== this.#options.hasChecksum) this.#table.add(bytes);
     this.#sizeBytes += bytes.length;
   }
 

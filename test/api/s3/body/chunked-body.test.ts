@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { test } from "node:test";
 import { sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
 import { type SigningKey, signChunk, signingKey, signTrailer } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { type ChunkedBody, decodeChunks } from "../../../../node/api/s3/body/chunked-body.ts";
+import { ObjectBody } from "../../../../node/api/s3/body/object-body.ts";
+import { BodyReader } from "../../../../node/service/deposit/body-reader.ts";
+import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { refusedWith } from "../support/responses.ts";
 
 const scope = { date: "20261220", region: "us-east-1" };
@@ -84,4 +88,25 @@ test("S3 chunks: an oversized trailer is refused instead of being buffered", asy
   const fields = Array.from({ length: 1000 }, (_, at) => `x-${at}:value`).join("\r\n");
   const body = wrap(["a cat"], { trailer: fields, isSigned: false });
   await assert.rejects(decode(body, { signing: undefined, hasTrailer: true }), refusedWith("InvalidRequest"));
+});
+
+test("S3 chunks: a large body is refused if any chunk differs from its signature, although a worker hashes them", async (t) => {
+  const chunks = [...Array.from({ length: 20 }, (_, at) => `<${at}>`.padEnd(65_536, "x")), "<last>"];
+  const decodedBytes = chunks.join("").length;
+  const deposit = async (text: string) => {
+    const headers = { "x-amz-decoded-content-length": `${decodedBytes}` };
+    const bytes = Readable.from([Buffer.from(text)]);
+    const body = new ObjectBody({ headers, payload: "STREAMING-AWS4-HMAC-SHA256-PAYLOAD", signing, bytes });
+    const reader = new BodyReader(
+      { body, declaredBytes: decodedBytes, declaredSha256: undefined, metadata: {} },
+      decodedBytes,
+    );
+    return await reader.drain().finally(() => void reader.close());
+  };
+  const [text, sha256] = [wrap(chunks), sha256Hex(chunks.join(""))];
+  const hashedBytes = countHashedBytes(t);
+  assert.equal((await deposit(text)).sha256, sha256);
+  assert.ok(hashedBytes() < 20_000, `${hashedBytes()} bytes were hashed on the event loop`);
+  for (const mark of ["<0>", "<11>", "<19>", "<last>"])
+    await assert.rejects(deposit(text.replace(mark, mark.replace("<", "("))), /signature of a chunk does not match/);
 });

@@ -1,0 +1,82 @@
+/**
+ * Computes the SHA-256 and other digests of a body: in a worker thread for large bodies, so that the event loop stays
+ * free, or inline.
+ */
+
+import type { Sha256 } from "../ids.ts";
+import { invariant } from "../invariant.ts";
+import { type DigestAlgorithm, type Digests, RunningDigests, type Section, SectionDigests } from "./digests.ts";
+import { type HashJob, startHashJob } from "./hash-thread.ts";
+
+export type BodyDigests = Digests & { readonly sha256: Sha256 };
+
+/** Hashes a body in a worker thread. */
+export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
+  return new BodyHash((onSections) => startHashJob(["sha256", ...extraAlgorithms], onSections));
+}
+
+/** Hashes a body on the calling thread. */
+export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
+  const [whole, parts] = [new RunningDigests(["sha256", ...extraAlgorithms]), new SectionDigests()];
+  return new BodyHash((onSections) => ({
+    add: (chunks, sections) => {
+      for (const [at, chunk] of chunks.entries()) {
+        whole.update(chunk);
+        onSections(parts.update(at === 0 ? sections : [], chunk));
+      }
+    },
+    digests: async () => whole.digests(),
+    drop: () => undefined,
+  }));
+}
+
+/** Computes the SHA-256 of one body, and other digests in the same pass. Await each call before making the next. */
+export class BodyHash {
+  readonly #job: HashJob;
+  /** The sections that the job has not been told of yet. */
+  readonly #newSections: Section[] = [];
+  /** The checks of the sections whose digests are outstanding, in order. */
+  readonly #checks: ((sha256: string) => void)[] = [];
+  #failure: { readonly error: unknown } | undefined;
+
+  constructor(start: (onSections: (digests: readonly string[]) => void) => HashJob) {
+    this.#job = start((digests) => this.#check(digests));
+  }
+
+  /** A `SectionHasher`. */
+  hashSection(section: Section, check: (sha256: string) => void): void {
+    this.#newSections.push(section);
+    this.#checks.push(check);
+  }
+
+  /** Adds the next bytes. Resolves when the caller may reuse the chunks. @throws the error of a section's check */
+  async add(chunks: readonly Uint8Array[]): Promise<void> {
+    if (chunks.some(({ length }) => length > 0)) await this.#job.add(chunks, this.#newSections.splice(0));
+    if (this.#failure !== undefined) throw this.#failure.error;
+  }
+
+  /** Returns all digests, once every section has passed its check. @throws the error of a section's check */
+  async digests(): Promise<BodyDigests> {
+    const digests = await this.#job.digests();
+    if (this.#failure !== undefined) throw this.#failure.error;
+    invariant(this.#checks.length === 0, () => `${this.#checks.length} sections lie beyond the end of the body`);
+    return digests as BodyDigests;
+  }
+
+  async digest(): Promise<Sha256> {
+    return (await this.digests()).sha256;
+  }
+
+  /** Releases the hash. Must be called after both success and failure; is idempotent. */
+  drop(): void {
+    this.#job.drop();
+  }
+
+  #check(digests: readonly string[]): void {
+    try {
+      for (const digest of digests) this.#checks.shift()?.(digest);
+    } catch (error) {
+      this.#failure ??= { error };
+    }
+  }
+}
