@@ -160,7 +160,8 @@ export class VerifyingReader implements BlobReader {
   async #verify(firstBlock: number, chunk: Buffer): Promise<void> {
     for (let at = 0; at < chunk.length; at += blockBytes) {
       const block = firstBlock + at / blockBytes;
-      const expected = await this.#crcOf(block);
+      if (block < this.#crcsFrom || block >= this.#crcsFrom + this.#crcs.length / crcBytes) await this.#loadCrcs(block);
+      const expected = this.#crcs.readUInt32BE((block - this.#crcsFrom) * crcBytes);
       const bytes = chunk.subarray(at, at + blockBytes);
       const seed = this.#checksums.seed(block);
       if (crc32(bytes, seed) !== expected)
@@ -169,14 +170,11 @@ export class VerifyingReader implements BlobReader {
     }
   }
 
-  async #crcOf(block: number): Promise<number> {
+  async #loadCrcs(firstBlock: number): Promise<void> {
     const { sizeBytes } = this.blob;
-    if (block < this.#crcsFrom || block >= this.#crcsFrom + this.#crcs.length / crcBytes) {
-      const count = Math.min(crcsPerRead, blockCount(sizeBytes) - block);
-      this.#crcs = await this.#bytes(crcOffset(sizeBytes, block), count * crcBytes);
-      this.#crcsFrom = block;
-    }
-    return this.#crcs.readUInt32BE((block - this.#crcsFrom) * crcBytes);
+    const count = Math.min(crcsPerRead, blockCount(sizeBytes) - firstBlock);
+    this.#crcs = await this.#bytes(crcOffset(sizeBytes, firstBlock), count * crcBytes);
+    this.#crcsFrom = firstBlock;
   }
 
   async #bytes(position: number, length: number, into?: Buffer): Promise<Buffer> {

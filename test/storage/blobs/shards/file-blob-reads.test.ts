@@ -49,26 +49,24 @@ describe("File blob store: reading", () => {
     await stream(harness.store, blob);
     const buffers = new ReadBufferPool();
     const read = async (chunks: number) => {
-      const used: ArrayBufferLike[] = [];
+      const used: Uint8Array[] = [];
       const reader = await harness.store.open(blob.info.blobId);
       let at = 0;
       for await (const chunk of reader.read({ start: 0, end: blob.bytes.length }, buffers)) {
         assert.ok(chunk.every((byte, offset) => byte === blob.bytes[at + offset]));
         at += chunk.length;
-        used.push(chunk.buffer);
+        used.push(chunk);
         if (used.length === chunks) break;
       }
       return used;
     };
     const [first, second, third] = await read(Number.POSITIVE_INFINITY);
-    assert.notEqual(first, second);
-    assert.equal(first, third);
-    const both = new Set([first, second]);
-    assert.ok((await read(1)).every((buffer) => both.has(buffer)));
-    assert.ok((await read(3)).every((buffer) => !both.has(buffer)));
+    assert.deepEqual([first?.byteOffset, second?.byteOffset, third?.byteOffset], [0, 16 * blockBytes, 0]);
+    assert.ok((await read(1)).every(({ buffer }) => buffer === first?.buffer));
+    assert.ok((await read(3)).every(({ buffer }) => buffer !== first?.buffer));
   });
 
-  test("while many slow readers hold buffers, later readers get small ones until those finish", async () => {
+  test("among several readers each reads more at once, and when memory is short they read single blocks", async () => {
     const blob = blobOf(3_000_000);
     await stream(harness.store, blob);
     const buffers = new ReadBufferPool(new FairSharePool(64 << 20));
@@ -81,7 +79,10 @@ describe("File blob store: reading", () => {
     const slow = [];
     for (let reader = 0; reader < 16; reader++) slow.push(await startReading());
     const late = await startReading();
-    assert.ok(slow.every(({ first }) => first === 16 * blockBytes));
+    assert.deepEqual(
+      slow.map(({ first }) => first / blockBytes),
+      [16, 16, ...Array<number>(14).fill(32)],
+    );
     assert.equal(late.first, blockBytes);
     let rest = late.first;
     for await (const chunk of { [Symbol.asyncIterator]: () => late.chunks }) {
