@@ -1,7 +1,7 @@
 /** An in-memory catalog that counts its reads. */
 
 import { CommandIndex } from "../../node/catalog/journal/command-index.ts";
-import type { CatalogReader, Write } from "../../node/catalog/model/types.ts";
+import type { CatalogReader, KeyGroups, Write } from "../../node/catalog/model/types.ts";
 import { keyText } from "../../node/catalog/tables/keys.ts";
 import type { CatalogSnapshot } from "../../node/storage/types.ts";
 
@@ -20,13 +20,18 @@ export class MapCatalog implements CatalogReader {
     return this.#rows.get(keyText(key))?.value;
   }
 
-  async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
+  async range({ from, before, limit, groups }: Parameters<CatalogReader["range"]>[0]) {
     const sorted = (this.#sorted ??= [...this.#rows.keys()].sort());
-    const start = countBelow(sorted, keyText(bounds.from));
-    const end = Math.min(countBelow(sorted, keyText(bounds.before)), start + bounds.limit);
-    const rows = sorted.slice(start, end).flatMap((text) => this.#rows.get(text) ?? []);
-    this.rowsRead += rows.length;
-    return rows;
+    const end = countBelow(sorted, keyText(before));
+    const texts: string[] = [];
+    for (let at = countBelow(sorted, keyText(from)); at < end && texts.length < limit; ) {
+      const text = sorted[at] as string;
+      texts.push(text);
+      const group = groups && groupOf(text, groups);
+      at = group === undefined ? at + 1 : countBelow(sorted, `${group}\uffff`);
+    }
+    this.rowsRead += texts.length;
+    return texts.flatMap((text) => this.#rows.get(text) ?? []);
   }
 
   snapshot(): CatalogSnapshot {
@@ -43,6 +48,12 @@ export class MapCatalog implements CatalogReader {
     }
     this.#sorted = undefined;
   }
+}
+
+function groupOf(text: string, { headBytes, prefix, delimiter }: KeyGroups): string | undefined {
+  const wanted = keyText(Buffer.from(delimiter));
+  const at = text.indexOf(wanted, headBytes + Buffer.byteLength(prefix));
+  return at === -1 ? undefined : text.slice(0, at + wanted.length);
 }
 
 function countBelow(sorted: readonly string[], text: string): number {

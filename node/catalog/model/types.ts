@@ -430,12 +430,24 @@ export interface CatalogView {
 }
 
 /** A consistent view that also supports range scans in byte order, for lists, reconciliation and snapshots. */
+/**
+ * Groups keys that consist of `headBytes` equal bytes and a UTF-8 text that begins with `prefix`. A group has the keys
+ * that agree up to and including the first `delimiter` after that prefix.
+ */
+export interface KeyGroups {
+  readonly headBytes: number;
+  readonly prefix: string;
+  readonly delimiter: string;
+}
+
 export interface CatalogReader extends CatalogView {
   /** Keys in `(after, before)` or `[from, before)`; at most `limit` rows. */
   range(bounds: {
     readonly from: Uint8Array;
     readonly before: Uint8Array;
     readonly limit: number;
+    /** Allows the reader to omit every row of a group but its first. Omitted rows do not count towards `limit`. */
+    readonly groups?: KeyGroups | undefined;
   }): Promise<readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]>;
 }
 

@@ -7,7 +7,8 @@ import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
 import { invariant } from "../../base/invariant.ts";
 import { configuredBuckets } from "../../catalog/folders/read-folders.ts";
-import type { CatalogReader, FileRecord } from "../../catalog/model/types.ts";
+import type { CatalogReader, FileRecord, KeyGroups } from "../../catalog/model/types.ts";
+import { fileNameOffset } from "../../catalog/tables/key-space.ts";
 import { afterFilePrefix, fileRange, keyAfter, parseFileKeyName } from "../../catalog/tables/keys.ts";
 import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
@@ -15,15 +16,11 @@ import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 import { isSearch, type SearchRequest, search } from "./search.ts";
 
-/** The rows per read when every row yields an entry. About a millisecond of work. */
-const plainRows = 1024;
-/**
- * The initial rows per read when grouping may skip most of them. Halves while one group fills a read, otherwise
- * doubles.
- */
-const groupedRows = 64;
-/** Reading fewer rows saves nothing: ten rows take as long as the read's fixed overhead. */
-const minRows = 8;
+/** A few milliseconds of work. */
+const maxRowsPerRead = 1024;
+/** With a delimiter, a short first read shows whether files or groups prevail. Each next read is longer. */
+const firstGroupedRows = 32;
+const readGrowth = 8;
 
 /** One entry of a listing: a file, or a group of files with a common prefix. */
 type ListEntry =
@@ -94,14 +91,15 @@ async function* entriesOf(
   ticks: TickLimiter,
   request: ListRequest,
 ): AsyncGenerator<readonly ListEntry[]> {
-  const { grant, prefix, after, limit } = request;
+  const { grant, prefix, delimiter, after, limit } = request;
   const { clientId } = grant;
   const scope =
     request.withHidden === true && grant.covers(prefix) ? { prefix, catalog } : scanScope(catalog, grant, prefix);
   if (scope === undefined) return;
   const bounds = fileRange(clientId, scope.prefix, after);
-  const maxRows = Math.min(limit + 1, plainRows);
-  let rowsPerRead = request.delimiter === undefined ? maxRows : Math.min(maxRows, groupedRows);
+  const maxRows = Math.min(limit + 1, maxRowsPerRead);
+  let rowsPerRead = delimiter === undefined ? maxRows : Math.min(maxRows, firstGroupedRows);
+  let groups: KeyGroups | undefined;
   let from = bounds.from;
   // The previous page ended with this group, so skip the rest of it.
   if (after !== undefined && groupOf(after, request) === after) {
@@ -109,28 +107,26 @@ async function* entriesOf(
     if (Buffer.compare(afterGroup, from) > 0) from = afterGroup;
   }
   while (Buffer.compare(from, bounds.before) < 0) {
-    const rows = await scope.catalog.range({ from, before: bounds.before, limit: rowsPerRead });
+    const rows = await scope.catalog.range({ from, before: bounds.before, limit: rowsPerRead, groups });
     await ticks.acquire();
     if (request.isAborted?.() === true) throw new DepositoError("upload-aborted", "the client disconnected");
     const entries: ListEntry[] = [];
-    let seek: Uint8Array | undefined;
+    let group: string | undefined;
     for (const row of rows) {
-      if (seek !== undefined && Buffer.compare(row.key, seek) < 0) continue;
-      const name = request.delimiter === undefined ? undefined : parseFileKeyName(row.key);
-      const group = name && groupOf(name, request);
-      seek = group === undefined ? undefined : afterFilePrefix(clientId, group);
-      entries.push(
-        group === undefined
-          ? { type: "record", record: listedFile(clientId, row, name) }
-          : { type: "group", prefix: group },
-      );
+      const name = delimiter === undefined ? undefined : parseFileKeyName(row.key);
+      const previous = group;
+      group = name && groupOf(name, request);
+      if (group === undefined) entries.push({ type: "record", record: listedFile(clientId, row, name) });
+      else if (group !== previous) entries.push({ type: "group", prefix: group });
     }
     yield entries;
     const lastKey = rows.at(-1)?.key;
     if (rows.length < rowsPerRead || lastKey === undefined) return;
-    rowsPerRead =
-      entries.length > 1 ? Math.min(maxRows, 2 * rowsPerRead) : Math.max(minRows, Math.floor(rowsPerRead / 2));
-    from = seek !== undefined && Buffer.compare(lastKey, seek) < 0 ? seek : keyAfter(lastKey);
+    from = group === undefined ? keyAfter(lastKey) : afterFilePrefix(clientId, group);
+    rowsPerRead = Math.min(maxRows, readGrowth * rowsPerRead);
+    // Reading by groups saves time for each row that it omits, and costs time for each file.
+    const hasFewFiles = 2 * entries.filter(({ type }) => type === "record").length < rows.length;
+    groups = hasFewFiles && delimiter !== undefined ? { headBytes: fileNameOffset, prefix, delimiter } : undefined;
   }
 }
 

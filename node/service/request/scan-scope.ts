@@ -40,14 +40,14 @@ export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string):
 async function readWithin(
   catalog: CatalogReader,
   ranges: readonly KeyRange[],
-  bounds: KeyRange & { readonly limit: number },
+  bounds: Parameters<CatalogReader["range"]>[0],
 ): Promise<readonly Row[]> {
   const rows: Row[] = [];
   for (const range of ranges) {
     const { from } = rangeFrom(range, bounds.from);
     const before = Buffer.compare(range.before, bounds.before) < 0 ? range.before : bounds.before;
     if (Buffer.compare(from, before) >= 0) continue;
-    rows.push(...(await catalog.range({ from, before, limit: bounds.limit - rows.length })));
+    rows.push(...(await catalog.range({ ...bounds, from, before, limit: bounds.limit - rows.length })));
     if (rows.length === bounds.limit) break;
   }
   return rows;

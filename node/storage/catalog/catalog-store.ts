@@ -37,11 +37,11 @@ export class VerifiedReader implements CatalogReader {
     return stored === undefined ? undefined : verifyChecksum(key, stored);
   }
 
-  async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
+  async range(bounds: Parameters<CatalogReader["range"]>[0]) {
     const before = Buffer.compare(bounds.before, markersStart) > 0 ? markersStart : bounds.before;
     if (bounds.limit <= 0 || Buffer.compare(bounds.from, before) >= 0) return [];
     try {
-      const rows = await this.#rows.first({ from: bounds.from, before }, bounds.limit);
+      const rows = await this.#rows.first({ from: bounds.from, before }, bounds.limit, bounds.groups);
       return rows.map(({ key, value }) => ({ key, value: verifyChecksum(key, value) }));
     } catch (error) {
       throw this.#failure(error);
@@ -109,7 +109,7 @@ export class CatalogStoreOnDisk implements CatalogStore {
     return value;
   }
 
-  async range(bounds: { readonly from: Uint8Array; readonly before: Uint8Array; readonly limit: number }) {
+  async range(bounds: Parameters<CatalogReader["range"]>[0]) {
     await this.#flush();
     return this.#reader.range(bounds);
   }

@@ -3,7 +3,7 @@
  * segment index create and open their databases through this file.
  */
 
-import type { Write } from "../../catalog/model/types.ts";
+import type { KeyGroups, Write } from "../../catalog/model/types.ts";
 import { classifyDiskError, unreadableAtStartMessage } from "./disk-errors.ts";
 import type { FailStop } from "./fail-stop.ts";
 import {
@@ -70,8 +70,8 @@ export class LevelDbStore implements LevelDbReader {
     return this.#handle.rows(range, groupBytes);
   }
 
-  first(range: KeyRange, limit: number): Promise<readonly Row[]> {
-    return this.#handle.first(range, limit);
+  first(range: KeyRange, limit: number, groups?: KeyGroups): Promise<readonly Row[]> {
+    return this.#handle.first(range, limit, groups);
   }
 
   snapshot(): LevelDbSnapshot {

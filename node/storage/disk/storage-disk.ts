@@ -8,7 +8,7 @@
  *   node:fs, LevelDB and its files         │  writes, I/O errors, full disks and bit flips
  */
 
-import type { Write } from "../../catalog/model/types.ts";
+import type { KeyGroups, Write } from "../../catalog/model/types.ts";
 
 /**
  * File operations reject with the operating system's error; `systemErrorCode` returns its code. Nothing is durable
@@ -119,8 +119,8 @@ export interface LevelDbReader {
    * returned every row that LevelDB can find: LevelDB's errors are thrown, not skipped.
    */
   rows(range: KeyRange, groupBytes: number): AsyncGenerator<readonly Row[]>;
-  /** Returns the first rows of the range, at most `limit`. */
-  first(range: KeyRange, limit: number): Promise<readonly Row[]>;
+  /** Returns the first rows of the range, at most `limit`. With `groups`, it may omit all but the first row of each. */
+  first(range: KeyRange, limit: number, groups?: KeyGroups): Promise<readonly Row[]>;
 }
 
 /** A point-in-time view. The caller must close it. */

@@ -7,7 +7,7 @@ import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { Level } from "level";
 import { systemClock } from "../../base/clock.ts";
-import type { Write } from "../../catalog/model/types.ts";
+import type { KeyGroups, Write } from "../../catalog/model/types.ts";
 import { syncDirectory } from "../disk/directories.ts";
 import {
   type KeyRange,
@@ -21,6 +21,7 @@ import {
   type Row,
   systemErrorCode,
 } from "../disk/storage-disk.ts";
+import { firstRowsOfGroups } from "./leveldb-groups.ts";
 import { TableChecker } from "./leveldb-table-checker.ts";
 import { requireReadableWals, syncWals } from "./leveldb-wal.ts";
 import { systemFiles } from "./system-files.ts";
@@ -150,7 +151,9 @@ class DatabaseReader implements LevelDbReader {
     }
   }
 
-  async first(range: KeyRange, limit: number): Promise<readonly Row[]> {
+  async first(range: KeyRange, limit: number, groups?: KeyGroups): Promise<readonly Row[]> {
+    const grouped = groups === undefined ? undefined : await this.#firstOfGroups(range, limit, groups);
+    if (grouped !== undefined) return grouped;
     const maxRows = Math.max(2, limit);
     const iterator = this.#iterator(range, { limit: maxRows, highWaterMarkBytes: 1 << 20 });
     try {
@@ -168,6 +171,21 @@ class DatabaseReader implements LevelDbReader {
       throw readFailure(error);
     } finally {
       await iterator.close();
+    }
+  }
+
+  async #firstOfGroups(range: KeyRange, limit: number, groups: KeyGroups): Promise<readonly Row[] | undefined> {
+    this.#requireIntact();
+    try {
+      await using ownSnapshot = this.#snapshot === undefined ? this.#database.snapshot() : undefined;
+      return await firstRowsOfGroups(this.#database, {
+        ...range,
+        limit,
+        groups,
+        snapshot: this.#snapshot ?? ownSnapshot,
+      });
+    } catch (error) {
+      throw readFailure(error);
     }
   }
 
@@ -207,8 +225,8 @@ class LevelDbDatabase implements LevelDbHandle {
     return this.#reader.rows(range, groupBytes);
   }
 
-  first(range: KeyRange, limit: number): Promise<readonly Row[]> {
-    return this.#reader.first(range, limit);
+  first(range: KeyRange, limit: number, groups?: KeyGroups): Promise<readonly Row[]> {
+    return this.#reader.first(range, limit, groups);
   }
 
   async write(writes: readonly Write[], options: { readonly sync: boolean }): Promise<void> {
@@ -231,7 +249,7 @@ class LevelDbDatabase implements LevelDbHandle {
     return {
       get: (key) => reader.get(key),
       rows: (range, groupBytes) => reader.rows(range, groupBytes),
-      first: (range, limit) => reader.first(range, limit),
+      first: (range, limit, groups) => reader.first(range, limit, groups),
       close: () => snapshot.close(),
     };
   }
