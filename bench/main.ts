@@ -10,6 +10,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { exitWithUsage, integerOption, readOptions } from "../scripts/options.ts";
+import { makeCertificates } from "./systems/certificates.ts";
 import { type ClusterShape, startDeposito, startServer, threeReplicas } from "./systems/deposito.ts";
 import { startEtcd } from "./systems/etcd.ts";
 import { ensureMinioAddress, startMinio } from "./systems/minio.ts";
@@ -70,6 +71,7 @@ if (selected.some(({ peer }) => peer === "MinIO")) ensureMinioAddress();
 
 const folder = mkdtempSync(join(tmpdir(), "deposito-bench-"));
 const started: Processes[] = [];
+let madeCertsDir: string | undefined;
 process.on("exit", () => {
   for (const processes of started) processes.kill();
   rmSync(folder, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
@@ -117,14 +119,26 @@ function comparisons(): readonly Comparison[] {
   if (!isInstalled("minio")) return [threeCopies];
   return [
     minio("MinIO, one node", 1, startBuiltServer),
+    {
+      title: "MinIO, one node, TLS",
+      peer: "MinIO with TLS",
+      starts: [
+        (processes) => startBuiltServer(processes, certsDir()),
+        (processes) => startMinio(1, processes, certsDir()),
+      ],
+    },
     minio("MinIO, three nodes", 3, depositoStart({ nodeCount: 3, replicas: 2, throughS3: true })),
     threeCopies,
   ];
 }
 
-async function startBuiltServer(processes: Processes): Promise<System> {
+async function startBuiltServer(processes: Processes, certificates?: string): Promise<System> {
   await promisify(execFile)(process.execPath, [join(here, "scripts", "build.ts")]);
-  return await startServer(here, processes);
+  return await startServer(here, processes, certificates);
+}
+
+function certsDir(): string {
+  return (madeCertsDir ??= makeCertificates(folder));
 }
 
 function workloadsFor(peer: Peer | undefined): typeof workloads {

@@ -23,16 +23,18 @@ export interface Workload {
 }
 
 /** etcd runs the same workloads as SeaweedFS. */
-export type Peer = "MinIO" | "SeaweedFS";
+export type Peer = "MinIO" | "MinIO with TLS" | "SeaweedFS";
 
 type Operation = (system: System) => Promise<(() => Request) | undefined>;
 
+const [kib, mib] = [1024, 1024 * 1024];
 const smallBytes = 1024;
 const largeBytes = 16 * 1024 * 1024;
 const hugeBytes = 256 * 1024 * 1024;
 const [partBytes, partCount] = [8 * 1024 * 1024, 16];
 const smallFiles = 2000;
 const largeFiles = 8;
+const [treeFolders, treeFiles] = [200, 1000];
 const folderFiles = 10_000;
 /** A prime, so that files are read in an order that no cache predicts. */
 const stride = 7919;
@@ -54,10 +56,33 @@ const replace =
 const retrieveSmall: Operation = async (system) =>
   counted((at) => system.retrieve(nameOf("small", (at * stride) % smallFiles)));
 
-const retrieveLarge: Operation = async (system) => {
-  if (largeBytes > system.maxBytes) return undefined;
-  await store(system, "large", largeBytes, largeFiles);
-  return counted((at) => system.retrieve(nameOf("large", at % largeFiles)));
+const retrieve =
+  (sizeBytes: number, files: number): Operation =>
+  async (system) => {
+    if (sizeBytes > system.maxBytes) return undefined;
+    await store(system, (at) => nameOf(`large/${sizeBytes}`, at), sizeBytes, files);
+    return counted((at) => system.retrieve(nameOf(`large/${sizeBytes}`, (at * stride) % files)));
+  };
+
+/** The ranges begin inside blocks, as those of a Parquet reader or a video player do. */
+const retrieveRanges =
+  (sizeBytes: number): Operation =>
+  async (system) => {
+    const { retrieveRange } = system;
+    if (retrieveRange === undefined) return undefined;
+    const name = `large/ranges-${sizeBytes}`;
+    await store(system, () => name, hugeBytes, 1);
+    return counted((at) => {
+      const start = (at * stride * stride) % (hugeBytes - sizeBytes);
+      return retrieveRange(name, start, start + sizeBytes);
+    });
+  };
+
+const listFolders: Operation = async (system) => {
+  const { listFolders: request } = system;
+  if (request === undefined) return undefined;
+  await store(system, (at) => nameOf(`tree/${at % treeFolders}`, at), smallBytes, treeFiles);
+  return () => request("tree");
 };
 
 /** Starts in the first half of the files, so that every page is full. */
@@ -69,17 +94,32 @@ const changeCounts: Operation = async ({ changeCount }) =>
   changeCount && counted((at) => changeCount(nameOf("small", at % smallFiles), 2 + (Math.floor(at / smallFiles) % 2)));
 
 const all: readonly Peer[] = ["MinIO", "SeaweedFS"];
+const minio: readonly Peer[] = ["MinIO"];
+const alsoWithTls: readonly Peer[] = ["MinIO", "MinIO with TLS"];
 
 /** `storeSmallFiles` must run before any of these. */
 export const workloads: readonly Workload[] = [
   { title: "deposit 1 KiB, 1 client", peers: all, prepare: clients([1, depositSmall]) },
   { title: "deposit 1 KiB, 64 clients", peers: all, prepare: clients([64, depositSmall]) },
+  { title: "deposit 64 KiB, 16 clients", peers: minio, prepare: clients([16, replace(64 * kib, 1000)]) },
+  { title: "deposit 1 MiB, 16 clients", peers: alsoWithTls, prepare: clients([16, replace(mib, 128)]) },
+  { title: "deposit 10 MiB, 4 clients", peers: alsoWithTls, prepare: clients([4, replace(10 * mib, largeFiles)]) },
   { title: "deposit 16 MiB, 4 clients", peers: ["SeaweedFS"], prepare: clients([4, replace(largeBytes, largeFiles)]) },
   { title: "deposit 256 MiB, 1 client", peers: [], prepare: clients([1, replace(hugeBytes, 1)]) },
-  { title: "128 MiB in 16 parts, 4 at a time", peers: ["MinIO"], prepare: uploadInParts },
+  { title: "128 MiB in 16 parts, 4 at a time", peers: alsoWithTls, prepare: uploadInParts },
   { title: "`deposito put` of 10,000 small files", peers: [], prepare: putFolder },
   { title: "retrieve 1 KiB, 64 clients", peers: all, prepare: clients([64, retrieveSmall]) },
-  { title: "retrieve 16 MiB, 4 clients", peers: ["SeaweedFS"], prepare: clients([4, retrieveLarge]) },
+  { title: "retrieve 64 KiB, 16 clients", peers: minio, prepare: clients([16, retrieve(64 * kib, 1000)]) },
+  { title: "retrieve 1 MiB, 16 clients", peers: alsoWithTls, prepare: clients([16, retrieve(mib, 64)]) },
+  { title: "retrieve 10 MiB, 4 clients", peers: alsoWithTls, prepare: clients([4, retrieve(10 * mib, largeFiles)]) },
+  {
+    title: "retrieve 16 MiB, 4 clients",
+    peers: ["SeaweedFS"],
+    prepare: clients([4, retrieve(largeBytes, largeFiles)]),
+  },
+  { title: "ranges of 64 KiB, 16 clients", peers: minio, prepare: clients([16, retrieveRanges(64 * kib)]) },
+  { title: "ranges of 1 MiB, 16 clients", peers: minio, prepare: clients([16, retrieveRanges(mib)]) },
+  { title: "list 200 folders, 8 clients", peers: minio, prepare: clients([8, listFolders]) },
   { title: "list 1,000 files, 8 clients", peers: all, prepare: clients([8, list]) },
   { title: "change replica counts, 16 clients", peers: [], prepare: clients([16, changeCounts]) },
   {
@@ -91,7 +131,7 @@ export const workloads: readonly Workload[] = [
 
 /** Deposits the files that are retrieved, listed and changed. That also warms the system up. */
 export function storeSmallFiles(system: System): Promise<void> {
-  return store(system, "small", smallBytes, smallFiles);
+  return store(system, (at) => nameOf("small", at), smallBytes, smallFiles);
 }
 
 function clients(...groups: readonly (readonly [count: number, Operation])[]): Workload["prepare"] {
@@ -127,12 +167,16 @@ async function putFolder({ putFolder: put }: System, scratchFolder: string): Pro
 }
 
 /** @throws if a file fails on every attempt. */
-async function store(system: System, folder: string, sizeBytes: number, files: number): Promise<void> {
+async function store(
+  system: System,
+  name: (number: number) => string,
+  sizeBytes: number,
+  files: number,
+): Promise<void> {
   let missing = Array.from({ length: files }, (_, at) => at);
   for (let attempt = 1; missing.length > 0; attempt++) {
     const numbers = missing;
-    const request = (at: number) =>
-      system.deposit(nameOf(folder, numbers[at] ?? 0), contentOf(sizeBytes, numbers[at] ?? 0));
+    const request = (at: number) => system.deposit(name(numbers[at] ?? 0), contentOf(sizeBytes, numbers[at] ?? 0));
     const load = { urls: system.urls, clients: 4, seconds: Infinity, maxRequests: numbers.length, request };
     const { failures } = await run(load);
     if (failures.length > 0 && attempt === storeAttempts)

@@ -5,6 +5,7 @@
 
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
+import { connect as connectTls } from "node:tls";
 import { ResponseParser } from "./response-parser.ts";
 
 const readBytes = 256 * 1024;
@@ -18,12 +19,13 @@ export class Connection {
 
   private constructor(url: URL) {
     const buffer = Buffer.allocUnsafe(readBytes);
-    this.#socket = connect({
+    const options = {
       host: url.hostname,
       port: Number(url.port),
       noDelay: true,
-      onread: { buffer, callback: (length) => this.#read(buffer.subarray(0, length)) },
-    });
+      onread: { buffer, callback: (length: number) => this.#read(buffer.subarray(0, length)) },
+    };
+    this.#socket = url.protocol === "https:" ? connectTls(options) : connect(options);
     this.#socket.on("error", (error) => this.#fail(error));
     this.#socket.on("close", () => this.#fail(new Error(`${url.host} closed the connection`)));
   }

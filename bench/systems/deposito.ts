@@ -63,15 +63,17 @@ export async function startNodes(
 }
 
 /** Starts `deposito server` as users do: from the built package, and with a root key of their choice. */
-export async function startServer(checkout: string, processes: Processes): Promise<System> {
+export async function startServer(checkout: string, processes: Processes, certsDir?: string): Promise<System> {
   const [s3, api, peer] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const [clientId, secret] = ["bench", randomUUID()];
   const command = [join(checkout, "dist", "node", "main.js"), "server", join(processes.folder, "data")];
   const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
+  if (certsDir !== undefined) flags.push(`--certs-dir=${certsDir}`);
+  const url = `${certsDir === undefined ? "http" : "https"}://${s3}`;
   const environment = { DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret };
   processes.start(process.execPath, [...command, ...flags], {}, environment);
-  await fetchWhenReady(`http://${s3}/minio/health/cluster`);
-  return { name: "deposito", pids: processes.pids, ...(await s3Requests({ s3: [`http://${s3}`], clientId, secret })) };
+  await fetchWhenReady(`${url}/minio/health/cluster`);
+  return { name: "deposito", pids: processes.pids, ...(await s3Requests({ s3: [url], clientId, secret })) };
 }
 
 export async function startDeposito(

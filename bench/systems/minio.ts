@@ -26,16 +26,16 @@ export function ensureMinioAddress(): void {
   process.execve?.("/usr/bin/env", command, { ...process.env, [addressVariable]: namespaceAddress });
 }
 
-export async function startMinio(nodeCount: number, processes: Processes): Promise<System> {
-  const access = await startMinioNodes(nodeCount, processes);
+export async function startMinio(nodeCount: number, processes: Processes, certsDir?: string): Promise<System> {
+  const access = await startMinioNodes(nodeCount, processes, certsDir);
   return { name: "MinIO", pids: processes.pids, ...(await s3Requests(access)) };
 }
 
 /** Starts MinIO with one drive for each node. Three nodes keep two data shards and one parity shard, which is their default. */
-export async function startMinioNodes(nodeCount: number, processes: Processes): Promise<S3Access> {
-  const host = process.env[addressVariable] ?? "127.0.0.1";
+export async function startMinioNodes(nodeCount: number, processes: Processes, certsDir?: string): Promise<S3Access> {
+  const host = (nodeCount > 1 ? process.env[addressVariable] : undefined) ?? "127.0.0.1";
   const addresses = (await freePorts(nodeCount)).map((port) => `${host}:${port}`);
-  const s3 = addresses.map((address) => `http://${address}`);
+  const s3 = addresses.map((address) => `${certsDir === undefined ? "http" : "https"}://${address}`);
   const drives = s3.map((url, at) => `${nodeCount > 1 ? url : ""}${join(processes.folder, `drive-${at}`)}`);
   const [clientId, secret] = ["bench", randomUUID()];
   const environment = {
@@ -46,7 +46,7 @@ export async function startMinioNodes(nodeCount: number, processes: Processes): 
     MINIO_CI_CD: "1", // otherwise MinIO refuses drives on the root file system
   };
   for (const address of addresses) {
-    const flags = [`--address=${address}`, `--certs-dir=${join(processes.folder, "certs")}`];
+    const flags = [`--address=${address}`, `--certs-dir=${certsDir ?? join(processes.folder, "certs")}`];
     processes.start("minio", ["server", ...flags, ...drives], {}, environment);
   }
   for (const url of s3) await fetchWhenReady(`${url}/minio/health/cluster`);

@@ -3,9 +3,11 @@
 import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
+import { request as requestWithTls } from "node:https";
 import { text } from "node:stream/consumers";
 import { crc32 } from "node:zlib";
 import { unsignedPayload } from "../../node/api/s3/auth/signature-v4.ts";
+import { Crc64Nvme } from "../../node/base/hash/crc64nvme.ts";
 import { signRequest } from "../../test/api/s3/support/sign-request.ts";
 import { type Part, pageLimit, requestOf, type System } from "./system.ts";
 
@@ -22,8 +24,14 @@ const partConcurrency = 4;
 /** Creates a bucket for each folder that the workloads use, and returns the request builders. */
 export async function s3Requests(
   access: S3Access,
-): Promise<Pick<System, "urls" | "maxBytes" | "deposit" | "retrieve" | "list" | "uploadInParts">> {
-  for (const bucket of ["new", "replaced", "small", "large", "parts"]) await send(access, 0, "PUT", `/${bucket}`);
+): Promise<
+  Pick<
+    System,
+    "urls" | "maxBytes" | "deposit" | "retrieve" | "retrieveRange" | "list" | "listFolders" | "uploadInParts"
+  >
+> {
+  for (const bucket of ["new", "replaced", "small", "large", "parts", "tree"])
+    await send(access, 0, "PUT", `/${bucket}`);
   const signed = (method: string, url: string, body: Buffer = Buffer.alloc(0), bodyHeaders: HeaderFields = {}) =>
     requestOf(method, url, sign(access, method, url, body, bodyHeaders), body);
   return {
@@ -31,16 +39,20 @@ export async function s3Requests(
     maxBytes: Number.POSITIVE_INFINITY,
     deposit: (file, bytes) => signed("PUT", `/${file}`, bytes, checksumOf(bytes)),
     retrieve: (file) => signed("GET", `/${file}`),
+    retrieveRange: (file, start, end) => signed("GET", `/${file}`, undefined, { range: `bytes=${start}-${end - 1}` }),
+    listFolders: (folder) => signed("GET", `/${folder}?list-type=2&delimiter=%2F`),
     list: (folder, after) => signed("GET", `/${folder}?list-type=2&start-after=${after}&max-keys=${pageLimit}`),
     uploadInParts: (file, parts) => uploadInParts(access, file, parts),
   };
 }
 
 export function partOf(bytes: Buffer): Part {
-  return { bytes, sha256: createHash("sha256").update(bytes).digest("hex") };
+  const crc64 = new Crc64Nvme();
+  crc64.update(bytes);
+  return { bytes, sha256: createHash("sha256").update(bytes).digest("hex"), crc64: crc64.digest().toString("base64") };
 }
 
-/** Each part's signature covers its bytes, as SDKs do over plain HTTP. Requests go to the nodes round-robin. */
+/** Requests go to the nodes round-robin. */
 async function uploadInParts(access: S3Access, file: string, parts: readonly Part[]): Promise<void> {
   const created = await send(access, 0, "POST", `/${file}?uploads=`);
   const query = `uploadId=${encodeURIComponent(/<UploadId>(.*?)</.exec(created.body)?.[1] ?? "")}`;
@@ -63,10 +75,20 @@ async function send(
   nodeIndex: number,
   method: string,
   url: string,
-  { bytes, sha256 }: Part = partOf(Buffer.alloc(0)),
+  { bytes, sha256, crc64 }: Part = partOf(Buffer.alloc(0)),
 ): Promise<{ readonly body: string; readonly etag: string | undefined }> {
-  const headers = sign(access, method, url, bytes, { "x-amz-content-sha256": sha256 });
-  const sent = request(`${access.s3[nodeIndex % access.s3.length]}${url}`, { method, headers }).end(bytes);
+  const base = access.s3[nodeIndex % access.s3.length] ?? "";
+  const hasTls = base.startsWith("https:");
+  // As the AWS CLI does: over plain HTTP the signature covers a part, and with TLS a CRC-64 does.
+  const hasCrc = hasTls && method === "PUT" && bytes.length > 0;
+  const headers = sign(
+    access,
+    method,
+    url,
+    bytes,
+    hasCrc ? { "x-amz-checksum-crc64nvme": crc64 } : { "x-amz-content-sha256": sha256 },
+  );
+  const sent = (hasTls ? requestWithTls : request)(`${base}${url}`, { method, headers }).end(bytes);
   const [response] = (await once(sent, "response")) as [IncomingMessage];
   sent.on("error", () => undefined); // a refusal may close the connection while the body is being sent
   const body = await text(response);

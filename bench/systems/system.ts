@@ -12,6 +12,8 @@ export interface Part {
   readonly bytes: Buffer;
   /** In hex. */
   readonly sha256: string;
+  /** In Base64. */
+  readonly crc64: string;
 }
 
 /** A running storage system on this machine. It syncs each file before it responds. */
@@ -26,6 +28,10 @@ export interface System {
   readonly retrieve: (name: string) => Request;
   /** Lists the next 1,000 names in a folder. */
   readonly list: (folder: string, after: string) => Request;
+  /** Reads the bytes `[start, end)` of a file. */
+  readonly retrieveRange?: (name: string, start: number, end: number) => Request;
+  /** Lists the subfolders of a top-level folder. */
+  readonly listFolders?: (folder: string) => Request;
   /** Undefined if the system has no replica count per file. */
   readonly changeCount?: (name: string, replicas: number) => Request;
   /** Runs an S3 multipart upload, from creation to completion. */

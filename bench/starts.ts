@@ -1,0 +1,135 @@
+/**
+ * `node bench/starts.ts`: measures how the start of one node, and its idle work afterwards, depend on the number of its
+ * files. Each store is filled and stopped cleanly. Then all start and stay idle at the same time, and each is killed
+ * while it writes and started again. Linux only.
+ */
+
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { randomBytes, randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { DepositoClient } from "../client/index.ts";
+import { integerOption, readOptions } from "../scripts/options.ts";
+import { freePorts } from "../test/support/free-ports.ts";
+import { cpuSecondsOf } from "../test/support/process-stats.ts";
+import { fetchWhenReady } from "./systems/system.ts";
+
+const usage = `node bench/starts.ts [--files COUNT …] [--minutes M]
+
+  --files COUNT   the size of one store; can be repeated (default: 200000 and 2000000)
+  --minutes M     how long the nodes stay idle (default: 10)
+`;
+const { values } = readOptions(usage, {
+  options: { files: { type: "string", multiple: true, default: ["200000", "2000000"] }, minutes: { type: "string" } },
+});
+const minutes = integerOption(usage, "minutes", values.minutes, { from: 1 }) ?? 10;
+const root = join(import.meta.dirname, "..");
+const [clientId, secret] = ["bench", randomUUID()];
+const writers = 4;
+const filesBeforeKill = 20_000;
+const statusEveryMs = 60_000;
+
+class Store {
+  readonly files: number;
+  readonly #folder = mkdtempSync(join(tmpdir(), "deposito-starts-"));
+  readonly #addresses: readonly string[];
+  #child: ChildProcess | undefined;
+
+  constructor(files: number, ports: readonly number[]) {
+    this.files = files;
+    this.#addresses = ports.map((port) => `127.0.0.1:${port}`);
+    process.on("exit", () => {
+      this.#child?.kill("SIGKILL");
+      rmSync(this.#folder, { recursive: true, force: true, maxRetries: 20 }); // a killed process may write for a moment
+    });
+  }
+
+  get cpuSeconds(): number {
+    return cpuSecondsOf(this.#child?.pid ?? 0);
+  }
+
+  /** Returns the seconds until the node is ready. */
+  async start(): Promise<number> {
+    const [s3, api, peer] = this.#addresses;
+    const flags = [`--address=${s3}`, `--console-address=${api}`, `--peer-address=${peer}`];
+    const env = { ...process.env, DEPOSITO_ROOT_USER: clientId, DEPOSITO_ROOT_PASSWORD: secret };
+    const startMs = performance.now();
+    const args = [join(root, "dist", "node", "main.js"), "server", this.#folder, ...flags];
+    this.#child = spawn(process.execPath, args, { env, stdio: "ignore" });
+    await fetchWhenReady(`http://${api}/readyz`);
+    return (performance.now() - startMs) / 1000;
+  }
+
+  async stop(signal: NodeJS.Signals): Promise<void> {
+    if (this.#child?.kill(signal) === true) await once(this.#child, "exit");
+  }
+
+  /** Deposits files of 100 bytes in batches. */
+  async fill(count: number): Promise<void> {
+    const client = new DepositoClient({ endpoints: [`http://${this.#addresses[1]}`], clientId, secret });
+    const write = async () => {
+      for await (const result of client.putMany(smallFiles(count / writers), { checkExisting: false }))
+        if ("error" in result) throw result.error;
+    };
+    await Promise.all(Array.from({ length: writers }, write));
+  }
+
+  /** Asks for the status, as monitoring does. Returns whether the node has counted its files. */
+  async isCounted(): Promise<boolean> {
+    const authorization = `Basic ${Buffer.from(`${clientId}:${secret}`).toString("base64")}`;
+    const status = await fetchWhenReady(`http://${this.#addresses[1]}/v1/cluster`, { headers: { authorization } });
+    return (
+      (JSON.parse(status) as { readonly failureCost?: { readonly isExact: boolean } }).failureCost?.isExact === true
+    );
+  }
+}
+
+function* smallFiles(count: number): Generator<{ readonly name: string; readonly source: Buffer }> {
+  const run = randomUUID().slice(0, 8);
+  for (let at = 0; at < count; at++)
+    yield { name: `files/${run}/${Math.floor(at / 1000)}/${at}`, source: randomBytes(100) };
+}
+
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+execFileSync(process.execPath, [join(root, "scripts", "build.ts")]);
+const stores: Store[] = [];
+for (const files of values.files) {
+  const store = new Store(integerOption(usage, "files", files, { from: writers }) ?? 0, await freePorts(3));
+  stores.push(store);
+  await store.start();
+  await store.fill(store.files);
+  while (!(await store.isCounted())) await delay(1000);
+  process.stderr.write(`${files} files took ${store.cpuSeconds} s of processor time\n`);
+  await store.stop("SIGTERM");
+}
+
+const rows = new Map<Store, number[]>();
+for (const store of stores) rows.set(store, [await store.start(), store.cpuSeconds]);
+for (let minute = 0; minute < minutes; minute++) {
+  for (const store of stores) await store.isCounted();
+  await delay(statusEveryMs);
+}
+for (const [store, row] of rows) row.push(store.cpuSeconds);
+for (const [store, row] of rows) {
+  await store.fill(filesBeforeKill);
+  await store.stop("SIGKILL");
+  row.push(await store.start());
+  await store.stop("SIGKILL");
+}
+
+const head = [
+  "files",
+  "ready after",
+  "processor time until then",
+  `until ${minutes} minutes later`,
+  "ready after `kill -9`",
+];
+const lines = [...rows].map(([{ files }, row]) => [
+  files.toLocaleString("en-US"),
+  ...row.map((seconds) => `${seconds.toFixed(1)} s`),
+]);
+for (const cells of [head, head.map(() => "---"), ...lines]) process.stdout.write(`| ${cells.join(" | ")} |\n`);
+process.exit();
