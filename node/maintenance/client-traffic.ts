@@ -25,7 +25,8 @@ const warmUpMs = 20_000;
 const transferMemoryBytes = 32 << 20;
 /** Budget for buffers that a slow client can hold indefinitely. */
 export const bufferMemoryBytes = 64 << 20;
-const largeChunkSlotCount = 12;
+/** One client gets half, which suits the ten concurrent parts of the AWS CLI. */
+const largeChunkSlotCount = 20;
 
 /** Client activity on this node, either as the coordinator of a request or as a holder of a deposit. */
 export class ClientTraffic {

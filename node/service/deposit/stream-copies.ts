@@ -49,8 +49,8 @@ export async function streamCopies(
   const wantedBytes = () => {
     if (permit.isContended) return pieceBytes.small;
     const defaultBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
-    // Pieces start small and double up to their full size, so that holders can start, or refuse, early.
-    return hasLargePieces ? Math.max(defaultBytes, Math.min(sentBytes, pieceBytes.large)) : defaultBytes;
+    // Pieces start small and grow to their full size, so that holders can start, or refuse, early.
+    return hasLargePieces ? Math.max(defaultBytes, Math.min(8 * sentBytes, pieceBytes.large)) : defaultBytes;
   };
   try {
     await permit.acquire();
