@@ -6,11 +6,12 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
-import { concatAndFree, markTransient } from "../../base/transient-buffers.ts";
+import { markTransient } from "../../base/transient-buffers.ts";
 import type { Body } from "../../service/request/file-requests.ts";
 import type { EventLoopThrottle } from "../admission/event-loop-throttle.ts";
 import type { CredentialGuard } from "../exchange.ts";
 import { type DeclaredDigest, verifyDigests } from "../headers/repr-digest.ts";
+import { ChunkGatherer } from "./chunk-gatherer.ts";
 
 export interface UploadBodyOptions {
   readonly request: IncomingMessage;
@@ -28,9 +29,6 @@ export interface UploadBodyOptions {
   readonly access?: CredentialGuard | undefined;
 }
 
-/** Gathering ends at this many chunks, because a slow client may send one byte in each. */
-const maxGatheredChunks = 128;
-
 /**
  * A request body that can be read once. Chunks are read on demand, so a waiting body holds only one chunk in memory.
  * Reading fails with `upload-aborted` if the client disconnects, `upload-timeout` if it pauses too long, or the error
@@ -45,9 +43,7 @@ export class UploadBody implements Body {
   #failure: DepositoError | undefined;
   #wake: (() => void) | undefined;
   #wantedBytes = (): number => 1;
-  /** The socket's chunks that will form the next chunk of this body. */
-  #gathered: Uint8Array[] = [];
-  #gatheredBytes = 0;
+  readonly #gathered = new ChunkGatherer();
   #lastArrivalMs = 0;
 
   constructor(options: UploadBodyOptions) {
@@ -120,8 +116,8 @@ export class UploadBody implements Body {
     } finally {
       stopWatch?.();
       request.off("data", this.#onData).off("end", onEnd).off("error", onClose).off("close", onClose);
-      // Another reader, such as one that discards the rest, must not be left waiting.
-      if (request.listenerCount("data") > 0) request.resume();
+      // Otherwise the stream would stay paused for whoever reads or discards the rest.
+      if (request.listenerCount("data") > 0 || this.#options.response.headersSent) request.resume();
     }
   }
 
@@ -152,21 +148,15 @@ export class UploadBody implements Body {
   }
 
   readonly #onData = (chunk: Uint8Array): void => {
-    this.#add(chunk);
-    if (!this.#hasEnough) return;
-    this.#options.request.pause();
+    const { request, clock } = this.#options;
+    const wantedBytes = this.#wantedBytes();
+    const rest = this.#gathered.add(chunk, wantedBytes);
+    this.#lastArrivalMs = clock.monotonicMs();
+    if (!this.#gathered.has(wantedBytes)) return;
+    request.pause();
+    if (rest !== undefined) request.unshift(rest);
     this.#wake?.();
   };
-
-  #add(chunk: Uint8Array): void {
-    this.#gathered.push(chunk);
-    this.#gatheredBytes += chunk.length;
-    this.#lastArrivalMs = this.#options.clock.monotonicMs();
-  }
-
-  get #hasEnough(): boolean {
-    return this.#gathered.length >= maxGatheredChunks || this.#gatheredBytes >= Math.max(1, this.#wantedBytes());
-  }
 
   async #next(): Promise<Uint8Array | undefined> {
     const { request, throttle } = this.#options;
@@ -174,15 +164,15 @@ export class UploadBody implements Body {
       request.resume();
       await this.#wait();
     }
-    if (this.#gathered.length === 0) {
-      if (this.#failure !== undefined) throw this.#failure;
-      return undefined;
+    if (!this.#gathered.isEmpty) {
+      await throttle?.next();
+      return this.#countChunk(this.#gathered.take());
     }
-    await throttle?.next();
-    const chunks = this.#gathered;
-    this.#gathered = [];
-    this.#gatheredBytes = 0;
-    return this.#countChunk(chunks.length === 1 ? (chunks[0] as Uint8Array) : concatAndFree(chunks));
+    if (this.#failure === undefined) return undefined;
+    // Read even after a failure, because a resumable upload keeps every byte that arrived.
+    const chunk = request.read() as Uint8Array | null;
+    if (chunk === null) throw this.#failure;
+    return this.#countChunk(chunk);
   }
 
   #countChunk(chunk: Uint8Array): Uint8Array {
@@ -220,9 +210,7 @@ export class UploadBody implements Body {
   #fail(failure: () => DepositoError): void {
     if (this.#ended || this.#failure !== undefined) return;
     this.#failure = failure();
-    // A resumable upload keeps every byte that arrived.
-    const request = this.#options.request.pause().off("data", this.#onData);
-    for (let bytes: Uint8Array | null = request.read(); bytes !== null; bytes = request.read()) this.#add(bytes);
+    this.#options.request.pause().off("data", this.#onData);
     this.#wake?.();
   }
 }

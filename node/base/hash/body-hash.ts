@@ -5,6 +5,7 @@
 
 import type { Sha256 } from "../ids.ts";
 import { invariant } from "../invariant.ts";
+import { freeTransient } from "../transient-buffers.ts";
 import { type DigestAlgorithm, type Digests, RunningDigests, type Section, SectionDigests } from "./digests.ts";
 import { type HashJob, startHashJob } from "./hash-thread.ts";
 
@@ -19,11 +20,12 @@ export function hashInWorker(extraAlgorithms: readonly DigestAlgorithm[] = []): 
 export function hashInline(extraAlgorithms: readonly DigestAlgorithm[] = []): BodyHash {
   const [whole, parts] = [new RunningDigests(["sha256", ...extraAlgorithms]), new SectionDigests()];
   return new BodyHash((onSections) => ({
-    add: (chunks, sections) => {
+    add: (chunks, sections, isLastUse) => {
       for (const [at, chunk] of chunks.entries()) {
         whole.update(chunk);
         onSections(parts.update(at === 0 ? sections : [], chunk));
       }
+      if (isLastUse) freeTransient(chunks);
     },
     digests: async () => whole.digests(),
     drop: () => undefined,
@@ -49,9 +51,13 @@ export class BodyHash {
     this.#checks.push(check);
   }
 
-  /** Adds the next bytes. Resolves when the caller may reuse the chunks. @throws the error of a section's check */
-  async add(chunks: readonly Uint8Array[]): Promise<void> {
-    if (chunks.some(({ length }) => length > 0)) await this.#job.add(chunks, this.#newSections.splice(0));
+  /**
+   * Adds the next bytes. Resolves when the caller may reuse the chunks. With `isLastUse` it takes over those that are
+   * transient instead, which saves a copy.
+   * @throws the error of a section's check
+   */
+  async add(chunks: readonly Uint8Array[], isLastUse = false): Promise<void> {
+    if (chunks.some(({ length }) => length > 0)) await this.#job.add(chunks, this.#newSections.splice(0), isLastUse);
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 

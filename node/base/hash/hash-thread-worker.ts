@@ -1,10 +1,9 @@
-/** A worker thread started by `hash-thread.ts`. Hashes ranges of the shared memory in the order of the messages. */
+/** A worker thread started by `hash-thread.ts`. Hashes the chunks that it is given in order, and gives them back. */
 
-import { parentPort, workerData } from "node:worker_threads";
+import { parentPort } from "node:worker_threads";
 import { RunningDigests, SectionDigests } from "./digests.ts";
 import type { HashRequest, HashResponse } from "./hash-thread.ts";
 
-const memory = new Uint8Array(workerData as SharedArrayBuffer);
 const bodies = new Map<number, { readonly whole: RunningDigests; readonly sections: SectionDigests }>();
 
 parentPort?.on("message", (request: HashRequest) => {
@@ -14,10 +13,10 @@ parentPort?.on("message", (request: HashRequest) => {
     case "begin":
       return void bodies.set(body, { whole: new RunningDigests(request.algorithms), sections: new SectionDigests() });
     case "add": {
-      const bytes = memory.subarray(request.start, request.end);
+      const { bytes } = request;
       running?.whole.update(bytes);
       const sections = running?.sections.update(request.sections, bytes) ?? [];
-      return respond({ type: "free", body, start: request.start, sections });
+      return respond({ type: "free", body, buffer: bytes.buffer, sections }, [bytes.buffer]);
     }
     case "digest":
       return respond({ type: "digest", body, digests: running?.whole.digests() ?? {} });
@@ -26,6 +25,6 @@ parentPort?.on("message", (request: HashRequest) => {
   }
 });
 
-function respond(response: HashResponse): void {
-  parentPort?.postMessage(response);
+function respond(response: HashResponse, transferred: ArrayBuffer[] = []): void {
+  parentPort?.postMessage(response, transferred);
 }

@@ -2,31 +2,31 @@
 
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
-import { splitChunks } from "../chunks.ts";
+import { splitChunks, totalLength } from "../chunks.ts";
 import { systemClock } from "../clock.ts";
 import { DepositoError } from "../errors.ts";
+import { allocateTransient, freeTransient, isTransient, pooledBytes, recycle } from "../transient-buffers.ts";
 import type { DigestAlgorithm, Digests, Section } from "./digests.ts";
 
-/** A message to the worker. `start` and `end` are offsets in the shared memory. */
+/** A message to the worker.  */
 export type HashRequest =
   | { readonly type: "begin"; readonly body: number; readonly algorithms: readonly DigestAlgorithm[] }
   | {
       readonly type: "add";
       readonly body: number;
-      readonly start: number;
-      readonly end: number;
+      readonly bytes: Uint8Array<ArrayBuffer>;
       readonly sections: readonly Section[];
     }
   | { readonly type: "digest" | "drop"; readonly body: number };
 
 export type HashResponse =
-  | { readonly type: "free"; readonly body: number; readonly start: number; readonly sections: readonly string[] }
+  | { readonly type: "free"; readonly body: number; readonly buffer: ArrayBuffer; readonly sections: readonly string[] }
   | { readonly type: "digest"; readonly body: number; readonly digests: Digests };
 
 /** The hashing of one body. */
 export interface HashJob {
-  /** Adds more sections, and the next bytes. Resolves when the caller may reuse the chunks. */
-  add(chunks: readonly Uint8Array[], sections: readonly Section[]): Promise<void> | void;
+  /** Like `BodyHash.add`, with the sections that the job has not been told of yet. */
+  add(chunks: readonly Uint8Array[], sections: readonly Section[], isLastUse: boolean): Promise<void> | void;
   /** Resolves after the digests of all sections have been reported. */
   digests(): Promise<Digests>;
   drop(): void;
@@ -38,7 +38,7 @@ type SectionListener = (digests: readonly string[]) => void;
 const maxThreads = Math.min(availableParallelism(), 4);
 /** A thread takes about 15 MiB, so it ends after this long without work. */
 const idleThreadMs = 60_000;
-const slotBytes = 1024 * 1024;
+/** How many chunks, of about 1 MiB at most, a thread may have at once. */
 const slots = 4;
 // TypeScript in the repository, JavaScript in the published package.
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
@@ -47,17 +47,15 @@ const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
 /**
  * The main thread's handle on a worker. When no slot is free, `add` waits, which applies backpressure to the client.
  *
- *   add ──copy──► slot of the shared memory ──"add"──► worker
- *                   ▲──────────────"free"─────────────────┘
+ *   add ──► the chunk's own buffer, or a copy ──"add"──► worker
+ *            recycled ◄────────────────────────"free"──────┘
  */
 class HashThread {
-  readonly #memory = new SharedArrayBuffer(slots * slotBytes);
-  readonly #bytes = Buffer.from(this.#memory);
-  readonly #worker = new Worker(workerFile, { workerData: this.#memory, execArgv: [] });
+  readonly #worker = new Worker(workerFile, { execArgv: [] });
   readonly #bodies = new Map<number, SectionListener>();
-  readonly #freeSlots = Array.from({ length: slots }, (_, index) => index * slotBytes);
+  #freeSlots = slots;
   /** Bodies waiting for a slot, in FIFO order. */
-  readonly #slotWaiters: PromiseWithResolvers<number>[] = [];
+  readonly #slotWaiters: PromiseWithResolvers<void>[] = [];
   readonly #digests = new Map<number, PromiseWithResolvers<Digests>>();
   #lastBodyId = 0;
   #cancelEnd = (): void => undefined;
@@ -67,7 +65,8 @@ class HashThread {
     this.#worker.on("message", (response: HashResponse) => {
       if (response.type === "digest") return this.#digests.get(response.body)?.resolve(response.digests);
       this.#bodies.get(response.body)?.(response.sections);
-      this.#release(response.start);
+      recycle(response.buffer);
+      this.#release();
     });
     this.#worker.on("error", (error) => {
       threads.delete(this);
@@ -87,9 +86,13 @@ class HashThread {
     this.#worker.ref();
     this.#post({ type: "begin", body, algorithms });
     return {
-      add: async (chunks, sections) => {
-        for (const [at, parts] of splitChunks(slotBytes, chunks).entries())
-          await this.#add(body, parts, at === 0 ? sections : []);
+      add: async (chunks, sections, isLastUse) => {
+        const [first] = chunks;
+        if (isLastUse && chunks.length === 1 && first !== undefined && isTransient(first))
+          return await this.#add(body, () => first, sections);
+        for (const [at, parts] of splitChunks(pooledBytes, chunks).entries())
+          await this.#add(body, () => copyOf(parts), at === 0 ? sections : []);
+        if (isLastUse) freeTransient(chunks);
       },
       digests: async () => {
         if (!this.#bodies.has(body)) throw new DepositoError("upload-aborted", "the upload was aborted");
@@ -121,34 +124,41 @@ class HashThread {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  async #add(body: number, parts: readonly Uint8Array[], sections: readonly Section[]): Promise<void> {
+  /** `take` is called once a slot is free, and returns the chunk to hand over. */
+  async #add(body: number, take: () => Uint8Array<ArrayBuffer>, sections: readonly Section[]): Promise<void> {
     this.#throwIfFailed();
-    const start = this.#freeSlots.pop() ?? (await this.#waitForSlot());
-    if (!this.#bodies.has(body)) return this.#release(start); // the body was dropped while it waited
-    let end = start;
-    for (const part of parts) {
-      // `set` copies into shared memory byte by byte unless source and target have the same alignment, so use `fill`.
-      this.#bytes.fill(part, end, end + part.length);
-      end += part.length;
-    }
-    this.#post({ type: "add", body, start, end, sections });
+    if (this.#freeSlots > 0) this.#freeSlots -= 1;
+    else await this.#waitForSlot();
+    if (!this.#bodies.has(body)) return this.#release(); // the body was dropped while it waited
+    const bytes = take();
+    this.#post({ type: "add", body, bytes, sections }, [bytes.buffer]);
   }
 
-  #waitForSlot(): Promise<number> {
-    const slot = Promise.withResolvers<number>();
+  #waitForSlot(): Promise<void> {
+    const slot = Promise.withResolvers<void>();
     this.#slotWaiters.push(slot);
     return slot.promise;
   }
 
-  #release(start: number): void {
+  #release(): void {
     const next = this.#slotWaiters.shift();
-    if (next === undefined) this.#freeSlots.push(start);
-    else next.resolve(start);
+    if (next === undefined) this.#freeSlots += 1;
+    else next.resolve();
   }
 
-  #post(request: HashRequest): void {
-    this.#worker.postMessage(request);
+  #post(request: HashRequest, transferred: readonly ArrayBuffer[] = []): void {
+    this.#worker.postMessage(request, transferred);
   }
+}
+
+function copyOf(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const copy = allocateTransient(totalLength(parts));
+  let at = 0;
+  for (const part of parts) {
+    copy.set(part, at);
+    at += part.length;
+  }
+  return copy;
 }
 
 /** Shared by the whole process, like the system's thread pool. A thread is started when all others are at work. */

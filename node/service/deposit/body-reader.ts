@@ -9,7 +9,7 @@ import { type BodyHash, hashInline, hashInWorker } from "../../base/hash/body-ha
 import type { Sha256 } from "../../base/ids.ts";
 import { invariant } from "../../base/invariant.ts";
 import { TextDetector } from "../../base/media-type.ts";
-import { freeTransient, markTransient } from "../../base/transient-buffers.ts";
+import { freeTransient, markTransient, pooledBytes } from "../../base/transient-buffers.ts";
 import type { DelegatedDigests, DepositRequest } from "../request/file-requests.ts";
 
 /**
@@ -21,13 +21,16 @@ export const maxBufferedBodyBytes = 64 * 1024;
  * The sizes of the pieces sent to holders, chosen by how much memory the body may use. Each piece costs every holder
  * one message and one write. These sizes are unrelated to the limit for a small body, `maxBufferedBodyBytes`.
  */
-export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: 1024 * 1024 } as const;
+export const pieceBytes = { small: 32 * 1024, medium: 256 * 1024, large: pooledBytes } as const;
 /**
  * A body that may reach this size is hashed in a worker thread. For smaller ones the handoff costs more than it saves.
  */
 const minWorkerHashBytes = 1024 * 1024;
 /** This many buffered chunks are merged into one, because a slow client may send one byte per chunk. */
 const maxChunks = 64;
+
+/** A gathered chunk falls short of the wanted size by its framing. Adding the rest would cost a copy. */
+const minPieceShare = 0.9;
 
 /** What a client has declared about its body. */
 type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
@@ -116,25 +119,37 @@ export class BodyReader {
   }
 
   /**
-   * Returns the next piece, which has at least `wantedBytes` unless it is the last one or the chunks are tiny. Returns
-   * undefined at the end of the body; `info` is available from then on.
+   * Returns the next piece, which has about `wantedBytes` or more unless it is the last one or the chunks are tiny.
+   * Returns undefined at the end of the body. Pass each piece to `hash`, in order, and then call `finish`.
    */
   async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
     this.#hash ??= this.#startHash();
     this.#declared.body.gather?.(() => wantedBytes() - this.#bufferedBytes);
     while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#readChunk();
     const chunks = this.#takePiece();
-    await this.#hash.add(chunks);
-    if (chunks.length > 0) return chunks;
+    return chunks.length > 0 ? chunks : undefined;
+  }
+
+  /** Hashing comes last, so that a thread can take over a piece that nothing uses any more (`isLastUse`). */
+  async hash(piece: readonly Uint8Array[], isLastUse: boolean): Promise<void> {
+    await this.#hash?.add(piece, isLastUse);
+  }
+
+  /** Verifies the body once all its pieces are hashed. */
+  async finish(): Promise<BodyInfo> {
+    invariant(this.#ended && this.#hash !== undefined, () => `finished after ${this.#sizeBytes} bytes, before the end`);
     const digests = await this.#hash.digests();
     this.#delegated?.verify(digests);
     this.#finish(digests.sha256);
-    return undefined;
+    return this.info;
   }
 
   /** Reads and discards the rest of the body. */
   async drain(): Promise<BodyInfo> {
-    while (this.#info === undefined) freeTransient((await this.next(() => pieceBytes.small)) ?? []);
+    while (this.#info === undefined) {
+      const piece = await this.next(() => pieceBytes.small);
+      await (piece === undefined ? this.finish() : this.hash(piece, true));
+    }
     return this.info;
   }
 
@@ -191,7 +206,9 @@ export class BodyReader {
    * A piece with many chunks is cut off before they would be merged, because merging copies all its bytes each time.
    */
   #hasPiece(wantedBytes: number): boolean {
-    return this.#bufferedBytes >= (this.#buffered.length < maxChunks - 1 ? wantedBytes : pieceBytes.small);
+    return (
+      this.#bufferedBytes >= (this.#buffered.length < maxChunks - 1 ? wantedBytes * minPieceShare : pieceBytes.small)
+    );
   }
 
   /** A large piece is merged into one buffer, which the local disk can write without another copy. */

@@ -8,7 +8,6 @@
 
 import { totalLength } from "../../base/chunks.ts";
 import type { NodeId } from "../../base/ids.ts";
-import { freeTransient } from "../../base/transient-buffers.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
 import { BlockTable } from "../../storage/blobs/blob-format.ts";
@@ -69,20 +68,22 @@ export async function streamCopies(
     requireSinks();
     permit.releaseIfIdle();
     const read = () => body.next(wantedBytes);
+    const send = async (chunks: readonly Uint8Array[]) => {
+      const isSent = await fanOut.write(chunks);
+      requireSinks();
+      await body.hash(chunks, isSent);
+      permit.releaseIfIdle();
+    };
     for (let chunks = await read(); chunks !== undefined; ) {
       await permit.acquire();
       for (const chunk of chunks) checksums.add(chunk);
       sentBytes += totalLength(chunks);
-      const written = fanOut.write(chunks).then(() => {
-        permit.releaseIfIdle();
-        requireSinks();
-      });
       // The next chunks are read while these are sent. A write error must surface even if they never arrive.
-      [chunks] = await Promise.all([read(), written]);
+      [, chunks] = await Promise.all([send(chunks), read()]);
     }
+    const blob: BlobInfo = { blobId, ...(await body.finish()) };
     // The final sync needs a permit too, because hundreds of concurrent syncs would delay all other writes.
     await permit.acquireForCommit();
-    const blob: BlobInfo = { blobId, ...body.info };
     const copies = (await fanOut.commit(blob, checksums.finish().tableCrc)).map((copy) => copyOf(plan, copy));
     permit.release();
     const durable: DurableCopies = { blob, copies, failed: fanOut.failed };
@@ -149,15 +150,15 @@ export class CopyFanOut {
   }
 
   /**
-   * Resolves when every remaining sink is ready for more. The chunks' memory is freed (`freeTransient`) only if all
-   * sinks accepted them, because a failed sink may not have sent them yet.
+   * Resolves when every remaining sink is ready for more. Returns whether the chunks' memory may be freed, which needs all
+   * sinks to have accepted them: a failed sink may not have sent them yet.
    */
-  async write(chunks: readonly Uint8Array[]): Promise<void> {
+  async write(chunks: readonly Uint8Array[]): Promise<boolean> {
     const { length: count } = this.#sinks;
     this.#isWriting = true;
     const accepted = await this.#onEach((sink) => sink.write(chunks));
     this.#isWriting = false;
-    if (accepted.length === count) freeTransient(chunks);
+    return accepted.length === count;
   }
 
   /** Makes the copies durable. Waits for all sinks, and returns the copies that succeeded. */

@@ -5,6 +5,7 @@
 
 import { createHash } from "node:crypto";
 import type { SectionHasher } from "../../../base/hash/digests.ts";
+import { isTransient, shortenTransient } from "../../../base/transient-buffers.ts";
 import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 
@@ -39,11 +40,26 @@ const minDelegatedBytes = 8 * 1024;
  * @throws {S3Error} `SignatureDoesNotMatch`, `IncompleteBody`, `InvalidRequest`
  */
 export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Array, void, void> {
-  const reader = new BufferedReader(body.bytes);
+  const reader = new PieceReader();
+  const parser = parse(body, reader);
+  for await (const piece of body.bytes) {
+    reader.begin(piece);
+    parser.next();
+    const payload = reader.takePayload();
+    if (payload.length > 0) yield payload;
+  }
+  reader.end();
+  parser.next();
+}
+
+/** A computation that is suspended whenever it has used up the reader's piece. */
+type Parsing<Result> = Generator<void, Result, void>;
+
+function* parse(body: ChunkedBody, reader: PieceReader): Parsing<void> {
   let signature = body.signing?.seed ?? "";
   let receivedBytes = 0;
   for (;;) {
-    const { sizeBytes, chunkSignature } = parseChunkHeader(await reader.readLine());
+    const { sizeBytes, chunkSignature } = parseChunkHeader(yield* reader.readLine());
     const start = receivedBytes;
     receivedBytes += sizeBytes;
     if (receivedBytes > (body.decodedBytes ?? Number.POSITIVE_INFINITY)) throw lengthMismatch(receivedBytes, body);
@@ -54,18 +70,17 @@ export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Arra
     if (check !== undefined) hashSection?.({ start, end: receivedBytes }, check);
     const digest = check !== undefined && hashSection === undefined ? createHash("sha256") : undefined;
     for (let remaining = sizeBytes; remaining > 0; ) {
-      const piece = await reader.readUpTo(remaining);
+      const piece = yield* reader.readPayload(remaining);
       remaining -= piece.byteLength;
       digest?.update(piece);
-      yield piece;
     }
     if (digest !== undefined) check?.(digest.digest("hex"));
     if (sizeBytes === 0) break;
-    if ((await reader.readLine()) !== "")
+    if ((yield* reader.readLine()) !== "")
       throw new S3Error("InvalidRequest", "a chunk is longer than its declared size");
   }
   if (receivedBytes !== (body.decodedBytes ?? receivedBytes)) throw lengthMismatch(receivedBytes, body);
-  await readTrailer(reader, body, signature);
+  yield* readTrailer(reader, body, signature);
 }
 
 function signatureCheck(signing: SigningKey, previous: string, provided: string): (sha256: string) => void {
@@ -112,10 +127,14 @@ async function* prependHead(
 const chunkHeaderPattern = /^([0-9a-fA-F]{1,13})(?:;chunk-signature=([0-9a-f]{64})|;.*)?$/;
 const maxChunkHeaderLength = 100;
 
-async function readTrailer(reader: BufferedReader, { signing, hasTrailer, onTrailer }: ChunkedBody, signature: string) {
+function* readTrailer(
+  reader: PieceReader,
+  { signing, hasTrailer, onTrailer }: ChunkedBody,
+  signature: string,
+): Parsing<void> {
   const fields = new Map<string, string>();
   let lineCount = 0;
-  for (let line = await reader.readLineOrEnd(); line !== undefined; line = await reader.readLineOrEnd()) {
+  for (let line = yield* reader.readLineOrEnd(); line !== undefined; line = yield* reader.readLineOrEnd()) {
     if (++lineCount > maxTrailerLines)
       throw new S3Error("InvalidRequest", `more than ${maxTrailerLines} lines follow the last chunk`);
     // Some SDKs send an empty line between the trailing headers and their signature.
@@ -141,52 +160,71 @@ function lengthMismatch(receivedBytes: number, { decodedBytes }: ChunkedBody): S
   return new S3Error("IncompleteBody", `expected ${decodedBytes} bytes, received ${receivedBytes}`);
 }
 
-/** Reads lines and bytes from a stream of buffers of any size. */
-class BufferedReader {
-  readonly #source: AsyncIterator<Uint8Array>;
-  #buffered: Uint8Array = emptyBuffer;
+/** Reads lines and payload from pieces of any size, and collects the payload of each piece. */
+class PieceReader {
+  #piece: Uint8Array = emptyBuffer;
+  #offset = 0;
+  #payload: Uint8Array[] = [];
+  #hasEnded = false;
 
-  constructor(pieces: AsyncIterable<Uint8Array>) {
-    this.#source = pieces[Symbol.asyncIterator]();
+  begin(piece: Uint8Array): void {
+    this.#piece = piece;
+    this.#offset = 0;
   }
 
-  /** Reads between 1 and `maxBytes` bytes. */
-  async readUpTo(maxBytes: number): Promise<Uint8Array> {
-    if (this.#buffered.byteLength === 0 && !(await this.#fill())) throw truncatedBody();
-    const piece = this.#buffered.subarray(0, maxBytes);
-    // Keep no view of a fully consumed buffer, because the consumer may free its memory.
-    this.#buffered =
-      piece.byteLength === this.#buffered.byteLength ? emptyBuffer : this.#buffered.subarray(piece.byteLength);
-    return piece;
+  end(): void {
+    this.#hasEnded = true;
   }
 
-  async readLine(): Promise<string> {
-    const line = await this.readLineOrEnd();
+  /** Returns the payload of the piece as one chunk. The parts of a transient piece are moved together in place. */
+  takePayload(): Uint8Array {
+    const [piece, parts] = [this.#piece, this.#payload];
+    this.#payload = [];
+    this.begin(emptyBuffer);
+    if (!isTransient(piece)) return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
+    let sizeBytes = 0;
+    for (const { byteOffset, length } of parts) {
+      if (byteOffset > sizeBytes) piece.copyWithin(sizeBytes, byteOffset, byteOffset + length);
+      sizeBytes += length;
+    }
+    return shortenTransient(piece, sizeBytes);
+  }
+
+  /** Reads between 1 and `maxBytes` bytes, which are valid until `takePayload`. */
+  *readPayload(maxBytes: number): Parsing<Uint8Array> {
+    if (!(yield* this.#hasMore())) throw truncatedBody();
+    const part = this.#piece.subarray(this.#offset, this.#offset + maxBytes);
+    this.#offset += part.length;
+    this.#payload.push(part);
+    return part;
+  }
+
+  *readLine(): Parsing<string> {
+    const line = yield* this.readLineOrEnd();
     if (line === undefined) throw truncatedBody();
     return line;
   }
 
   /** Returns undefined at the end of the body. */
-  async readLineOrEnd(): Promise<string | undefined> {
-    let line: Buffer = Buffer.alloc(0);
-    for (;;) {
-      const end = this.#buffered.indexOf(newline);
-      const part = end === -1 ? this.#buffered : this.#buffered.subarray(0, end + 1);
-      line = Buffer.concat([line, part]);
-      this.#buffered = this.#buffered.subarray(part.byteLength);
-      if (line.byteLength > maxLineBytes) throw new S3Error("InvalidRequest", "a line between the chunks is too long");
-      if (end !== -1) return line.toString("latin1").replace(/\r?\n$/, "");
-      if (await this.#fill()) continue;
-      if (line.byteLength > 0) throw truncatedBody();
-      return undefined;
+  *readLineOrEnd(): Parsing<string | undefined> {
+    let line = "";
+    while (yield* this.#hasMore()) {
+      const { buffer, byteOffset, length } = this.#piece;
+      const end = this.#piece.indexOf(newline, this.#offset) + 1;
+      const count = (end === 0 ? length : end) - this.#offset;
+      if (line.length + count > maxLineBytes)
+        throw new S3Error("InvalidRequest", "a line between the chunks is too long");
+      line += Buffer.from(buffer, byteOffset + this.#offset, count).toString("latin1");
+      this.#offset += count;
+      if (end !== 0) return line.replace(/\r?\n$/, "");
     }
+    if (line !== "") throw truncatedBody();
+    return undefined;
   }
 
-  async #fill(): Promise<boolean> {
-    const next = await this.#source.next();
-    if (next.done === true) return false;
-    this.#buffered = next.value;
-    return next.value.byteLength > 0 || (await this.#fill());
+  *#hasMore(): Parsing<boolean> {
+    while (this.#offset === this.#piece.length && !this.#hasEnded) yield;
+    return this.#offset < this.#piece.length;
   }
 }
 

@@ -1,0 +1,50 @@
+/** Joins a socket's chunks, of 64 KiB or of 16 KiB with TLS, into larger ones. */
+
+import {
+  allocateTransient,
+  concatAndFree,
+  freeBuffer,
+  pooledBytes,
+  shortenTransient,
+} from "../../base/transient-buffers.ts";
+
+/** Gathering ends at this many separate chunks, because a slow client may send one byte in each. */
+const maxChunks = 128;
+
+export class ChunkGatherer {
+  #chunks: Uint8Array[] = [];
+  /** For a reader that has the memory for it. Each chunk is copied here at once, while it is in the processor's cache. */
+  #piece: Buffer | undefined;
+  #sizeBytes = 0;
+
+  get isEmpty(): boolean {
+    return this.#sizeBytes === 0;
+  }
+
+  has(wantedBytes: number): boolean {
+    return this.#sizeBytes >= Math.min(wantedBytes, pooledBytes) || this.#chunks.length >= maxChunks;
+  }
+
+  /** Takes over the chunk. Returns the end of it that does not fit, if any. */
+  add(chunk: Uint8Array, wantedBytes: number): Uint8Array | undefined {
+    if (this.isEmpty && wantedBytes >= pooledBytes) this.#piece ??= allocateTransient(pooledBytes);
+    const from = this.#sizeBytes;
+    if (this.#piece === undefined) {
+      this.#sizeBytes += chunk.length;
+      return void this.#chunks.push(chunk);
+    }
+    const room = pooledBytes - from;
+    const rest = chunk.length > room ? chunk.subarray(room) : undefined;
+    this.#sizeBytes += Math.min(room, chunk.length);
+    this.#piece.set(rest === undefined ? chunk : chunk.subarray(0, room), from);
+    if (rest === undefined) freeBuffer(chunk);
+    return rest;
+  }
+
+  take(): Uint8Array {
+    const [chunks, piece, sizeBytes] = [this.#chunks, this.#piece, this.#sizeBytes];
+    [this.#chunks, this.#piece, this.#sizeBytes] = [[], undefined, 0];
+    if (piece !== undefined) return shortenTransient(piece, sizeBytes);
+    return chunks.length === 1 ? (chunks[0] as Uint8Array) : concatAndFree(chunks);
+  }
+}
