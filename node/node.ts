@@ -323,7 +323,7 @@ async function openLocalDisk(context: NodeContext, directory: DataDirectory, pee
   const { minFreeBytes } = config.limits;
   const segments = environment.segments(minFreeBytes);
   const storeOptions = { dataDir: path, boots, disk, logger };
-  const counts = await openSavedCounts(storeOptions);
+  const counts = await openSavedCounts({ ...storeOptions, incarnation: identityOf(directory).incarnation });
   const { urgentThrottle: throttle, bufferMemory: memory } = context.clientTraffic;
   const blobs = await openBlobStore({
     ...storeOptions,

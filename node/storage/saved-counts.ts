@@ -1,16 +1,31 @@
 /**
  * The file `counts`: what a node had counted when it stopped, so that the next start need not scan its files again.
  * The counts hold only for the very next opening of the directory, because any release may have changed it afterwards.
- * So after a crash, or if the file is damaged, the node counts again in the background.
+ * So after a crash, or if the file is damaged, the node counts again in the background. The file lies in the lock's
+ * folder, because the `restore` of earlier releases refuses a directory with a name that it does not know.
  */
 
 import { z } from "zod";
+import { idSchema } from "../base/id-schema.ts";
+import { type Incarnation, parseNodeId, parseReplicaCount, type ReplicaCount } from "../base/ids.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
+import type { RemoteReplica } from "../catalog/model/remote-types.ts";
 import { readCheckedJson, writeCheckedJson } from "./disk/checked-json-file.ts";
 import { layoutOf } from "./disk/layout.ts";
 import type { StorageDisk } from "./disk/storage-disk.ts";
 
 const count = z.int().min(0);
+const replicaCount = z.custom<ReplicaCount>(
+  (value) => typeof value === "number" && parseReplicaCount(value) !== undefined,
+);
+const placementSchema = z.object({
+  replicas: replicaCount,
+  cappedFrom: replicaCount.optional(),
+  nodes: z.array(idSchema(parseNodeId)),
+  remote: z.custom<RemoteReplica>().optional(),
+  files: count,
+  bytes: count,
+});
 const countsSchema = z
   .object({
     segments: z.object({
@@ -22,12 +37,11 @@ const countsSchema = z
     placements: z.object({
       /** The digest of the catalog that was counted. */
       digest: z.string(),
-      /** Each group is named by the catalog row of a file that was in it. */
-      groups: z.array(z.object({ key: z.base64(), value: z.base64(), files: count, bytes: count })),
+      groups: z.array(placementSchema),
     }),
   })
   .partial();
-const fileSchema = z.object({ boots: count, counts: countsSchema });
+const fileSchema = z.object({ incarnation: z.string(), boots: count, counts: countsSchema });
 
 export type Counts = z.output<typeof countsSchema>;
 
@@ -41,6 +55,7 @@ export interface SavedCounts {
 
 export interface SavedCountsOptions {
   readonly dataDir: string;
+  readonly incarnation: Incarnation;
   /** The number of times the data directory has been opened. */
   readonly boots: number;
   readonly disk: StorageDisk;
@@ -51,7 +66,7 @@ export interface SavedCountsOptions {
 export async function openSavedCounts(
   options: SavedCountsOptions,
 ): Promise<SavedCounts & { readonly save: () => Promise<void> }> {
-  const { dataDir, boots, disk, logger } = options;
+  const { dataDir, incarnation, boots, disk, logger } = options;
   const path = layoutOf(dataDir).counts;
   const warn = (message: string) => (error: unknown) => logger.warn({ path, error: String(error) }, message);
   const found = await readCheckedJson(disk, path, fileSchema).catch(
@@ -60,10 +75,10 @@ export async function openSavedCounts(
   const readers = new Map<keyof Counts, () => unknown>();
   const write = async () => {
     const counts = Object.fromEntries([...readers].map(([kind, read]) => [kind, read()]));
-    await writeCheckedJson(disk, path, { boots, counts });
+    await writeCheckedJson(disk, path, { incarnation, boots, counts });
   };
   return {
-    previous: found?.boots === boots - 1 ? found.counts : {},
+    previous: found?.incarnation === incarnation && found.boots === boots - 1 ? found.counts : {},
     provide: (kind, read) => void readers.set(kind, read),
     save: () => write().catch(warn("could not save the counts")),
   };

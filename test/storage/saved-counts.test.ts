@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { rm, writeFile } from "node:fs/promises";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { type Throttle, unthrottled } from "../../node/base/flow/background-throttle.ts";
+import { newIncarnation } from "../../node/base/ids.ts";
+import { systemRandom } from "../../node/base/random-source.ts";
 import { silentLogger } from "../../node/base/telemetry/logger.ts";
 import { type BlobStoreOnDisk, openBlobStore } from "../../node/storage/blobs/blob-store.ts";
 import { openSavedCounts } from "../../node/storage/saved-counts.ts";
@@ -17,12 +19,14 @@ const all = { files: 3, bytes: 203_000 };
 async function stopped(t: TestContext) {
   const { path: dataDir, remove } = await temporaryFolder();
   t.after(remove);
+  await mkdir(join(dataDir, "lock"));
   const disk = spyDisk();
+  const first = newIncarnation(systemRandom);
   const sizeAt = t.mock.method(disk, "sizeAt");
   let boots = 0;
   const run = async (
     work: (store: BlobStoreOnDisk) => Promise<unknown> = async () => undefined,
-    { saves = true } = {},
+    { saves = true, incarnation = first } = {},
   ) => {
     let indexPages = 0;
     const throttle: Throttle = {
@@ -31,7 +35,7 @@ async function stopped(t: TestContext) {
         return unthrottled.run(signal, step);
       },
     };
-    const options = { dataDir, boots: ++boots, disk, logger: silentLogger };
+    const options = { incarnation, dataDir, boots: ++boots, disk, logger: silentLogger };
     const counts = await openSavedCounts(options);
     disk.done.length = 0;
     sizeAt.mock.resetCalls();
@@ -79,9 +83,20 @@ test("Saved counts: they are not used after a run that saved none, such as a cra
   assert.deepEqual(await run(), { files: 2, bytes: 202_000, ...counted });
 });
 
+test("Saved counts: they are not used after a restore, whose count of openings may start over", async (t) => {
+  const { run } = await stopped(t);
+  assert.deepEqual(await run(undefined, { incarnation: newIncarnation(systemRandom) }), { ...all, ...counted });
+});
+
+test("Saved counts: a file that was deleted while the node was stopped is not counted", async (t) => {
+  const { dataDir, run } = await stopped(t);
+  await rm(join(dataDir, "blobs", large.info.blobId.slice(0, 2), large.info.blobId));
+  assert.deepEqual(await run(), { files: 2, bytes: 3000, ...fromSaved });
+});
+
 test("Saved counts: a damaged file or a rebuilt index means counting again", async (t) => {
   const { dataDir, run } = await stopped(t);
-  await writeFile(join(dataDir, "counts"), "00000000 {}");
+  await writeFile(join(dataDir, "lock", "counts"), "00000000 {}");
   assert.deepEqual(await run(), { ...all, ...counted });
   await rm(join(dataDir, "segment-index"), { recursive: true });
   assert.deepEqual(await run(), { ...all, countsSmall: true, countsLarge: false, isReplayed: true });

@@ -4,7 +4,7 @@
  */
 
 import { type Throttle, throttlePages } from "../../base/flow/background-throttle.ts";
-import type { LogIndex } from "../../base/ids.ts";
+import { type LogIndex, writeSequence } from "../../base/ids.ts";
 import { intactLocation } from "../../catalog/placement/remote-replica.ts";
 import { digestHex } from "../../catalog/tables/digest.ts";
 import { allFilesRange, parseFileKey } from "../../catalog/tables/keys.ts";
@@ -26,8 +26,6 @@ export interface Placement extends FileReplicas {
 interface PlacementCounter extends Placement {
   files: number;
   bytes: number;
-  /** The row of a file that was in this group. It stands for the group in the saved counts. */
-  readonly sample: { readonly key: string; readonly value: string };
 }
 
 export interface PlacementCountsOptions {
@@ -59,9 +57,11 @@ export class PlacementCounts {
     counts?.provide("placements", () => this.#countsToSave());
     const saved = counts?.previous.placements;
     if (saved === undefined || saved.digest !== digestHex(readMeta(cluster.catalog).digest)) return;
-    for (const { key, value, files, bytes } of saved.groups) {
-      const row = { key: Buffer.from(key, "base64"), value: Buffer.from(value, "base64") };
-      Object.assign(this.#counterFor(fileOf(row), row), { files, bytes });
+    for (const { nodes, files, bytes, replicas, cappedFrom, remote } of saved.groups) {
+      const holders = nodes.map(
+        (node) => ({ node, state: "present", writeSequence: writeSequence(0), yielding: false }) as const,
+      );
+      Object.assign(this.#counterFor({ replicas, cappedFrom, holders, remote }), { files, bytes });
     }
     cluster.files.watchAll((rows) => this.#applyChanges(rows));
     this.#isComplete = true;
@@ -108,11 +108,8 @@ export class PlacementCounts {
   }
 
   #countsToSave(): Counts["placements"] {
-    if (!this.#isComplete) return undefined;
-    const groups = [...this.#counters.values()].flatMap(({ sample, files, bytes }) =>
-      files > 0 ? { ...sample, files, bytes } : [],
-    );
-    return { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups };
+    const groups = this.all?.map(({ holders, ...group }) => ({ ...group, nodes: holders.map(({ node }) => node) }));
+    return groups && { digest: digestHex(readMeta(this.#options.cluster.catalog).digest), groups };
   }
 
   #applyChanges(rows: readonly ChangedRow[]): void {
@@ -123,39 +120,26 @@ export class PlacementCounts {
   }
 
   #add(row: Row, files: 1 | -1): void {
-    const file = fileOf(row);
+    const { clientId, name } = parseFileKey(row.key);
+    const file = asListed(listedFile(clientId, row, name));
     const { placementKey } = file;
     let counter = this.#byKey.get(placementKey);
     if (counter === undefined) {
       if (this.#byKey.size === maxCachedKeys) this.#byKey.clear();
-      this.#byKey.set(placementKey, (counter = this.#counterFor(file, row)));
+      this.#byKey.set(placementKey, (counter = this.#counterFor(file)));
     }
     counter.files += files;
     counter.bytes += files * file.sizeBytes;
   }
 
-  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas, { key, value }: Row): PlacementCounter {
+  #counterFor({ replicas, cappedFrom, holders, remote }: FileReplicas): PlacementCounter {
     const present = holders.filter(({ state }) => state === "present");
     const nodes = present.map(({ node }) => node).sort();
     const text = `${replicas} ${cappedFrom} ${nodes.join()} ${remote?.id} ${remote?.state} ${intactLocation({ remote }) !== undefined}`;
-    const sample = { key: Buffer.from(key).toString("base64"), value: Buffer.from(value).toString("base64") };
-    const counter = this.#counters.get(text) ?? {
-      replicas,
-      cappedFrom,
-      holders: present,
-      remote,
-      sample,
-      files: 0,
-      bytes: 0,
-    };
+    const counter = this.#counters.get(text) ?? { replicas, cappedFrom, holders: present, remote, files: 0, bytes: 0 };
     this.#counters.set(text, counter);
     return counter;
   }
-}
-
-function fileOf(row: Row): ReturnType<typeof asListed> {
-  const { clientId, name } = parseFileKey(row.key);
-  return asListed(listedFile(clientId, row, name));
 }
 
 async function* filePages(catalog: CatalogSnapshot): AsyncGenerator<readonly Row[]> {

@@ -3,6 +3,7 @@
  *
  *   <dir>/
  *   ├── lock/               an empty LevelDB; whoever has it open owns <dir>       (lock-directory.ts)
+ *   │   ├── counts          what the node had counted when it last stopped         (saved-counts.ts)
  *   │   └── ballast-<n>     space that the node releases when the disk is full     (ballast.ts)
  *   ├── hard-state          8 KiB: identity, term, vote, acknowledged position     (log/hard-state-file.ts)
  *   ├── hard-state.new      temporary file for creating `hard-state`; never read
@@ -19,8 +20,6 @@
  *   ├── uploads/            the bytes received so far for resumable uploads        (uploads/upload-store.ts)
  *   ├── members             addresses of members that the configuration lacks      (member-addresses-file.ts)
  *   ├── members.new         temporary file for replacing `members`; never read
- *   ├── counts              what the node had counted when it last stopped         (saved-counts.ts)
- *   ├── counts.new          temporary file for replacing `counts`; never read
  *   ├── scrub               the progress of the scrub                              (scrub-progress-file.ts)
  *   └── scrub.new           temporary file for replacing `scrub`; never read
  *
@@ -48,7 +47,7 @@ export function layoutOf(root: string) {
     newStaged: join(root, "staged.new"),
     uploads: join(root, "uploads"),
     members: join(root, "members"),
-    counts: join(root, "counts"),
+    counts: join(root, "lock", "counts"),
     scrub: join(root, "scrub"),
     ballast: (piece: number) => join(root, "lock", `ballast-${piece}`),
     log: (generation: number) => join(root, `log-${generation}`),
@@ -77,8 +76,6 @@ const knownNames: readonly string[] = [
   "uploads",
   "members",
   "members.new",
-  "counts",
-  "counts.new",
   "scrub",
   "scrub.new",
 ];

@@ -112,6 +112,12 @@ test("Risk: saved counts spare the next start its scan, unless the catalog has c
   assert.deepEqual(saved(), {}, "nothing is counted yet");
   const before = await counted();
   const counts = saved();
+  const { groups = [] } = counts.placements ?? {};
+  assert.deepEqual(
+    groups[0],
+    { replicas: 2, nodes: [n2], files: 1, bytes: files.record("f").blob.sizeBytes },
+    "no name",
+  );
   const next = create(counts);
   assert.deepEqual(next.read(), before);
   await files.deposit("h", [n1, n2], 2);

@@ -83,6 +83,8 @@ export class Shard {
   #uncounted: Set<BlobId> | undefined;
   /** Blobs that had a link folder when the count started. */
   #foldersAtStart: ReadonlySet<BlobId> = new Set();
+  /** The previous run's count, until the directory is listed or changed. It spares a `stat` for each file. */
+  #saved: ShardCount | undefined;
   #files = 0;
   #bytes = 0;
   #smallFiles = 0;
@@ -92,12 +94,11 @@ export class Shard {
     this.links = new LinkFolders({ ...options, waitDurable: () => this.waitDurable() });
   }
 
-  /** Opens and syncs a directory that an earlier process created. Without its `saved` count, the shard is uncounted. */
+  /** Opens and syncs a directory that an earlier process created. `saved` is that process's count. */
   async openExisting(saved?: ShardCount): Promise<void> {
     const { disk, path } = this.#options;
-    this.#counted = saved !== undefined;
-    if (saved !== undefined)
-      [this.#files, this.#bytes, this.#smallFiles] = [saved.files, saved.bytes, saved.smallFiles];
+    this.#counted = false;
+    this.#saved = saved;
     this.#directory = await disk.open(path, "read");
     // That process may have crashed before syncing its changes, and this process will rely on them.
     await disk.syncDirectory(this.#directory);
@@ -239,7 +240,15 @@ export class Shard {
     await this.#enqueue(async () => {
       try {
         const names = await this.#names();
-        this.#uncounted = new Set(blobIdsIn(names));
+        const blobIds = blobIdsIn(names);
+        const saved = this.#saved;
+        // An operator may have added or deleted files while the node was stopped.
+        if (saved?.files === blobIds.length) {
+          [this.#files, this.#bytes, this.#smallFiles] = [saved.files, saved.bytes, saved.smallFiles];
+          this.#uncounted = new Set();
+          return false;
+        }
+        this.#uncounted = new Set(blobIds);
         this.#foldersAtStart = new Set(names.flatMap((name) => ownerOfFolder(name) ?? []));
         // A crash may have left a link folder without its blob file.
         for (const blobId of this.#foldersAtStart) this.links.markForCleanup(blobId);
@@ -260,10 +269,7 @@ export class Shard {
     return { files: Math.max(0, this.#files), bytes: Math.max(0, this.#bytes) };
   }
 
-  /**
-   * The count for the next start, if it is exact and no folder awaits its removal. An empty shard is always counted
-   * again, because a node leaves the cluster once its disk is empty, and an operator may add files meanwhile.
-   */
+  /** The count for the next start, if it is exact and no folder awaits its removal. */
   get saved(): ShardCount | undefined {
     const count = { files: this.#files, bytes: this.#bytes, smallFiles: this.#smallFiles };
     const isSound = count.files > 0 && count.bytes >= 0 && count.smallFiles >= 0;
@@ -316,6 +322,7 @@ export class Shard {
 
   /** Excludes a blob that is about to change from the initial count. Returns whether the totals already include it. */
   #excludeFromCount(blobId: BlobId): boolean {
+    this.#saved = undefined;
     return this.#uncounted === undefined ? this.#counted : !this.#uncounted.delete(blobId);
   }
 
