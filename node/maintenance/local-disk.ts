@@ -12,6 +12,8 @@ export interface LocalDisk extends LocalHolder {
   /** See `blobIds`, `missingIds` and `lastWriteSequence` in `BlobStore`. */
   blobIds(after?: BlobId): AsyncIterable<readonly BlobId[]>;
   missingIds(): AsyncIterable<readonly BlobId[]>;
+  /** How many blobs the disk holds; undefined until they are counted. */
+  blobCount(): number | undefined;
   readonly lastWriteSequence: WriteSequence;
   /** The lowest staged number of an unreferenced copy whose deposit may still be in flight. */
   lowestUncommitted(isReferenced: (blobId: BlobId) => boolean): WriteSequence | undefined;

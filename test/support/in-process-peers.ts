@@ -206,6 +206,7 @@ export function watchedHolder(self: NodeId, holder: LocalDisk, network: TestNetw
       return holder.discard(blobIds);
     },
     blobIds: (after) => holder.blobIds(after),
+    blobCount: () => holder.blobCount(),
     missingIds: () => holder.missingIds(),
     get lastWriteSequence() {
       return holder.lastWriteSequence;

@@ -174,6 +174,11 @@ export class BlobHolder implements LocalDisk {
     return this.#options.blobs.blobIds(after);
   }
 
+  blobCount(): number | undefined {
+    const { blobs } = this.#options;
+    return blobs.isCounted ? blobs.usage().files : undefined;
+  }
+
   missingIds(): AsyncIterable<readonly BlobId[]> {
     return this.#options.blobs.missingIds();
   }

@@ -11,8 +11,8 @@
  * content, the copy stays until another holder has verified its own (`replica-proofs.ts`), even if no row assigns it to
  * this node.
  *
- * A pass covers only a part of a large disk, unless it finds something to do. So an idle node's work does not grow with
- * its files, and the time for a round does.
+ * A pass covers only a part of a large disk, unless it finds something to do or blobs are missing. So an idle node's
+ * work does not grow with its files, and the time for a round does.
  *
  * A leaving node is removed once its disk is empty. No command can reference its copies, so it skips the pause.
  */
@@ -136,6 +136,12 @@ export class GarbageCollector {
     return isLeaving && !replication.totals().nodes.has(self);
   }
 
+  /** Whether the disk has fewer blobs than the catalog lists for it. */
+  #lacksBlobs(): boolean {
+    const { self, replication, holder } = this.#options;
+    return (holder.blobCount() ?? Number.POSITIVE_INFINITY) < (replication.totals().nodes.get(self)?.present ?? 0);
+  }
+
   /** The highest staged number that can be fenced without failing a deposit that is still in flight. */
   #safeFence(): WriteSequence {
     const { self, replication, holder } = this.#options;
@@ -155,7 +161,7 @@ export class GarbageCollector {
     const throttle = isUrgent ? urgentThrottle : this.#options.throttle;
     let lowestLeft: WriteSequence | undefined;
     let blobsInOrder = 0;
-    const isEnough = () => !isUrgent && blobsInOrder >= gc.blobsPerPass;
+    const isEnough = () => !isUrgent && blobsInOrder >= gc.blobsPerPass && !this.#lacksBlobs();
     const collect = async (blobIds: readonly BlobId[]) => {
       const { files, lowestRemaining } = await this.#collect(blobIds);
       lowestLeft = minWriteSequence(lowestLeft, lowestRemaining);

@@ -234,7 +234,8 @@ describe("Scans of all of a node's files", () => {
     assert.deepEqual(passed.slice(150, 200), blobIds.slice(150, 200));
   });
 
-  test("a pass over a large disk ends early unless it finds something, and the next resumes there", async () => {
+  /** Runs two passes of 100 blobs over a disk that has lost two blobs, and returns the last blob of each. */
+  async function twoPasses(blobCount: number) {
     const clock = new ManualClock();
     const scanProgress: ScanProgressStore = { ...nothingDone(), comparedUpTo: id<BlobId>(1) };
     const gone: BlobId[] = [];
@@ -255,9 +256,12 @@ describe("Scans of all of a node's files", () => {
       replication: { catalog, totals: () => founded.meta.totals } as Partial<
         GarbageCollectorOptions["replication"]
       > as GarbageCollectorOptions["replication"],
-      holder: { blobIds: blobIdsAfter, missingIds, lastWriteSequence: writeSequence(0) } as Partial<
-        GarbageCollectorOptions["holder"]
-      > as GarbageCollectorOptions["holder"],
+      holder: {
+        blobIds: blobIdsAfter,
+        missingIds,
+        blobCount: () => blobCount,
+        lastWriteSequence: writeSequence(0),
+      } as Partial<GarbageCollectorOptions["holder"]> as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],
       clock,
       random: systemRandom,
@@ -275,8 +279,15 @@ describe("Scans of all of a node's files", () => {
     await ended.promise;
     clearInterval(time);
     await collection.close();
-    assert.deepEqual(ends.slice(0, 2), [99, 250]);
-    assert.deepEqual(gone, [inMissingSegment, vanished]);
+    return { ends: ends.slice(0, 2), gone: gone.map((blobId) => blobIds.indexOf(blobId)) };
+  }
+
+  test("a pass over a large disk ends early unless it finds something, and the next resumes there", async () => {
+    assert.deepEqual(await twoPasses(files), { ends: [99, 250], gone: [files - 1, 160] });
+  });
+
+  test("a pass covers the whole disk while that has fewer blobs than the catalog lists", async () => {
+    assert.equal((await twoPasses(files - 1)).ends[0], files - 1);
   });
 
   test("a blob's row shows whether a given node has a replica", () => {

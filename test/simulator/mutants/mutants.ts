@@ -360,23 +360,23 @@ export const mutants: readonly Mutant[] = [
     edits: [
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "await this.#advanceFence(upTo);\n      await this.#collectOrphans(signal);",
-        to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#collectOrphans(signal, upTo);",
+        from: "await this.#advanceFence(upTo);\n      await this.#collectOrphans(from, signal);",
+        to: "void this.#advanceFence(upTo).catch(() => undefined);\n      await this.#collectOrphans(from, signal, upTo);",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collectOrphans(signal: AbortSignal): Promise<WriteSequence | undefined> {",
-        to: "async #collectOrphans(signal: AbortSignal, upTo?: WriteSequence): Promise<WriteSequence | undefined> {",
+        from: "async #collectOrphans(from: BlobId, signal: AbortSignal): Promise<WriteSequence | undefined> {",
+        to: "async #collectOrphans(from: BlobId, signal: AbortSignal, upTo?: WriteSequence): Promise<WriteSequence | undefined> {",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize)));",
-        to: "noteRemaining(await this.#collect(difference.blobIds.slice(offset, offset + collectBatchSize), upTo));",
+        from: "lowestRemaining } = await this.#collect(blobIds);",
+        to: "lowestRemaining } = await this.#collect(blobIds, upTo);",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
-        from: "async #collect(blobIds: readonly BlobId[]): Promise<WriteSequence | undefined> {",
-        to: "async #collect(blobIds: readonly BlobId[], upTo?: WriteSequence): Promise<WriteSequence | undefined> {",
+        from: "async #collect(blobIds: readonly BlobId[])",
+        to: "async #collect(blobIds: readonly BlobId[], upTo?: WriteSequence)",
       },
       {
         file: "maintenance/holder/garbage-collector.ts",
