@@ -29,11 +29,10 @@ import { systemFiles } from "./system-files.ts";
 type Database = Level<Uint8Array, Uint8Array>;
 type DatabaseSnapshot = ReturnType<Database["snapshot"]>;
 
-/**
- * LevelDB keeps 1,000 tables open, and reopens others for each read. At this size they hold the rows of some 17 million
- * files. A compaction rewrites up to 25 tables at once, which must fit into the disk's reserve.
- */
-const tableBytes = 8 << 20;
+/** A compaction rewrites up to 25 tables at once, which must fit into a disk reserve of 128 MiB. */
+const tableBytes = 4 << 20;
+/** These hold the rows of some 20 million files. LevelDB would reopen further tables for each read. */
+const maxOpenTables = 2500;
 
 /**
  * Implements `StorageDisk.createLevelDb`, and syncs the new folder and its parent. Creating is separate from opening
@@ -78,6 +77,7 @@ async function start(
     writeBufferSize: writeBufferBytes,
     cacheSize: cacheBytes,
     maxFileSize: tableBytes,
+    maxOpenFiles: maxOpenTables,
     ...openOptions,
   });
   try {
