@@ -28,7 +28,7 @@ export function slowScrubWarning(
   if (slow.length === 0) return undefined;
   const rate = Math.ceil(Math.max(...slow.map(neededRate)));
   return (
-    `the scrub cannot verify all replicas of ${slow.map(({ id }) => id).join(", ")} every ${repair.scrubIntervalHours} hours. ` +
+    `the scrub of ${slow.map(({ id }) => id).join(", ")} cannot keep its schedule of two rounds in ${repair.scrubIntervalHours} hours. ` +
     `Raise repair.maxMiBPerSecond to more than ${rate}, raise repair.scrubIntervalHours, or add a node`
   );
 }

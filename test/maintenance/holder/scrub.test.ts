@@ -352,5 +352,5 @@ test("Scrub: a node that holds more than a round can read is named, with the rat
   const holding = (id: string, tebibytes: number, present = 1000) => ({ id, present, bytes: tebibytes * 2 ** 40 });
   assert.equal(slowScrubWarning([holding("n1", 16.5)], repair), undefined);
   const nodes = [holding("n1", 16.5), holding("n2", 16.5, 50_000_000), holding("n3", 33)];
-  assert.match(slowScrubWarning(nodes, repair) ?? "", /of n2, n3 every 168 hours.*more than 128,/);
+  assert.match(slowScrubWarning(nodes, repair) ?? "", /of n2, n3 cannot keep.* 168 hours.*more than 128,/);
 });
