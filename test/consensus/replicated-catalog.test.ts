@@ -35,6 +35,8 @@ describe("replicated catalog: requests", () => {
     simulate({}, async (world) => {
       const [leader, follower] = world.roles;
       const { timeline } = world.world;
+      // Meanwhile the nodes report their start, which is a proposal too.
+      for (const node of world.nodes) await register(node);
       const receive = leader.replicated.receive.bind(leader.replicated);
       let sent = 0;
       t.mock.method(leader.replicated, "receive", (...[from, frame]: Parameters<typeof receive>) => {

@@ -206,9 +206,9 @@ export class BodyReader {
    * A piece with many chunks is cut off before they would be merged, because merging copies all its bytes each time.
    */
   #hasPiece(wantedBytes: number): boolean {
-    return (
-      this.#bufferedBytes >= (this.#buffered.length < maxChunks - 1 ? wantedBytes * minPieceShare : pieceBytes.small)
-    );
+    const { length: count } = this.#buffered;
+    if (count >= maxChunks - 1) return this.#bufferedBytes >= pieceBytes.small;
+    return this.#bufferedBytes >= (count === 1 ? wantedBytes * minPieceShare : wantedBytes);
   }
 
   /** A large piece is merged into one buffer, which the local disk can write without another copy. */

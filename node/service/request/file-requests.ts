@@ -10,7 +10,7 @@ import type { FileAttributes, FileRecord } from "../../catalog/model/types.ts";
 import type { FileExtent } from "../../storage/types.ts";
 import type { RequestContext } from "../types.ts";
 
-/** A request body. It can be read only once. */
+/** A request body. It can be read only once, and its chunks must stay unchanged while later ones are read. */
 export interface Body extends AsyncIterable<Uint8Array> {
   /**
    * Returns the whole body if it has already arrived, as most small ones have. If undefined, nothing was consumed:

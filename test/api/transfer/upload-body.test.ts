@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { describe, test } from "node:test";
@@ -6,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { UploadBody } from "../../../node/api/transfer/upload-body.ts";
 import type { Clock } from "../../../node/base/clock.ts";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { freeTransient, pooledBytes } from "../../../node/base/transient-buffers.ts";
 import { listenOnFreePort } from "../../support/listen-on-free-port.ts";
 import { head, RawConnection } from "../support/raw-http.ts";
 
@@ -152,6 +154,25 @@ describe("an upload's body", async () => {
     fireTimer();
     assert.equal(String((await second).value), "f");
     await assert.rejects(chunks.next(), { code: "upload-timeout" });
+    connection.socket.destroy();
+  });
+
+  test("a reader that wants large pieces gets every byte once, in pieces of exactly that size", async () => {
+    const bytes = randomBytes(2 * pooledBytes + 12_345);
+    const { connection, body } = await receive(`Content-Length: ${bytes.length}`);
+    body.gather(() => pooledBytes);
+    connection.socket.write(bytes);
+    const pieces: Buffer[] = [];
+    for await (const piece of body) {
+      pieces.push(Buffer.from(piece));
+      freeTransient([piece]);
+      assert.equal(piece.length, 0, "a freed piece shows nothing of the next that uses its memory");
+    }
+    assert.deepEqual(
+      pieces.map(({ length }) => length),
+      [pooledBytes, pooledBytes, 12_345],
+    );
+    assert.ok(Buffer.concat(pieces).equals(bytes));
     connection.socket.destroy();
   });
 

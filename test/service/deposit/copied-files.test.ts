@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { DepositoError } from "../../../node/base/errors.ts";
+import { copyTransient } from "../../../node/base/transient-buffers.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import type { DepositResult } from "../../../node/service/types.ts";
 import { InProcessCluster, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
@@ -16,11 +17,15 @@ afterEach(() => {
 async function copy(from: string, name: string, replicas: number): Promise<DepositResult> {
   const retrieval = await cluster.node(1).service.retrieve(cluster.grant, parseFileName(from));
   const { record } = retrieval;
+  async function* copied(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of retrieval.read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal))
+      yield copyTransient(chunk);
+  }
   cluster.calls.length = 0;
   return await cluster.deposit(1, name, Buffer.alloc(0), {
     replicas,
     copySource: record,
-    body: retrieval.read({ start: 0, end: record.blob.sizeBytes }, new AbortController().signal),
+    body: copied(),
     declaredBytes: record.blob.sizeBytes,
     declaredSha256: record.blob.sha256,
   });

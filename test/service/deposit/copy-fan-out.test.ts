@@ -35,7 +35,7 @@ test("Copies: bytes in flight to a node that refuses mid-stream are still sent i
   const bytes = randomBytes(longBytes);
   const writing = fanOut.write([markTransient(Buffer.from(bytes))]);
   line.send(encodeMessage("refusal", number, { code: "not-enough-space", detail: "full" }), "urgent");
-  await writing;
+  assert.equal(await writing, false, "the chunk may not be freed");
   assert.deepEqual(
     fanOut.failed.map(({ error }) => error.code),
     ["not-enough-space"],

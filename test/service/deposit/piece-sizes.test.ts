@@ -34,7 +34,7 @@ test("Deposit: only a few of a client's bodies use large pieces at a time, and t
   const bytes = someBytes(4 * mebibyte);
   const resume = Promise.withResolvers<void>();
   const paused: Promise<unknown>[] = [];
-  for (let at = 0; at < 6; at++) {
+  for (let at = 0; at < 10; at++) {
     const started = Promise.withResolvers<void>();
     const body = (async function* () {
       started.resolve();

@@ -5,6 +5,7 @@ import { sha256Hex } from "../../../../node/api/s3/auth/canonical-request.ts";
 import { type SigningKey, signChunk, signingKey, signTrailer } from "../../../../node/api/s3/auth/signature-v4.ts";
 import { type ChunkedBody, decodeChunks } from "../../../../node/api/s3/body/chunked-body.ts";
 import { ObjectBody } from "../../../../node/api/s3/body/object-body.ts";
+import { copyTransient } from "../../../../node/base/transient-buffers.ts";
 import { BodyReader } from "../../../../node/service/deposit/body-reader.ts";
 import { countHashedBytes } from "../../../support/hashed-bytes.ts";
 import { refusedWith } from "../support/responses.ts";
@@ -109,4 +110,23 @@ test("S3 chunks: a large body is refused if any chunk differs from its signature
   assert.ok(hashedBytes() < 20_000, `${hashedBytes()} bytes were hashed on the event loop`);
   for (const mark of ["<0>", "<11>", "<19>", "<last>"])
     await assert.rejects(deposit(text.replace(mark, mark.replace("<", "("))), /signature of a chunk does not match/);
+});
+
+test("S3 chunks: the framing of transient pieces is removed in place, and a refused body closes its source", async () => {
+  const chunks = ["a".repeat(20_000), "b", "c".repeat(50_000)];
+  const text = wrap(chunks);
+  let isClosed = false;
+  async function* pieces(source: string, pieceBytes: number): AsyncGenerator<Uint8Array> {
+    try {
+      for (let at = 0; at < source.length; at += pieceBytes)
+        yield copyTransient(Buffer.from(source.slice(at, at + pieceBytes)));
+    } finally {
+      isClosed = true;
+    }
+  }
+  for (const pieceBytes of [20_080, 20_090, 33_000, text.length])
+    assert.equal((await decode(text, { bytes: pieces(text, pieceBytes) })).text, chunks.join(""));
+  isClosed = false;
+  await assert.rejects(decode(text, { bytes: pieces(text.replace("aaa", "aba"), 33_000) }));
+  assert.ok(isClosed);
 });
