@@ -75,11 +75,13 @@ test("Join: the joiner gets the cluster's secrets and settings, and none of the 
 
 test("Join: a used, an expired and an altered token each have their own error, and change nothing", async (t) => {
   let aheadMs = 0;
-  const clock = { ...systemClock, wallMs: () => Date.now() + aheadMs };
+  // The cluster's time is cached for a moment, which must have passed too.
+  const monotonicMs = () => systemClock.monotonicMs() + Math.min(aheadMs, 200);
+  const clock = { ...systemClock, monotonicMs, wallMs: () => Date.now() + aheadMs };
   const { operator, invite } = await startCluster(t, {}, { clock });
   const [used, expired] = [await invite(), (await operator.invite({ expiresInSeconds: 600 })).token];
   await (await newMachine(t)).prepare({ join: used });
-  aheadMs = 900_000; // far enough that a step of the system clock cannot undo it
+  aheadMs = 900_000;
   const machine = await newMachine(t);
 
   for (const [token, message] of [
