@@ -328,10 +328,10 @@ describe("SIGTERM under load", () => {
 });
 
 /**
- * More than a holder (256 KiB) and the coordinator (64 KiB) buffer in memory, so that a stage file shows that the bytes
+ * More than a holder (256 KiB) and the coordinator (1 MiB) buffer in memory, so that a stage file shows that the bytes
  * arrived.
  */
-const halfBytes = 600_000;
+const halfBytes = 1_600_000;
 
 /** Yields half of the bytes, and the rest once `go` resolves. */
 async function* slowBody(opened: PromiseWithResolvers<void>, go: Promise<void>): AsyncGenerator<Buffer> {

@@ -260,6 +260,7 @@ describe("Scans of all of a node's files", () => {
         blobIds: blobIdsAfter,
         missingIds,
         blobCount: () => blobCount,
+        lowestUncommitted: () => undefined,
         lastWriteSequence: writeSequence(0),
       } as Partial<GarbageCollectorOptions["holder"]> as GarbageCollectorOptions["holder"],
       proofs: {} as GarbageCollectorOptions["proofs"],
