@@ -26,7 +26,7 @@ const transferMemoryBytes = 32 << 20;
 /** Budget for buffers that a slow client can hold indefinitely. */
 export const bufferMemoryBytes = 64 << 20;
 /** One client gets half, which suits the ten concurrent parts of the AWS CLI. */
-const largeChunkSlotCount = 20;
+const pieceMemoryBytes = 20 << 20;
 
 /** Client activity on this node, either as the coordinator of a request or as a holder of a deposit. */
 export class ClientTraffic {
@@ -49,8 +49,8 @@ export class ClientTraffic {
    * request may wait for `transferMemory` while it holds this memory, but never the reverse.
    */
   readonly bufferMemory = new FairSharePool(bufferMemoryBytes);
-  /** Slots for bodies that are forwarded in 1 MiB pieces. A slot holds two pieces, or one while its client pauses. */
-  readonly largeChunkSlots = new FairSharePool(largeChunkSlotCount);
+  /** For bodies that are forwarded in larger pieces. Each reserves one piece, and holds two unless its client pauses. */
+  readonly pieceMemory = new FairSharePool(pieceMemoryBytes);
   /** Buffers for the file content that clients read. */
   readonly buffers = new ReadBufferPool(this.bufferMemory);
   /** Slots for the reads that a remote serves. */

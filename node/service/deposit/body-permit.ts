@@ -16,7 +16,7 @@ import type { RequestContext } from "../types.ts";
  * How many pieces a body may write before it queues again. Pieces have 32 KiB or more, so most bodies need one ticket.
  */
 const piecesPerTicket = 32;
-/** Two pieces of up to 256 KiB: one being read, and one being sent. Larger pieces also need `largeChunkSlots`. */
+/** Two pieces of up to 256 KiB: one being read, and one being sent. Larger pieces also need `pieceMemory`. */
 const permitBytes = 512 * 1024;
 /**
  * A client that sends nothing for this long, and for this many event loop ticks, is slower than this node. In that many

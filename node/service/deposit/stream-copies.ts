@@ -7,6 +7,7 @@
  */
 
 import { totalLength } from "../../base/chunks.ts";
+import type { FairSharePool } from "../../base/flow/fair-share-pool.ts";
 import type { NodeId } from "../../base/ids.ts";
 import type { BlobInfo } from "../../catalog/model/types.ts";
 import { rankAdditional } from "../../catalog/placement/rank-nodes.ts";
@@ -43,13 +44,13 @@ export async function streamCopies(
   const checksums = new BlockTable(blobId);
   const { clock, clients } = options;
   const permit = new BodyPermit({ ...plan, semaphore: clients.transferMemory, clock, owner: plan.clientId });
-  const hasLargePieces = clients.largeChunkSlots.tryAcquire(plan.clientId);
+  const fullBytes = reservePieces(clients.pieceMemory, plan.clientId, expectedBytes);
   let sentBytes = 0;
   const wantedBytes = () => {
     if (permit.isContended) return pieceBytes.small;
     const defaultBytes = fanOut.isWriting ? pieceBytes.medium : pieceBytes.small;
     // Pieces start small and grow to their full size, so that holders can start, or refuse, early.
-    return hasLargePieces ? Math.max(defaultBytes, Math.min(8 * sentBytes, pieceBytes.large)) : defaultBytes;
+    return Math.max(defaultBytes, Math.min(8 * sentBytes, fullBytes));
   };
   try {
     await permit.acquire();
@@ -96,9 +97,15 @@ export async function streamCopies(
     throw error;
   } finally {
     permit.release();
-    if (hasLargePieces) clients.largeChunkSlots.release(plan.clientId);
+    clients.pieceMemory.release(plan.clientId, fullBytes);
     logFailures(options, fanOut.failed);
   }
+}
+
+/** Returns the size of piece that the body may wait for, or 0. A short body leaves the large ones to others. */
+function reservePieces(memory: FairSharePool, owner: string, expectedBytes = Number.POSITIVE_INFINITY): number {
+  const sizes = expectedBytes > 2 * pieceBytes.large ? [pieceBytes.large, pieceBytes.medium] : [pieceBytes.medium];
+  return sizes.find((sizeBytes) => memory.tryAcquire(owner, sizeBytes)) ?? 0;
 }
 
 /**

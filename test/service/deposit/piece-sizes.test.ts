@@ -39,9 +39,9 @@ test("Deposit: only a few of a client's bodies use large pieces at a time, and t
     const body = (async function* () {
       started.resolve();
       await resume.promise;
-      yield bytes.subarray(0, 100_000);
+      yield bytes;
     })();
-    paused.push(cluster.deposit(0, `paused/${at}`, bytes, { body, declaredBytes: 100_000, replicas: 1 }));
+    paused.push(cluster.deposit(0, `paused/${at}`, bytes, { body, replicas: 1 }));
     await started.promise;
   }
   assert.ok(Math.max(...(await piecesOf("beside", bytes))) <= 256 * 1024);
