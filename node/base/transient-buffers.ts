@@ -7,7 +7,7 @@ import { invariant } from "./invariant.ts";
 
 /** The size of the buffers that are reused, because the system zeroes each page of a new one. */
 export const pooledBytes = 1024 * 1024;
-const maxPooled = 16;
+const maxPooled = 8;
 
 /** Each transient buffer, with the length of the one chunk that uses it. That chunk starts at offset 0. */
 const transientBuffers = new WeakMap<ArrayBuffer, number>();

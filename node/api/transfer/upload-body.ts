@@ -160,12 +160,15 @@ export class UploadBody implements Body {
 
   async #next(): Promise<Uint8Array | undefined> {
     const { request, throttle } = this.#options;
+    // Bytes that have arrived wait in the stream, because it would read more once they are taken.
+    const hasArrived = request.readableLength > 0;
+    if (hasArrived) await throttle?.next();
     if (!this.#ended && this.#failure === undefined) {
       request.resume();
       await this.#wait();
     }
     if (!this.#gathered.isEmpty) {
-      await throttle?.next();
+      if (!hasArrived) await throttle?.next();
       return this.#countChunk(this.#gathered.take());
     }
     if (this.#failure === undefined) return undefined;

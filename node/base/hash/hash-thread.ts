@@ -40,6 +40,8 @@ const maxThreads = Math.min(availableParallelism(), 4);
 const idleThreadMs = 60_000;
 /** How many chunks, of about 1 MiB at most, a thread may have at once. */
 const slots = 4;
+/** By default the garbage of its messages would grow a thread's heap by tens of megabytes. */
+const resourceLimits = { maxYoungGenerationSizeMb: 1 };
 // TypeScript in the repository, JavaScript in the published package.
 const suffix = import.meta.url.endsWith(".ts") ? "ts" : "js";
 const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
@@ -51,7 +53,7 @@ const workerFile = new URL(`hash-thread-worker.${suffix}`, import.meta.url);
  *            recycled ◄────────────────────────"free"──────┘
  */
 class HashThread {
-  readonly #worker = new Worker(workerFile, { execArgv: [] });
+  readonly #worker = new Worker(workerFile, { execArgv: [], resourceLimits });
   readonly #bodies = new Map<number, SectionListener>();
   #freeSlots = slots;
   /** Bodies waiting for a slot, in FIFO order. */
