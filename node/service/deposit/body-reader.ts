@@ -32,6 +32,8 @@ const maxChunks = 64;
 /** A gathered chunk falls short of the wanted size by its framing. Adding the rest would cost a copy. */
 const minPieceShare = 0.9;
 
+type Piece = readonly Uint8Array[];
+
 /** What a client has declared about its body. */
 type DeclaredBody = Pick<DepositRequest, "body" | "declaredBytes" | "declaredSha256" | "metadata">;
 
@@ -57,6 +59,9 @@ export class BodyReader {
   /** Chunks that have been read but not yet returned. */
   #buffered: Uint8Array[] = [];
   #bufferedBytes = 0;
+  /** The last call of `next`, and the pieces that have been returned but not yet hashed. */
+  #reading: Promise<Piece | undefined> | undefined;
+  readonly #unhashed: Piece[] = [];
   #sizeBytes = 0;
   #ended = false;
   #info: BodyInfo | undefined;
@@ -120,35 +125,45 @@ export class BodyReader {
 
   /**
    * Returns the next piece, which has about `wantedBytes` or more unless it is the last one or the chunks are tiny.
-   * Returns undefined at the end of the body. Pass each piece to `hash`, in order, and then call `finish`.
+   * Returns undefined at the end of the body. Call `hashOldest` once for each piece, and then `finish`.
    */
-  async next(wantedBytes: () => number): Promise<readonly Uint8Array[] | undefined> {
+  next(wantedBytes: () => number): Promise<Piece | undefined> {
+    this.#reading = this.#readPiece(wantedBytes);
+    return this.#reading;
+  }
+
+  async #readPiece(wantedBytes: () => number): Promise<Piece | undefined> {
     this.#hash ??= this.#startHash();
     this.#declared.body.gather?.(() => wantedBytes() - this.#bufferedBytes);
     while (!this.#ended && !this.#hasPiece(wantedBytes())) await this.#readChunk();
     const chunks = this.#takePiece();
-    return chunks.length > 0 ? chunks : undefined;
+    if (chunks.length === 0) return undefined;
+    this.#unhashed.push(chunks);
+    return chunks;
   }
 
   /** Hashing comes last, so that a thread can take over a piece that nothing uses any more (`isLastUse`). */
-  async hash(piece: readonly Uint8Array[], isLastUse: boolean): Promise<void> {
-    await this.#hash?.add(piece, isLastUse);
+  async hashOldest(isLastUse: boolean): Promise<void> {
+    await this.#hash?.add(this.#unhashed.shift() ?? [], isLastUse);
   }
 
   /** Verifies the body once all its pieces are hashed. */
   async finish(): Promise<BodyInfo> {
     invariant(this.#ended && this.#hash !== undefined, () => `finished after ${this.#sizeBytes} bytes, before the end`);
+    invariant(this.#unhashed.length === 0, () => `${this.#unhashed.length} pieces were not hashed`);
     const digests = await this.#hash.digests();
     this.#delegated?.verify(digests);
     this.#finish(digests.sha256);
     return this.info;
   }
 
-  /** Reads and discards the rest of the body. */
+  /** Reads and discards the rest of the body, also after an attempt to store it has failed midway. */
   async drain(): Promise<BodyInfo> {
+    await this.#reading;
+    while (this.#unhashed.length > 0) await this.hashOldest(false);
     while (this.#info === undefined) {
       const piece = await this.next(() => pieceBytes.small);
-      await (piece === undefined ? this.finish() : this.hash(piece, true));
+      await (piece === undefined ? this.finish() : this.hashOldest(true));
     }
     return this.info;
   }

@@ -72,7 +72,7 @@ export async function streamCopies(
     const send = async (chunks: readonly Uint8Array[]) => {
       const isSent = await fanOut.write(chunks);
       requireSinks();
-      await body.hash(chunks, isSent);
+      await body.hashOldest(isSent);
       permit.releaseIfIdle();
     };
     for (let chunks = await read(); chunks !== undefined; ) {
