@@ -11,8 +11,8 @@
  * content, the copy stays until another holder has verified its own (`replica-proofs.ts`), even if no row assigns it to
  * this node.
  *
- * A pass covers only a part of a large disk, unless it finds something to do or blobs are missing. So an idle node's
- * work does not grow with its files, and the time for a round does.
+ * A pass covers only a part of a large disk, unless it finds something to do or the disk has fewer blobs than
+ * the catalog lists. So an idle node's work does not grow with its files, and the time for a round does.
  *
  * A leaving node is removed once its disk is empty. No command can reference its copies, so it skips the pause.
  */

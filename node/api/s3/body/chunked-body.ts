@@ -4,8 +4,9 @@
  */
 
 import { createHash } from "node:crypto";
+import { systemClock } from "../../../base/clock.ts";
 import type { SectionHasher } from "../../../base/hash/digests.ts";
-import { isTransient, shortenTransient } from "../../../base/transient-buffers.ts";
+import { copyTransient, isTransient, shortenTransient } from "../../../base/transient-buffers.ts";
 import { type SigningKey, signaturesMatch, signChunk, signTrailer } from "../auth/signature-v4.ts";
 import { S3Error } from "../errors.ts";
 
@@ -27,6 +28,8 @@ export interface ChunkedBody {
 const maxLineBytes = 8 * 1024;
 /** Bounds the trailer, which is held in memory. SDKs send only a checksum and a signature in it. */
 const maxTrailerLines = 32;
+/** A piece may hold 175,000 chunks of one byte. This many take a few milliseconds. */
+const chunksPerTick = 1024;
 /** Smaller chunks are hashed here. That also bounds the number of signatures that wait for their digests. */
 const minDelegatedBytes = 8 * 1024;
 
@@ -44,21 +47,22 @@ export async function* decodeChunks(body: ChunkedBody): AsyncGenerator<Uint8Arra
   const parser = parse(body, reader);
   for await (const piece of body.bytes) {
     reader.begin(piece);
-    parser.next();
+    while (parser.next().value === "pause") await new Promise<void>((resolve) => systemClock.defer(resolve));
     const payload = reader.takePayload();
     if (payload.length > 0) yield payload;
   }
   reader.end();
-  parser.next();
+  while (parser.next().done !== true);
 }
 
-/** A computation that is suspended whenever it has used up the reader's piece. */
-type Parsing<Result> = Generator<void, Result, void>;
+/** A computation that is suspended when it has used up the reader's piece, or to let other requests run. */
+type Parsing<Result> = Generator<"more" | "pause", Result, void>;
 
 function* parse(body: ChunkedBody, reader: PieceReader): Parsing<void> {
   let signature = body.signing?.seed ?? "";
   let receivedBytes = 0;
-  for (;;) {
+  for (let count = 1; ; count++) {
+    if (count % chunksPerTick === 0) yield "pause";
     const { sizeBytes, chunkSignature } = parseChunkHeader(yield* reader.readLine());
     const start = receivedBytes;
     receivedBytes += sizeBytes;
@@ -160,43 +164,39 @@ function lengthMismatch(receivedBytes: number, { decodedBytes }: ChunkedBody): S
   return new S3Error("IncompleteBody", `expected ${decodedBytes} bytes, received ${receivedBytes}`);
 }
 
-/** Reads lines and payload from pieces of any size, and collects the payload of each piece. */
+/** Reads lines and payload from pieces of any size. It moves the payload of each piece together, in place. */
 class PieceReader {
   #piece: Uint8Array = emptyBuffer;
   #offset = 0;
-  #payload: Uint8Array[] = [];
+  /** The length of the payload at the start of the piece. */
+  #payloadBytes = 0;
   #hasEnded = false;
 
+  /** Only a transient piece may be changed, so any other is copied. */
   begin(piece: Uint8Array): void {
-    this.#piece = piece;
-    this.#offset = 0;
+    this.#piece = isTransient(piece) ? piece : copyTransient(piece);
   }
 
   end(): void {
     this.#hasEnded = true;
   }
 
-  /** Returns the payload of the piece as one chunk. The parts of a transient piece are moved together in place. */
+  /** Returns the payload of the piece, which must have been read to its end. */
   takePayload(): Uint8Array {
-    const [piece, parts] = [this.#piece, this.#payload];
-    this.#payload = [];
-    this.begin(emptyBuffer);
-    if (!isTransient(piece)) return parts.length === 1 ? (parts[0] as Uint8Array) : Buffer.concat(parts);
-    let sizeBytes = 0;
-    for (const { byteOffset, length } of parts) {
-      if (byteOffset > sizeBytes) piece.copyWithin(sizeBytes, byteOffset, byteOffset + length);
-      sizeBytes += length;
-    }
-    return shortenTransient(piece, sizeBytes);
+    const [piece, sizeBytes] = [this.#piece, this.#payloadBytes];
+    [this.#piece, this.#offset, this.#payloadBytes] = [emptyBuffer, 0, 0];
+    return isTransient(piece) ? shortenTransient(piece, sizeBytes) : piece.subarray(0, sizeBytes);
   }
 
   /** Reads between 1 and `maxBytes` bytes, which are valid until `takePayload`. */
   *readPayload(maxBytes: number): Parsing<Uint8Array> {
     if (!(yield* this.#hasMore())) throw truncatedBody();
-    const part = this.#piece.subarray(this.#offset, this.#offset + maxBytes);
-    this.#offset += part.length;
-    this.#payload.push(part);
-    return part;
+    const [from, to] = [this.#offset, this.#payloadBytes];
+    const count = Math.min(maxBytes, this.#piece.length - from);
+    if (from > to) this.#piece.copyWithin(to, from, from + count);
+    this.#offset += count;
+    this.#payloadBytes += count;
+    return this.#piece.subarray(to, to + count);
   }
 
   *readLine(): Parsing<string> {
@@ -223,7 +223,7 @@ class PieceReader {
   }
 
   *#hasMore(): Parsing<boolean> {
-    while (this.#offset === this.#piece.length && !this.#hasEnded) yield;
+    while (this.#offset === this.#piece.length && !this.#hasEnded) yield "more";
     return this.#offset < this.#piece.length;
   }
 }

@@ -130,3 +130,12 @@ test("S3 chunks: the framing of transient pieces is removed in place, and a refu
   await assert.rejects(decode(text, { bytes: pieces(text.replace("aaa", "aba"), 33_000) }));
   assert.ok(isClosed);
 });
+
+test("S3 chunks: a piece with very many tiny chunks does not keep other requests waiting", async () => {
+  let ticks = 0;
+  const ticking = setInterval(() => (ticks += 1), 0);
+  const text = wrap(Array<string>(50_000).fill("x"), { isSigned: false });
+  const decoded = await decode(text, { signing: undefined }).finally(() => clearInterval(ticking));
+  assert.equal(decoded.text, "x".repeat(50_000));
+  assert.ok(ticks > 0);
+});
