@@ -90,7 +90,9 @@ test("simulated disk: rows and blobs that are corrupted while the stores are ope
     const { disk, history, random } = await createUsedDisk(seed, () => undefined);
     const { stores, blobs } = await openAll(disk.boot());
     const flipped = Array.from({ length: 3 }, () => flipSomething(disk, random));
-    const found = await checkDamageReported(history, stores, unreadableAsDamaged(blobs)).catch((error: unknown) => {
+    const isIndexDamaged = flipped.some((path) => path.endsWith("/segment-index"));
+    const checked = checkDamageReported(history, stores, unreadableAsDamaged(blobs), { isIndexDamaged });
+    const found = await checked.catch((error: unknown) => {
       throw new Error(`seed ${seed}, ${flipped.join()}`, { cause: error });
     });
     for (const kind of found.size === 0 ? (["nothing"] as const) : found)
