@@ -13,6 +13,8 @@ import { blobOf, readBack, stream, temporaryFolder } from "./blobs/builders.ts";
 import { spyDisk, systemError } from "./spy-disk.ts";
 
 const [small, other, large] = [blobOf(1000), blobOf(2000), blobOf(200_000)];
+/** Compaction never finds the space to run, because it would read and start segments at any moment. */
+const segments = { ...tinySegments, compactionReserveBytes: Number.POSITIVE_INFINITY };
 const all = { files: 3, bytes: 203_000 };
 
 /** A store with three blobs that was closed cleanly. `run` opens it, and reports what the opening and the count read. */
@@ -44,11 +46,10 @@ async function stopped(t: TestContext) {
       ...options,
       counts,
       throttle,
-      segments: tinySegments,
+      segments,
       metrics: undefined,
       onFatal,
     });
-    // Before compaction can read a segment.
     const isReplayed = disk.done.some(({ operation, path }) => operation === "read" && path.includes("segments"));
     await store.counted;
     const countsLarge = sizeAt.mock.calls.some(({ arguments: [path] }) => path.endsWith(large.info.blobId));
