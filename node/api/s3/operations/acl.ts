@@ -84,7 +84,9 @@ export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<
   else {
     const headers = { "x-amz-acl": acl };
     await prepareObjectAcl(options, exchange, headers);
-    const isPublic = headers["x-amz-acl"] === "public-read";
+    const isPublic = acl === "public-read";
+    // A key that may not publish has asked for what is public anyway. An ACL that the owner has set stays.
+    if (isPublic && headers["x-amz-acl"] !== acl) return sendEmpty(exchange, 200);
     // After `unpublish`, a public ACL has no effect but is still stored. Setting either ACL must overwrite it.
     const isSet = isPublic ? options.service.publications.hasPublicAcl(record) : record.attributes?.isPublic !== true;
     const changed = isSet ? undefined : await editRequestedVersion(options, exchange, { isPublic });

@@ -228,6 +228,9 @@ test("Public access: a restricted key cannot publish, but may send public-read f
   assert.deepEqual([await upload(), (await s3.request("PUT", "/shared?policy", { as, body })).status], [403, 403]);
   assert.deepEqual([await put("/shared?policy", body), await upload()], [204, 200]);
   assert.deepEqual(await statuses("/shared/cat.jpg"), [200]);
+  await s3.request("PUT", "/shared/cat.jpg?acl", { headers });
+  assert.equal((await s3.request("PUT", "/shared/cat.jpg?acl", { as, headers })).status, 200);
+  assert.match((await s3.request("GET", "/shared/cat.jpg?acl")).text, /AllUsers/, "the owner's ACL stays");
 });
 
 test("Public access: a folder published under a name through the HTTP API is public in S3 too", async () => {
