@@ -97,7 +97,8 @@ export class Model extends Store {
       const erases =
         step.operation.startsWith("purge") || (step.operation === "s3Delete" && step.version !== undefined);
       // A permanent deletion also erases history, which invalidates the snapshots.
-      if (erases && this.state.entries.length < before.entries.length) this.#snapshots.length = 0;
+      const erasesTraces = step.operation.startsWith("purge") && this.#hasLostContent();
+      if (erasesTraces || (erases && this.state.entries.length < before.entries.length)) this.#snapshots.length = 0;
       return this.#outcome;
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
@@ -105,6 +106,12 @@ export class Model extends Store {
       if (by === "owner") this.#reserveName(step);
       return error.message;
     }
+  }
+
+  /** Whether a snapshot names content that is gone. The node keeps a trace of such content, which has no entry here. */
+  #hasLostContent(): boolean {
+    const past = this.#snapshots.flatMap(({ files }) => Object.values(files));
+    return past.some((file) => file !== undefined && this.follow(file.serial) === undefined);
   }
 
   /** An upload that asks for a public ACL claims the bucket's public name before it starts, and keeps it if it fails. */

@@ -162,7 +162,15 @@ export class SideEffects {
     const { quotaBytes } = await this.#json<ClientAccount>("clients/me");
     // Eviction goes by age, so it may take a small version before the large one that would have been enough.
     const evicted = without(before.stored, after.stored);
-    return [...after.stored, ...evicted].reduce((sum, each) => sum + each.size, 0) > (quotaBytes ?? Infinity);
+    // A file that is replaced by one of its own size keeps its id here, so its eviction does not show as a difference.
+    const replaced = before.stored.filter(
+      (each) => each.kind === "file" && writes(asked, each.name) && !evicted.includes(each),
+    );
+    const isReplacedKept = without(after.stored, before.stored).some((each) => each.kind === "version");
+    return (
+      [...after.stored, ...evicted, ...(isReplacedKept ? [] : replaced)].reduce((sum, each) => sum + each.size, 0) >
+      (quotaBytes ?? Infinity)
+    );
   }
 
   async #checkExposure({ step, asked, before, after }: Change): Promise<void> {
