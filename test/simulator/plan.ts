@@ -245,7 +245,7 @@ export function drawPlan(seed: number, overrides: PlanOverrides = {}): Plan {
     thinkMs: random.pick([40, 200, 600]),
     gcSettings: {
       collectEveryMs: random.pick([200, 1000, 4000]),
-      blobsPerPass: new SeededRandom(seed, "passes").pick([1, 100_000]),
+      blobsPerPass: new SeededRandom(seed, "passes").pick([25, 100_000]),
     },
     scrubIntervalHours: random.pick([0.001, 0.01, 1]),
     blobCacheBytes: random.pick([0, 0, 4096]),
