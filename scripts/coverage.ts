@@ -58,6 +58,7 @@ async function runTests(selected: readonly string[], rawFolder: string) {
   const stream = run({
     files: globSync(patterns, { cwd: root }).sort(),
     cwd: root,
+    execArgv: ["--import", new URL("../test/support/fixed-seed.ts", import.meta.url).href],
     concurrency: 2,
     timeout: fileTimeoutMs,
     coverage: true,

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { Level } from "level";
 import { prefixRange } from "../../../node/catalog/tables/key-space.ts";
+import { LevelDbClosedError } from "../../../node/storage/disk/storage-disk.ts";
 import { createDatabase } from "../../../node/storage/system/leveldb-database.ts";
 import { firstRowsOfGroups } from "../../../node/storage/system/leveldb-groups.ts";
 import { MapCatalog } from "../../support/map-catalog.ts";
@@ -59,6 +60,12 @@ test("LevelDB groups: a key that is not text is returned as it is, so that its c
   await database.write(rows, { sync: false });
   assert.deepEqual(await database.first(everything, 10, bySlash), rows);
   await database.close();
+});
+
+test("LevelDB groups: a read of a closed database fails as closed, not as damaged", async () => {
+  const database = await createDatabase(await temporaryDirectory(), memory);
+  await database.close();
+  await assert.rejects(database.first(everything, 10, bySlash), LevelDbClosedError);
 });
 
 test("LevelDB groups: an unreadable table fails the read, even if the later tables fill the page", async () => {
