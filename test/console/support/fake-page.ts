@@ -58,7 +58,7 @@ export class FakePage {
     const port = await listenOnFreePort(server);
     const windowEvents = new EventTarget();
     const globals = {
-      location: { ...addressParts(port), hash: "#/files/" },
+      location: { ...addressParts(port), pathname: "/console", hash: "#/files/" },
       document: page.document,
       localStorage: storage(),
       addEventListener: windowEvents.addEventListener.bind(windowEvents),
