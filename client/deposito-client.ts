@@ -22,6 +22,7 @@ import { BatchPuts, type PutManyOptions, type PutResult } from "./batch/batch-pu
 import { BatchingClient } from "./batch/batching-client.ts";
 import type { Many } from "./batch/in-batches.ts";
 import type { FileToPut } from "./batch/upload-archive.ts";
+import type { Bucket, NewBucket } from "./bucket-wire.ts";
 import { ClusterView } from "./cluster-view.ts";
 import { type Abortable, Connection, type ConnectionOptions } from "./connection/connection.ts";
 import {
@@ -40,17 +41,20 @@ import {
 import { type ArchiveOptions, openArchive } from "./download/archive.ts";
 import { filePath, type GetOptions, Retrieval } from "./download/retrieval.ts";
 import { DepositoProblem } from "./errors.ts";
+import { createBucket, deleteBucket, listBuckets } from "./operations/buckets.ts";
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { Rules } from "./operations/rules.ts";
 import { requestLink, shareLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
+import { addUser, changePassword, endSessions, getUser, listUsers, removeUser, setUser } from "./operations/users.ts";
 import { Versions } from "./operations/versions.ts";
 import type { PublicFolderJson, Publishing } from "./publish-wire.ts";
 import { depositInOneRequest, type PutOptions, recordPath, resumeOptionsOf } from "./upload/deposit.ts";
 import { ResumableUpload } from "./upload/resumable-upload.ts";
 import { UploadSource } from "./upload/upload-source.ts";
+import type { NewUser, PasswordChange, User, UserEdit } from "./user-wire.ts";
 import type {
   ClientAccount,
   ClientKey,
@@ -130,7 +134,7 @@ export class DepositoClient extends ClusterView {
     return connection.requestJson({ method: "POST", path: "/v1/clients", json: { label }, isChange: true }, newSecret);
   }
 
-  /** The number and size of this client's files. */
+  /** The number and size of this client's files, who the caller is, and the caller's rights. */
   account(options: Abortable = {}): Promise<ClientAccount> {
     return this.connection.requestJson({ method: "GET", path: "/v1/clients/me", ...options }, account);
   }
@@ -160,6 +164,62 @@ export class DepositoClient extends ClusterView {
       { method: "POST", path: "/v1/keys", json: key, isChange: true, ...options },
       createdKey,
     );
+  }
+
+  /** Lists this client's users in name order. A user sees only itself. */
+  users(options: Abortable = {}): Promise<readonly User[]> {
+    return listUsers(this.connection, options);
+  }
+
+  /** One user. A user may ask only for itself. @throws {DepositoProblem} `key-not-found` */
+  user(name: string, options: Abortable = {}): Promise<User> {
+    return getUser(this.connection, name, options);
+  }
+
+  /** Adds a user, who signs in with the name as `clientId` and the password as `secret`. */
+  addUser(user: NewUser, options: Abortable = {}): Promise<User> {
+    return addUser(this.connection, user, options);
+  }
+
+  /** Changes a user. A list replaces the previous one. Disabling and a new password end the user's sessions. */
+  setUser(name: string, edit: UserEdit, options: Abortable = {}): Promise<User> {
+    return setUser(this.connection, name, edit, options);
+  }
+
+  /** Removes a user with its sessions and service accounts. The files stay. */
+  removeUser(name: string, options: Abortable = {}): Promise<void> {
+    return removeUser(this.connection, name, options);
+  }
+
+  /**
+   * Changes the calling user's password. The old password and the user's sessions stop working at once, also for this
+   * object.
+   */
+  changePassword(change: PasswordChange, options: Abortable = {}): Promise<void> {
+    return changePassword(this.connection, this.#options.clientId, change, options);
+  }
+
+  /** Signs out: ends all sessions of the calling user or key, on every node. The password or secret keeps working. */
+  endSessions(options: Abortable = {}): Promise<void> {
+    return endSessions(this.connection, options);
+  }
+
+  /** Lists the top-level folders that S3 lists as buckets. */
+  buckets(options: Abortable = {}): Promise<readonly Bucket[]> {
+    return listBuckets(this.connection, options);
+  }
+
+  /**
+   * Creates a bucket, unless it exists. With `trashDays`, the bucket keeps deleted and replaced files for at least that
+   * long.
+   */
+  createBucket(name: string, options: NewBucket & Abortable = {}): Promise<Bucket> {
+    return createBucket(this.connection, name, options);
+  }
+
+  /** Deletes an empty bucket. @throws {DepositoProblem} `bucket-not-found`, `bucket-not-empty` */
+  deleteBucket(name: string, options: Abortable = {}): Promise<void> {
+    return deleteBucket(this.connection, name, options);
   }
 
   /** Lists the published folders in name order. */

@@ -6,6 +6,7 @@ import type { FailedAttempt } from "./errors.ts";
 import type { Publishing as PublishOptions } from "./publish-wire.ts";
 import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
+export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
 export type { Bytes, Source } from "./base/source.ts";
 export type {
   EditOptions,
@@ -21,6 +22,7 @@ export type { PutManyOptions, PutResult } from "./batch/batch-puts.ts";
 export type { Many } from "./batch/in-batches.ts";
 export type { FailedFile } from "./batch/results.ts";
 export type { FileToPut } from "./batch/upload-archive.ts";
+export type { Bucket, NewBucket } from "./bucket-wire.ts";
 export type { UnsafeFilesOptions } from "./cluster-view.ts";
 export type { Abortable, ConnectionOptions } from "./connection/connection.ts";
 export type { Retry, RetryOptions } from "./connection/retry-policy.ts";
@@ -67,6 +69,7 @@ export type { FolderRulesJson, RulesEdit, RulesPlanJson } from "./rules-wire.ts"
 export type { SessionJson, SessionRequest } from "./session-wire.ts";
 export type { PausedUpload, PutOptions } from "./upload/deposit.ts";
 export type { Progress } from "./upload/upload-source.ts";
+export type { NewUser, PasswordChange, Right, User, UserEdit } from "./user-wire.ts";
 export type { FileVersion, HistoryEvent, PastFile, PastPage } from "./versions-wire.ts";
 export type { WhatIfJson } from "./what-if-wire.ts";
 export type {

@@ -6,7 +6,7 @@
 import { z } from "zod";
 import { remoteNamePattern, remoteNameRule } from "./base/remote-address.ts";
 
-const maxDays = 36_500;
+export const maxDays = 36_500;
 const days = z.number().min(0).max(maxDays);
 const replicas = z.int().min(1);
 const folder = z.string().meta({

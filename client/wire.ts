@@ -7,8 +7,9 @@
 import { z } from "zod";
 import { failureCost, writes } from "./failure-cost-wire.ts";
 import { remoteStatus } from "./remote-status-wire.ts";
+import { rights } from "./right-wire.ts";
 
-const time = z.iso
+export const time = z.iso
   .datetime()
   .meta({ description: "RFC 3339, UTC, with milliseconds", example: "2026-03-01T12:00:00.000Z" });
 const clientId = z.uuidv4().meta({ description: "The id of a client (an account)" });
@@ -91,6 +92,9 @@ export const clientAccount = z
     }),
     createdAt: time,
     root: rootFlag,
+    keyId: z.string().optional().meta({ description: "The id that the caller signed in with. Omitted by older nodes" }),
+    user: z.string().optional().meta({ description: "The caller's name, if the caller is a user" }),
+    rights: rights.optional().meta({ description: "What the caller may do. Omitted by older nodes" }),
   })
   .meta({ id: "ClientAccount" });
 export type ClientAccount = z.infer<typeof clientAccount>;
@@ -275,20 +279,21 @@ export const editPlan = z
   .meta({ id: "EditPlan" });
 export type EditPlanJson = z.infer<typeof editPlan>;
 
-const pageLimit = z
+export const pageLimit = z
   .string()
   .regex(/^(?:[1-9]\d{0,2}|1000)$/, "must be an integer from 1 to 1000")
   .transform(Number)
   .default(100)
   .meta({ type: "integer", minimum: 1, maximum: 1000, default: 100 });
 
-const lastUsedAt = time.nullable().meta({
+export const lastUsedAt = time.nullable().meta({
   description:
     "The time of the last use, rounded down to the hour and reported with a delay of a minute; null if never used",
 });
 
 /** A client as operators see it. */
 export const clientEntry = clientAccount
+  .omit({ keyId: true, user: true, rights: true })
   .extend({
     disabled: z.boolean().meta({
       description: "If true, the client's credentials are refused as if they were unknown. Its files are kept",
@@ -387,6 +392,10 @@ export const clientKey = z
     }),
     folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
     root: rootFlag,
+    user: z.string().optional().meta({ description: "For a service account: the user or key that it acts for" }),
+    rights: rights.optional().meta({
+      description: "For a service account: what it may do. `can` and `folder` are then only a summary",
+    }),
     endsAt: time.nullable().meta({ description: "When the key expires; null for never" }),
     createdAt: time,
     lastUsedAt,

@@ -5,10 +5,12 @@
  */
 
 import { parseDigestHeader } from "../base/sha256.ts";
+import type { Bucket, BucketPage } from "../bucket-wire.ts";
 import { unexpectedResponse } from "../errors.ts";
 import type { PublicFolderJson, PublicFolders } from "../publish-wire.ts";
 import type { AllRules, FolderRulesJson, RulesMovedJson, RulesPlanJson } from "../rules-wire.ts";
 import type { OnActivity } from "../upload/keep-alive-stream.ts";
+import type { User, UserList } from "../user-wire.ts";
 import type { FolderReverted, PastPage, Purged, VersionPage } from "../versions-wire.ts";
 import type { WhatIfJson } from "../what-if-wire.ts";
 import type {
@@ -37,6 +39,8 @@ import type {
 export type Shape<T> = { readonly [Member in keyof T]?: "string" | "number" | "list" };
 
 export const account: Shape<ClientAccount> = { clientId: "string" };
+export const bucket: Shape<Bucket> = { name: "string", trashDays: "number" };
+export const bucketPage: Shape<BucketPage> = { buckets: "list" };
 export const clientRemoval: Shape<ClientRemoval> = { clientId: "string", files: "number" };
 export const clientKeys: Shape<ClientKeys> = { keys: "list" };
 export const createdKey: Shape<MadeKey> = { keyId: "string", secret: "string" };
@@ -63,6 +67,8 @@ export const folderReverted: Shape<FolderReverted> = { reverted: "number" };
 export const purged: Shape<Purged> = { versions: "number" };
 export const traffic: Shape<ClusterTrafficJson> = { samples: "list" };
 export const unsafeFilePage: Shape<UnsafeFilePage> = { files: "list" };
+export const user: Shape<User> = { name: "string", rights: "list" };
+export const userList: Shape<UserList> = { users: "list" };
 export const whatIf: Shape<WhatIfJson> = { nodes: "list", folders: "list" };
 export const usagePage: Shape<UsagePage> = { files: "number", folders: "list" };
 

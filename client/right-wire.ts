@@ -1,0 +1,22 @@
+/** The JSON of rights, which users, service accounts and the caller's own account report. */
+
+import { z } from "zod";
+
+const actions = ["list", "get", "add", "put", "delete", "lock", "bucket", "configure"] as const;
+
+export const right = z
+  .strictObject({
+    prefix: z.string().meta({
+      description: "The right covers the names that start with this prefix; empty for all files",
+      example: "photos/",
+    }),
+    actions: z.array(z.enum(actions)).min(1).max(actions.length).readonly().meta({
+      description:
+        "`list`: see names, sizes and times; `get`: read files and their versions; `add`: deposit under new names; `put`: also replace and edit; `delete`: delete files and versions; `lock`: set retention and legal holds; `bucket`: create and delete buckets, and change their tags and CORS; `configure`: change rules and versioning, and publish",
+    }),
+  })
+  .meta({ id: "Right" });
+export type Right = z.infer<typeof right>;
+
+/** Rights only add up. */
+export const rights = z.array(right).readonly();

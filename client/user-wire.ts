@@ -1,0 +1,62 @@
+/** The requests and responses of `/v1/users` and `PUT /v1/password`. */
+
+import { z } from "zod";
+import { right, rights } from "./right-wire.ts";
+import { lastUsedAt, time } from "./wire.ts";
+
+export type { Right } from "./right-wire.ts";
+
+const maxRights = 100;
+const maxPolicies = 100;
+
+const name = z.string().meta({
+  description:
+    "The user signs in with it, and it is the S3 access key id: 3 to 128 ASCII characters without spaces or any of `: / , =`, not a UUID, and unique in the cluster",
+  example: "ana",
+});
+const password = z.string().meta({ description: "8 to 200 bytes. It is also the S3 secret key", format: "password" });
+const givenRights = z.array(right).max(maxRights).readonly();
+const givenPolicies = z
+  .array(z.string())
+  .max(maxPolicies)
+  .readonly()
+  .meta({ description: "The names of the policies to attach, such as `readonly`" });
+
+export const user = z
+  .object({
+    name,
+    rights: rights.meta({ description: "The user's own rights" }),
+    policies: z.array(z.string()).readonly().meta({ description: "The names of the attached policies" }),
+    effectiveRights: rights.meta({ description: "The user's own rights and those of the attached policies" }),
+    disabled: z.boolean().meta({ description: "If true, the user's credentials are refused as if they were unknown" }),
+    hasPublishedPassword: z.boolean().meta({
+      description: "True if the password is a well-known default. The user has no rights until it is replaced",
+    }),
+    createdAt: time,
+    lastUsedAt,
+  })
+  .meta({ id: "User" });
+export type User = z.infer<typeof user>;
+
+/** The response to `GET /v1/users`. */
+export const userList = z.object({ users: z.array(user) }).meta({ id: "Users" });
+export type UserList = z.infer<typeof userList>;
+
+/** The body of `POST /v1/users`. */
+export const newUser = z
+  .strictObject({ name, password, rights: givenRights.optional(), policies: givenPolicies.optional() })
+  .meta({ id: "NewUser" });
+export type NewUser = z.infer<typeof newUser>;
+
+/** The body of `PATCH /v1/users/{name}`. Omitted fields are unchanged, and a list replaces the previous one. */
+export const userEdit = z
+  .strictObject({ password, rights: givenRights, disabled: z.boolean(), policies: givenPolicies })
+  .partial()
+  .meta({ id: "UserEdit" });
+export type UserEdit = z.infer<typeof userEdit>;
+
+/** The body of `PUT /v1/password`. */
+export const passwordChange = z
+  .strictObject({ current: z.string().meta({ description: "The password until now", format: "password" }), password })
+  .meta({ id: "PasswordChange" });
+export type PasswordChange = z.infer<typeof passwordChange>;
