@@ -26,7 +26,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
     ],
     [
       { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
-      { label: text.value.past.title, icon: "history", run: () => startTimeTravel(folder) },
+      { label: text.value.past.title, icon: "history", run: () => void startTimeTravel(folder) },
     ],
     [
       {

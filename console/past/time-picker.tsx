@@ -1,7 +1,9 @@
 /** Chooses the time at which time travel shows a folder. */
 
+import { readBeforeLastChange } from "../state/history/last-change.ts";
 import { localTimeValue } from "../state/history/past.ts";
-import { navigate, pastLink } from "../state/route.ts";
+import { navigate, pastLink, route } from "../state/route.ts";
+import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
 const hourMs = 3_600_000;
@@ -11,9 +13,12 @@ const ages = [
   ["week", 7 * 24 * hourMs],
 ] as const;
 
-/** Opens time travel for a folder, one hour back. */
-export function startTimeTravel(folder: string): void {
-  navigate(pastLink(Date.now() - hourMs, folder));
+/** Opens time travel for a folder, just before its last change. If that is not known, it goes one hour back. */
+export async function startTimeTravel(folder: string): Promise<void> {
+  const [api, origin] = [client.peek(), route.peek()];
+  // The page reports the errors of its own requests.
+  const timeMs = api && (await readBeforeLastChange(api, folder).catch(() => undefined));
+  if (route.peek() === origin) navigate(pastLink(timeMs ?? Date.now() - hourMs, folder));
 }
 
 export function TimePicker({ timeMs, folder }: { readonly timeMs: number; readonly folder: string }) {

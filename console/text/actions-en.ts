@@ -61,6 +61,7 @@ export const actionsEn = {
     deleteTitle: (number: number) => `Delete ${folders(number)}?`,
     moveTitle: (number: number) => `Move ${folders(number)}`,
   },
+  emptyFolders: (number: number) => (number === 1 ? "1 empty folder" : `${count(number)} empty folders`),
   batched: "uploading",
   unreadable: "The file cannot be read. It may have been changed or deleted after you chose it. Choose it again.",
 };

@@ -64,6 +64,7 @@ export const actionsPt: ActionsText = {
     deleteTitle: (number) => `Excluir ${folders(number)}?`,
     moveTitle: (number) => `Mover ${folders(number)}`,
   },
+  emptyFolders: (number) => (number === 1 ? "1 pasta vazia" : `${count(number)} pastas vazias`),
   batched: "enviando",
   unreadable: "Não é possível ler o arquivo. Ele pode ter sido alterado ou excluído após a escolha. Escolha-o de novo.",
 };

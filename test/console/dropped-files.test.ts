@@ -24,3 +24,25 @@ test("Console: a dropped folder with an unreadable file is rejected, and the err
   );
   await assert.rejects(drop(fileOf("a", true), fileOf("b", false)), /^Error: \/photos\/b: not allowed$/);
 });
+
+test("Console: of a dropped folder, only the innermost empty folders get a marker", async () => {
+  const folderOf = (fullPath: string, ...entries: readonly object[]) => {
+    const parts = [entries, []];
+    const reader = { readEntries: (resolve: (some: unknown) => void) => resolve(parts.shift()) };
+    return { isFile: false, isDirectory: true, fullPath, createReader: () => reader };
+  };
+  const file = {
+    isFile: true,
+    fullPath: "/a/f",
+    file: (resolve: (file: File) => void) => resolve(new File(["f"], "f")),
+  };
+  const top = folderOf("/a", file, folderOf("/a/b", folderOf("/a/b/c")));
+  const dropped = await droppedFiles({ items: [{ webkitGetAsEntry: () => top }] } as unknown as DataTransfer);
+  assert.deepEqual(
+    dropped.map(({ path, file: { size } }) => [path, size]),
+    [
+      ["a/f", 1],
+      ["a/b/c/", 0],
+    ],
+  );
+});

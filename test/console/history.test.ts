@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { FileVersion, PastFile } from "../../client/index.ts";
+import { beforeLastChange } from "../../console/state/history/last-change.ts";
 import { folderRows, isRestorable, localTimeValue, tallyOf } from "../../console/state/history/past.ts";
 import { trashRows } from "../../console/state/history/trash.ts";
 
@@ -71,4 +72,10 @@ test("Time travel: a folder's rows include what was added since, and a move coun
 test("Time travel: the time field's value is read back as the same second", () => {
   const timeMs = Date.parse("2026-07-01T23:30:15Z");
   assert.equal(new Date(localTimeValue(timeMs + 999)).getTime(), timeMs);
+});
+
+test("Time travel: it opens just before the last change, and changes without a pause count as one", () => {
+  assert.equal(beforeLastChange([61_500, 5000, 63_000, 60_000]), 59_999);
+  assert.equal(beforeLastChange([5000]), 4999);
+  assert.equal(beforeLastChange([]), undefined);
 });

@@ -116,12 +116,15 @@ export function DepositTray() {
 }
 
 /** Summarizes the outcomes of finished deposits, omitting counts of zero. */
-function summarize(all: readonly Deposit[], { deposits: strings }: Text): string {
+function summarize(ended: readonly Deposit[], { deposits: strings, actions }: Text): string {
+  const all = ended.filter(({ name }) => !name.endsWith("/"));
+  const folders = ended.filter(({ name, stage }) => name.endsWith("/") && stage.type !== "stopped").length;
   const kept = all.filter(({ stage }) => stage.type === "kept").length;
-  const stopped = all.filter(({ stage }) => stage.type === "stopped").length;
-  const done = all.length - kept - stopped;
+  const stopped = ended.filter(({ stage }) => stage.type === "stopped").length;
+  const done = all.filter(({ stage }) => stage.type !== "stopped").length - kept;
   const parts = [
     ...(done > 0 ? [strings.allDone(done)] : []),
+    ...(folders > 0 ? [actions.emptyFolders(folders)] : []),
     ...(kept > 0 ? [strings.allKept(kept)] : []),
     ...(stopped > 0 ? [strings.allStopped(stopped)] : []),
   ];

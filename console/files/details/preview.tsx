@@ -9,6 +9,7 @@ import type { DepositoClient, FileRecordJson } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
+import { FileIcon } from "../list/file-icon.tsx";
 import { decodeText } from "./decode-text.ts";
 import { isInert, mediaTypeOf, previewKindOf } from "./preview-kind.ts";
 
@@ -59,6 +60,14 @@ export function Preview({ record, version, isFullSize = false }: PreviewProps) {
   const strings = { ...text.value.file, noDocument: text.value.versions.noDocument };
   if (size === 0) return null;
   if (preview?.type === "none") return <p class="preview none">{strings[preview.reason]}</p>;
+  // Only trying tells: Safari shows HEIC and TIFF, for example, and other browsers do not.
+  if (isBroken)
+    return (
+      <p class="preview none">
+        <FileIcon name={name} contentType={contentType} />
+        {strings.notShown}
+      </p>
+    );
   const url = preview?.type === "address" ? preview.url : undefined;
   const label = escapeUnprintable(name);
   const fail = () => setBroken(true);
@@ -72,7 +81,6 @@ export function Preview({ record, version, isFullSize = false }: PreviewProps) {
       {url !== undefined && kind === "image" && <img src={url} alt={`${strings.preview}: ${label}`} onError={fail} />}
       {url !== undefined && kind === "audio" && <audio src={url} controls aria-label={label} onError={fail} />}
       {url !== undefined && kind === "video" && <video src={url} controls aria-label={label} onError={fail} />}
-      {isBroken && <figcaption>{strings.notShown}</figcaption>}
       {url !== undefined && kind === "document" && <iframe src={url} title={label} />}
     </figure>
   );

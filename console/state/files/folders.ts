@@ -7,10 +7,8 @@ import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
 import { client } from "../session.ts";
 import { byName, type Entry, folderEntry, sortEntries } from "./entries.ts";
 import { applyChange } from "./listing.ts";
-import { parentOf } from "./names.ts";
+import { markerType, parentOf } from "./names.ts";
 
-/** The type that s3fs and Hadoop give their markers. */
-const markerType = "application/x-directory";
 /** Subfolders beyond this number are not listed. */
 const maxSubfolders = 10_000;
 

@@ -1,5 +1,8 @@
 /** Takes the names of files and folders apart. A folder's name ends with `/`, and the top folder's name is empty. */
 
+/** The type that s3fs and Hadoop give a marker: the empty file, with a folder's own name, that keeps the folder. */
+export const markerType = "application/x-directory";
+
 /** Returns the folder that holds a file or a folder. It is empty or ends with `/`. */
 export function parentOf(name: string): string {
   return name.length < 2 ? "" : name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);

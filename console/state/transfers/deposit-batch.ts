@@ -29,7 +29,8 @@ export function nextRequest(waiting: readonly Deposit[]): readonly Deposit[] {
   const members: Deposit[] = [];
   let sizeBytes = 0;
   for (const deposit of waiting) {
-    if (deposit.isAlone || deposit.file.size > smallBytes) {
+    // In an archive, a folder's marker would be taken for a folder.
+    if (deposit.isAlone || deposit.name.endsWith("/") || deposit.file.size > smallBytes) {
       if (members.length === 0) break;
       continue;
     }

@@ -16,6 +16,7 @@ import {
 } from "../../../client/index.ts";
 import { onFileEvent } from "../events.ts";
 import { applyChange } from "../files/listing.ts";
+import { markerType } from "../files/names.ts";
 import {
   client,
   hasExpired,
@@ -265,6 +266,7 @@ async function send(deposit: Deposit, api: DepositoClient): Promise<void> {
     // bytes.
     const response = await sender.put(name, file.slice(), {
       resumable,
+      contentType: name.endsWith("/") ? markerType : undefined,
       replicas,
       ...preconditionOf(deposit),
       signal: controller.signal,

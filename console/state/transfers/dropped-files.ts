@@ -2,13 +2,16 @@
  * Turns a drag-and-drop or a file picker selection into a flat list of files to upload, walking folders recursively.
  */
 
-/** A dropped or picked file, and its path relative to the upload's destination. */
+/** A dropped or picked file, and its path relative to the upload's destination. An empty folder's path ends with `/`. */
 export interface PickedFile {
   readonly path: string;
   readonly file: File;
 }
 
-/** Converts a file picker's selection. If a folder was picked, each file keeps its relative path. */
+/**
+ * Converts a file picker's selection. If a folder was picked, each file keeps its relative path. A picker does not report
+ * empty folders.
+ */
 export function pickedFiles(files: FileList): readonly PickedFile[] {
   return Array.from(files, (file) => ({ path: file.webkitRelativePath || file.name, file }));
 }
@@ -37,7 +40,9 @@ async function filesOf(entry: FileSystemEntry): Promise<readonly PickedFile[]> {
     const file = await new Promise<File>((resolve, reject) => entry.file(resolve, unreadable(entry, reject)));
     return [{ path: entry.fullPath.replace(/^\//, ""), file }];
   }
-  return isFolder(entry) ? (await Promise.all((await entriesOf(entry)).map(filesOf))).flat() : [];
+  if (!isFolder(entry)) return [];
+  const files = (await Promise.all((await entriesOf(entry)).map(filesOf))).flat();
+  return files.length > 0 ? files : [{ path: `${entry.fullPath.replace(/^\//, "")}/`, file: new File([], "") }];
 }
 
 /** Returns all entries of a folder, which the browser delivers in batches. */
