@@ -5,13 +5,23 @@
 
 import type { Command } from "../commands/command-types.ts";
 import type { KeyName } from "../model/key-names.ts";
+import { type FileName, originalName } from "../model/names.ts";
 import { refuse } from "../model/preconditions.ts";
+import { allows, type Rights } from "../model/rights.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
 import type { Actor, CatalogView, Outcome } from "../model/types.ts";
-import { isFullAccess, readAccessKey, readKeyByName, readKeyBySecret } from "../tables/access-keys.ts";
+import { type AccessKey, isFullAccess, readAccessKey, readKeyByName, readKeyBySecret } from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
+import { readRights } from "../tables/key-rights.ts";
 import { readClient } from "../tables/read-rows.ts";
 import { isClientIdTaken, refuseByClient } from "./decide-client.ts";
+import {
+  countAttachments,
+  isOwnPasswordChange,
+  readUser,
+  refuseMissingPolicy,
+  refuseMissingUser,
+} from "./decide-users.ts";
 
 /**
  * Adds an access key. A retry is idempotent: it does not create the key again, even if the key was removed in between.
@@ -32,9 +42,22 @@ export function decideAddKey(draft: Draft, command: Extract<Command, { type: "ad
   if (isTaken) return refuse("unauthenticated", "this key's id is taken: request another key");
   const { name, isSecretChosen, otherFolders } = command;
   if (name !== undefined && readKeyByName(draft, name) !== undefined) return refuseTakenName(name);
+  const { isUser, rights, policies, isDisabled, hasPublishedPassword, parent, description, policyDocument } = command;
+  const missing = refuseMissingParent(draft, command) ?? refuseMissingPolicy(draft, clientId, policies);
+  if (missing !== undefined) return missing;
   const key = { keyId, clientId, secretHash, label, can, folder, endsAt, createdAt: at, sealedSecret };
-  draft.putAccessKey({ ...key, name, isSecretChosen, otherFolders });
+  const user = { isUser, rights, policies, isDisabled, hasPublishedPassword, parent, description, policyDocument };
+  draft.putAccessKey({ ...key, name, isSecretChosen, otherFolders, ...user });
+  countAttachments(draft, clientId, { after: policies });
   return { type: "done" };
+}
+
+function refuseMissingParent(
+  view: CatalogView,
+  { clientId, parent }: Pick<AccessKey, "clientId" | "parent">,
+): Outcome | undefined {
+  if (parent === undefined || parent === clientId || readUser(view, clientId, parent) !== undefined) return undefined;
+  return refuseMissingUser();
 }
 
 export function refuseTakenName(name: KeyName): Outcome {
@@ -50,6 +73,7 @@ export function decideRemoveKey(draft: Draft, command: Extract<Command, { type: 
   if (existing.isRoot)
     return refuse("forbidden", "the root key cannot be removed: start the server with another root user or password");
   draft.removeAccessKey(existing);
+  countAttachments(draft, existing.clientId, { before: existing.policies });
   return { type: "done" };
 }
 
@@ -83,19 +107,41 @@ export function resolveActor<C extends Command>(
   const clientFingerprint = secretFingerprint(client.secretHash);
   const key =
     clientFingerprint === command.provenBy ? undefined : readKeyBySecret(view, command.clientId, command.provenBy);
-  if (key === undefined || (fullAccessCommands.includes(command.type) && !isFullAccess(key))) return unchanged;
+  const rights = key && readRights(view, key);
+  if (key === undefined || rights === undefined || !mayPropose(key, rights, command)) return unchanged;
+  return { command: { ...command, provenBy: clientFingerprint }, actor: actorFor(key, rights, nameIn(command)) };
+}
+
+/** The limits of a key for a change to the file `name`. */
+export function actorFor(key: AccessKey | undefined, rights: Rights, name: string): Actor {
+  if (key === undefined) return owner;
+  const isPlain = key.isUser === undefined && key.parent === undefined;
   return {
-    command: { ...command, provenBy: clientFingerprint },
-    actor: { isLimited: !isFullAccess(key), mayOnlyAdd: key.can !== "write" },
+    isLimited: !isFullAccess(key),
+    mayOnlyAdd: isPlain ? key.can !== "write" : !allows(rights, "delete", originalName(name as FileName) ?? name),
   };
 }
 
 const owner: Actor = { isLimited: false, mayOnlyAdd: false };
+
+function nameIn(command: Command): string {
+  return "name" in command ? (command.name ?? "") : "";
+}
+
+function mayPropose(key: AccessKey, rights: Rights, command: Command): boolean {
+  if (isFullAccess(key)) return true;
+  const { type } = command;
+  if (type === "set-rules" || type === "set-bucket-rules" || type === "set-publication")
+    return allows(rights, "configure", command.folder);
+  if (type === "end-sessions") return command.keyId === key.keyId;
+  if (type === "edit-user") return isOwnPasswordChange(key, command);
+  return !fullAccessCommands.includes(type);
+}
+
 const fullAccessCommands: readonly Command["type"][] = [
   "add-key",
   "remove-key",
-  "set-rules",
   "replace-rules",
-  "set-bucket-rules",
-  "set-publication",
+  "set-policy",
+  "remove-policy",
 ];

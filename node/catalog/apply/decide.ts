@@ -43,6 +43,7 @@ import { decideRemotes } from "./decide-remotes.ts";
 import { decideRemove, decideRemoveEntry } from "./decide-remove.ts";
 import { decideReports } from "./decide-reports.ts";
 import { decideSetRootKey } from "./decide-root-key.ts";
+import { decideEditUser, decideEndSessions, decideRemovePolicy, decideSetPolicy } from "./decide-users.ts";
 import { decideLegacy } from "./legacy/decide-legacy.ts";
 import { decideFinishMigration, decideMigrate } from "./migrate.ts";
 
@@ -73,6 +74,14 @@ export function decide(draft: Draft, context: DecisionContext & { readonly comma
       return decideAddKey(draft, command);
     case "remove-key":
       return decideRemoveKey(draft, command);
+    case "edit-user":
+      return decideEditUser(draft, command);
+    case "set-policy":
+      return decideSetPolicy(draft, command);
+    case "remove-policy":
+      return decideRemovePolicy(draft, command);
+    case "end-sessions":
+      return decideEndSessions(draft, command);
     case "set-root-key":
       return decideSetRootKey(draft, index, command);
     case "remove-client":

@@ -47,9 +47,10 @@ import { attributeFields, attributesOf, fileAttributes } from "../model/attribut
 import { firstLevel } from "../model/level.ts";
 import { maxBatchCommands, maxContentTypeLength, maxLabelLength, maxTagLength } from "../model/limits.ts";
 import { type FileName, levelOfName, maxNameBytes } from "../model/names.ts";
+import { permissions } from "../model/rights.ts";
 import { provenByField } from "../model/secret-fingerprint.ts";
 import type { FileAttributes } from "../model/types.ts";
-import { chosenKeyFields, rights } from "../tables/access-keys.ts";
+import { chosenKeyFields, userKeyFields } from "../tables/access-keys.ts";
 import { invitationUseFields } from "../tables/invitations.ts";
 import { levelOfMember, memberInfoFields, memberInfoOf } from "../tables/member-codec.ts";
 import { publicationChangeFields, publicNameOf } from "../tables/publications.ts";
@@ -59,6 +60,7 @@ import { entryRefField } from "../versions/history-entries.ts";
 import type { Command, Copy, FileCommand, Match, Preconditions, ReplicaReport } from "./command-types.ts";
 import { setRootKeyLayout } from "./key-commands.ts";
 import { remoteCommandLayouts, remoteEvidenceLayouts } from "./remote-commands.ts";
+import { userCommandLayouts } from "./user-commands.ts";
 
 type Extras<C> = { readonly [Name in keyof C as object extends Pick<C, Name> ? Name : never]: C[Name] };
 
@@ -295,7 +297,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       clientId,
       secretHash: sha256,
       label: optional(label),
-      can: { write: (right) => rights.indexOf(right), read: (value) => choiceOf(value, rights) },
+      can: choice(permissions),
       folder: text(maxNameBytes),
       endsAt: optional(integer),
       at,
@@ -304,6 +306,8 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
       sealedSecret: { number: 1, level: 3, ...sealedSecret },
       provenBy: { number: 2, ...provenByField },
       ...chosenKeyFields,
+      ...userKeyFields,
+      storesResponse: { number: 14, level: 5, ...flag },
     },
   },
   "remove-key": {
@@ -411,6 +415,7 @@ const layouts: { readonly [T in Command["type"]]: CommandLayout<Extract<Command,
   ...remoteCommandLayouts,
   "forget-periods": { level: 5, fields: { clientId, periods: keptPeriodsField } },
   ...remoteEvidenceLayouts,
+  ...userCommandLayouts,
 };
 export const commandTypes = Object.keys(layouts) as Command["type"][];
 

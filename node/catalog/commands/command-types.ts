@@ -26,6 +26,7 @@ import type { FolderRules, RulesChange } from "../tables/rules.ts";
 import type { EntryRef } from "../versions/history-entries.ts";
 import type { SetRootKeyCommand } from "./key-commands.ts";
 import type { RemoteCommand } from "./remote-commands.ts";
+import type { UserCommand } from "./user-commands.ts";
 
 /** A copy of a blob that a node has made durable. */
 export interface Copy {
@@ -112,10 +113,13 @@ export type Command =
       readonly isDisabled?: boolean | undefined;
     }
   /** Adds an access key to the client (`access-keys.ts`). */
-  | ({ readonly type: "add-key"; readonly at: WallMs; readonly provenBy?: SecretFingerprint | undefined } & Omit<
-      AccessKey,
-      "createdAt" | "usedAt" | "isRoot"
-    >)
+  | ({
+      readonly type: "add-key";
+      readonly at: WallMs;
+      readonly provenBy?: SecretFingerprint | undefined;
+      readonly storesResponse?: true | undefined;
+    } & Omit<AccessKey, "createdAt" | "usedAt" | "isRoot" | "sessionEpoch">)
+  | UserCommand
   | SetRootKeyCommand
   | RemoteCommand
   | {

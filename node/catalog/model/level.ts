@@ -108,6 +108,8 @@ const featureLevels = {
   changeCount: 5,
   /** The catalog keeps the hashes of the root keys that were replaced. */
   replacedRootKeys: 5,
+  /** Users, their policies and service accounts, and sessions that can be ended. */
+  users: 5,
 } as const satisfies Readonly<Record<string, number>>;
 
 export type Feature = keyof typeof featureLevels;

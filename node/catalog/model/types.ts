@@ -37,6 +37,8 @@ export interface ClientSettings {
   readonly sealedSecret?: Uint8Array | undefined;
   /** When the client's own secret was last used, to the hour. */
   readonly usedAt?: WallMs | undefined;
+  /** Counts the sign-outs. A session token is valid only in the epoch in which it was made. */
+  readonly sessionEpoch?: number | undefined;
   /** Up to level 3: set while the client has a row of folder rules (`rules.ts`). */
   readonly hasRules?: true | undefined;
   /** The totals of the client's noncurrent versions, which `files`, `bytes` and `replicaBytes` exclude. */

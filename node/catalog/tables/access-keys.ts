@@ -1,7 +1,7 @@
 /**
- * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. An
- * access key can be created and removed, but its permissions never change. Each has rows in these tables
- * (`key-space.ts`):
+ * Encodes and reads the rows of access keys: the credentials that a client has in addition to its own id and secret. A
+ * plain key's permissions never change. A user is a key with a password and rights that can change, and a service
+ * account is a key with the rights of its parent (`key-rights.ts`). Each has rows in these tables (`key-space.ts`):
  *
  *   table   looked up by                      value
  *   21      nothing                           keyId, for the root key
@@ -27,18 +27,17 @@ import {
   textOf,
   uuidField,
 } from "../codec/fields.ts";
+import { integer, repeated, verbatim } from "../codec/layouts.ts";
 import { fieldsWithExtrasOf, OptionalFields } from "../codec/optional-fields.ts";
 import { type KeyName, parseKeyName } from "../model/key-names.ts";
 import { maxLabelLength } from "../model/limits.ts";
 import { maxNameBytes } from "../model/names.ts";
+import { type Permission, permissions, type Rights } from "../model/rights.ts";
 import type { SecretFingerprint } from "../model/secret-fingerprint.ts";
 import type { CatalogView, WallMs } from "../model/types.ts";
 import { accessKeyKey, keyByNameKey, keyBySecretKey, rootKeyKey } from "./keys.ts";
+import { policyDocumentField, policyNameField, rightsField } from "./policies.ts";
 import { sealedSecretOf } from "./row-codec.ts";
-
-/** What a key may do with files. Each right includes those before it. `add` allows writes to new names only. */
-export const rights = ["read", "add", "write"] as const;
-export type Right = (typeof rights)[number];
 
 /** The id of a key. A client's own id is the id of its first key. */
 export type KeyId = ClientId;
@@ -54,7 +53,8 @@ export interface AccessKey {
   /** Set for the one key that also signs in as operator. */
   readonly isRoot?: true | undefined;
   readonly label: string | undefined;
-  readonly can: Right;
+  /** With the folders, the rights of a plain key. Users and service accounts have `read` and "", which mean nothing. */
+  readonly can: Permission;
   /** The prefix of the names that the key can access, ending in `/`; empty for all names. */
   readonly folder: string;
   /** Further prefixes. With `folder` they are in UTF-8 order, and none contains another. Read them with `foldersOf`. */
@@ -66,6 +66,21 @@ export interface AccessKey {
   readonly sealedSecret?: Uint8Array | undefined;
   /** When the key was last used, to the hour. */
   readonly usedAt?: WallMs | undefined;
+  /** See `ClientSettings.sessionEpoch`. */
+  readonly sessionEpoch?: number | undefined;
+  readonly isUser?: true | undefined;
+  /** A user's own rights, or the limit of a service account that has a policy of its own. */
+  readonly rights?: Rights | undefined;
+  /** The names of a user's policies, sorted. */
+  readonly policies?: readonly string[] | undefined;
+  readonly isDisabled?: true | undefined;
+  /** Set for a user whose password everybody knows. Such a user can sign in, and has no rights. */
+  readonly hasPublishedPassword?: true | undefined;
+  /** Set for a service account: the id of its user, or the client's. */
+  readonly parent?: KeyId | undefined;
+  /** A service account's description, and the IAM document that its `rights` were compiled from. */
+  readonly description?: string | undefined;
+  readonly policyDocument?: string | undefined;
 }
 
 /** Whether the key has all of the client's permissions, including the permission to create keys. */
@@ -99,10 +114,27 @@ export const chosenKeyFields = {
   },
 } as const;
 
-const extras = new OptionalFields<Pick<AccessKey, "usedAt" | "isRoot" | keyof typeof chosenKeyFields>>({
+export const maxDescriptionLength = 1024;
+
+/** The optional fields of users and service accounts, which their rows share with `add-key`. */
+export const userKeyFields = {
+  isUser: { number: 6, ...flag, level: 5 },
+  rights: { number: 7, level: 5, ...rightsField },
+  policies: { number: 8, level: 5, ...repeated(policyNameField) },
+  isDisabled: { number: 9, ...flag, level: 5 },
+  hasPublishedPassword: { number: 10, ...flag, level: 5 },
+  parent: { number: 11, level: 5, write: (id: KeyId) => uuidField(id), read: idOf<KeyId> },
+  description: { number: 12, level: 5, ...verbatim((value) => textOf(value, maxDescriptionLength)) },
+  policyDocument: { number: 13, level: 5, ...policyDocumentField },
+} as const;
+
+type ExtraName = "usedAt" | "isRoot" | "sessionEpoch" | keyof typeof chosenKeyFields | keyof typeof userKeyFields;
+const extras = new OptionalFields<Pick<AccessKey, ExtraName>>({
   usedAt: { number: 1, level: 3, write: (value) => value, read: integerOf },
   isRoot: { number: 2, ...flag },
   ...chosenKeyFields,
+  ...userKeyFields,
+  sessionEpoch: { number: 14, level: 5, ...integer },
 });
 const decodeCache = new DecodeCache<AccessKey>();
 /** Every request with a chosen id reads an index row. */
@@ -153,7 +185,7 @@ function keyNameOf(value: unknown): KeyName {
 export function encodeAccessKey(key: AccessKey): Uint8Array {
   const { clientId, secretHash, label, can, folder, endsAt, createdAt, sealedSecret } = key;
   const ids = [uuidField(clientId), sha256Field(secretHash)];
-  const settings = [label, rights.indexOf(can), folder, endsAt, createdAt, sealedSecret];
+  const settings = [label, permissions.indexOf(can), folder, endsAt, createdAt, sealedSecret];
   return encodeFields(extras.appendTo([...ids, ...settings], key));
 }
 
@@ -167,7 +199,7 @@ export function decodeAccessKey(keyId: KeyId, value: Uint8Array): AccessKey {
       clientId: idOf(clientId),
       secretHash: sha256Of(secretHash),
       label: optionalOf(label, (text) => textOf(text, maxLabelLength)),
-      can: choiceOf(can, rights),
+      can: choiceOf(can, permissions),
       folder: textOf(folder, maxNameBytes),
       endsAt: optionalOf(endsAt, integerOf),
       createdAt: integerOf(createdAt),

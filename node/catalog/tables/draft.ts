@@ -117,6 +117,12 @@ export class Draft extends Overlay {
     this.#indexAccessKey(key, encodeKeyId(key.keyId));
   }
 
+  /** For a change that may include the secret, by whose fingerprint the key is indexed. */
+  replaceAccessKey(before: AccessKey, after: AccessKey): void {
+    this.#indexAccessKey(before, undefined);
+    this.putAccessKey(after);
+  }
+
   removeAccessKey(key: AccessKey): void {
     this.write(accessKeyKey(key.keyId), undefined);
     this.#indexAccessKey(key, undefined);

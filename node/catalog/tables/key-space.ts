@@ -17,6 +17,7 @@
  *   22 keyId:16                         client, secret hash, rights    an additional access key of a client
  *   23 chosen id:ASCII                  keyId                          an access key with a chosen id
  *   24 clientId:16 fingerprint:8        keyId                          an access key, by its secret's fingerprint
+ *   25 clientId:16 name:ASCII           document, rights, users        a policy, from level 5
  *   26 clientId:16                      time                           a removed client or key; its id is never reused
  *   28 clientId:16                      folders and their rules        a client with folder rules, up to level 3
  *   2A clientId:16                      folders, public names …        a client with published folders, up to level 3
@@ -67,6 +68,7 @@ export const table = {
   accessKey: 0x22,
   keyByName: 0x23,
   keyBySecret: 0x24,
+  policy: 0x25,
   clientTombstone: 0x26,
   rules: 0x28,
   publications: 0x2a,

@@ -59,6 +59,18 @@ export function keyBySecretKey(clientId: ClientId, fingerprint: SecretFingerprin
   return Buffer.concat([uuidKey(table.keyBySecret, clientId), Buffer.from(fingerprint, "hex")]);
 }
 
+export function policyKey(clientId: ClientId, name: string): Uint8Array {
+  return textKey(table.policy, clientId, name);
+}
+
+export function policyRange(clientId: ClientId): KeyRange {
+  return prefixRange(uuidKey(table.policy, clientId));
+}
+
+export function policyNameOfKey(key: Uint8Array): string {
+  return asBuffer(key).toString("latin1", fileNameOffset);
+}
+
 export function clientTombstoneKey(clientId: ClientId): Uint8Array {
   return uuidKey(table.clientTombstone, clientId);
 }

@@ -87,6 +87,7 @@ const clientExtras = new OptionalFields<ClientSettings>({
   evictedUpTo: { number: 7, level: 3, write: (value) => value, read: integerOf },
   versionBytes: { number: 8, level: 4, ...integer },
   folders: { number: 9, level: 4, ...rowOf<FolderTotals>({ count: integer, changedBy: verbatim(logIndexOf) }) },
+  sessionEpoch: { number: 10, level: 5, ...integer },
 });
 export const historyPlaceField = rowOf<HistoryPlace>({ name: verbatim(fileNameOf), position: verbatim(versionOf) });
 export const fileExtras = new OptionalFields<

@@ -11,7 +11,6 @@ import type { RandomSource } from "../../base/random-source.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
-import { secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
 import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
@@ -127,8 +126,7 @@ async function verify(
   sender: Sender | undefined,
 ): Promise<Grant | undefined> {
   // A session token is no guess, so strangers who use up a key's guesses do not lock out its sessions.
-  if ("fingerprint" in credentials)
-    return row && secretFingerprint(row.secretHash) === credentials.fingerprint ? Grant.ofVerified(row) : undefined;
+  if ("fingerprint" in credentials) return row && Grant.ofSession(row, credentials.fingerprint);
   const gate = sender && guesses.gate(credentials.clientId, row?.key, sender);
   let grant: Grant | undefined;
   if (row?.key?.isSecretChosen)

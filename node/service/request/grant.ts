@@ -8,6 +8,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
 import { mayList, mayRead, type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
 import { isHidden, type PublicName } from "../../catalog/model/names.ts";
+import { allRights, type Permission, permissions, presetActions, type Rights } from "../../catalog/model/rights.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
 import {
@@ -17,11 +18,10 @@ import {
   isFullAccess,
   type KeyId,
   publicIdOf,
-  type Right,
   readAccessKey,
   readKeyByPublicId,
-  rights,
 } from "../../catalog/tables/access-keys.ts";
+import { readRights } from "../../catalog/tables/key-rights.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ChangeListener } from "./audit-changes.ts";
 
@@ -39,17 +39,19 @@ export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecr
   readonly client: ClientRecord;
   /** Undefined for the client's own secret, which has all rights. */
   readonly key: AccessKey | undefined;
+  readonly rights: Rights;
 }
 
-/** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client is disabled. */
+/** Looks up the id in credentials. Undefined if it is unknown, the key has expired, or the client or user is disabled. */
 export function readSecretRow(catalog: CatalogView, text: string, nowMs: number): SecretRow | undefined {
   const key = readKeyByPublicId(catalog, text);
   const clientId = key?.clientId ?? parseClientId(text);
   const client = clientId && readClient(catalog, clientId);
   const isExpired = key?.endsAt !== undefined && key.endsAt <= nowMs;
   if (client === undefined || client.isDisabled === true || isExpired) return undefined;
+  const rights = key === undefined ? allRights : readRights(catalog, key);
   const { secretHash, sealedSecret } = key ?? client;
-  return { client, key, secretHash, sealedSecret };
+  return rights && { client, key, rights, secretHash, sealedSecret };
 }
 
 /** What a request may do. Only authentication creates a grant. */
@@ -57,20 +59,24 @@ export class Grant {
   /** The client's record at the time of authentication. */
   readonly client: ClientRecord;
   readonly key: AccessKey | undefined;
+  /** The effective rights at the time of authentication. */
+  readonly rights: Rights;
   /** The fingerprint of the secret that was used. Undefined if a node of an older release authenticated the request. */
   readonly provenBy: SecretFingerprint | undefined;
   /** Set for a reader without credentials. */
   readonly anonymous: PublicAccess | undefined;
   /** Called for each change made with this grant. A grant belongs to a single request. */
   onChange: ChangeListener | undefined;
+  #isSession = false;
 
   private constructor(
-    { client, key }: Pick<SecretRow, "client" | "key">,
+    { client, key, rights }: Pick<SecretRow, "client" | "key" | "rights">,
     provenBy: SecretFingerprint | undefined,
     anonymous?: PublicAccess,
   ) {
     this.client = client;
     this.key = key;
+    this.rights = rights;
     this.provenBy = provenBy;
     this.anonymous = anonymous;
   }
@@ -105,17 +111,32 @@ export class Grant {
     return new Grant(row, secretFingerprint(row.secretHash));
   }
 
+  /** The grant for a verified session token that carries `fingerprint`. Undefined if the session has been ended. */
+  static ofSession(row: SecretRow, fingerprint: string): Grant | undefined {
+    const grant = Grant.ofVerified(row);
+    grant.#isSession = true;
+    return grant.sessionFingerprint === fingerprint ? grant : undefined;
+  }
+
+  /** What a session token carries. It changes with the secret, and whenever the key's sessions are ended. */
+  get sessionFingerprint(): string {
+    return sessionFingerprintOf(this.key ?? this.client);
+  }
+
   /** The grant for a request that another node has authenticated with `keyId`. The log checks `provenBy`. */
   static forwarded(catalog: CatalogView, keyId: KeyId, provenBy: SecretFingerprint | undefined): Grant | undefined {
     const key = readAccessKey(catalog, keyId);
     const client = readClient(catalog, key?.clientId ?? keyId);
-    return client && new Grant({ client, key }, provenBy);
+    const rights = key === undefined ? allRights : readRights(catalog, key);
+    return client && rights && new Grant({ client, key, rights }, provenBy);
   }
 
   /** The grant for anonymous access under a public name. Undefined if no folder has that name. */
   static ofAnonymous(catalog: CatalogView, name: PublicName): Grant | undefined {
     const found = publicAccess(catalog, name);
-    return found && new Grant({ client: found.client, key: undefined }, undefined, found.access);
+    if (found === undefined) return undefined;
+    const rights = [{ prefix: found.access.folder, actions: presetActions.read }];
+    return new Grant({ client: found.client, key: undefined, rights }, undefined, found.access);
   }
 
   /**
@@ -124,7 +145,7 @@ export class Grant {
    */
   ofClient(): Grant {
     if (this.key === undefined && this.anonymous === undefined) return this;
-    const grant = new Grant({ client: this.client, key: undefined }, this.provenBy);
+    const grant = new Grant({ client: this.client, key: undefined, rights: allRights }, this.provenBy);
     grant.onChange = this.onChange;
     return grant;
   }
@@ -133,8 +154,10 @@ export class Grant {
   isValid(catalog: CatalogView, nowMs: number): boolean {
     if (this.anonymous !== undefined)
       return isDeepStrictEqual(publicAccess(catalog, this.anonymous.name)?.access, this.anonymous);
-    const { secretHash } = this.key ?? this.client;
-    return readSecretRow(catalog, this.publicId, nowMs)?.secretHash === secretHash;
+    const row = readSecretRow(catalog, this.publicId, nowMs);
+    if (row?.secretHash !== (this.key ?? this.client).secretHash) return false;
+    if (this.#isSession && sessionFingerprintOf(row.key ?? row.client) !== this.sessionFingerprint) return false;
+    return row.rights === this.rights || isDeepStrictEqual(row.rights, this.rights);
   }
 
   /** Whether the grant has all the rights of the client. */
@@ -142,9 +165,9 @@ export class Grant {
     return this.anonymous === undefined && (this.key === undefined || isFullAccess(this.key));
   }
 
-  may(right: Right): boolean {
+  may(right: Permission): boolean {
     if (this.anonymous !== undefined) return right === "read";
-    return this.key === undefined || rights.indexOf(right) <= rights.indexOf(this.key.can);
+    return this.key === undefined || permissions.indexOf(right) <= permissions.indexOf(this.key.can);
   }
 
   /** The name prefixes that the grant is limited to, in UTF-8 order; `[""]` if there is no limit. */
@@ -196,6 +219,11 @@ export class Grant {
 /** The limits that the log will derive from the key behind a command, for checks made before proposing. */
 export function actorOf(grant: Grant): Actor {
   return { isLimited: !grant.hasFullAccess, mayOnlyAdd: !grant.may("write") };
+}
+
+/** Before the first sign-out it is the secret's fingerprint alone, as in the tokens of older releases. */
+function sessionFingerprintOf({ secretHash, sessionEpoch }: Pick<ClientRecord, "secretHash" | "sessionEpoch">): string {
+  return secretFingerprint(sessionEpoch === undefined ? secretHash : hashSecret(`${secretHash} ${sessionEpoch}`));
 }
 
 export function hashSecret(secret: string): Sha256 {

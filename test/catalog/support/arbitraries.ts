@@ -31,6 +31,7 @@ import { type BucketSettings, ownerships, publicBlocks } from "../../../node/cat
 import { historyParts } from "../../../node/catalog/folders/kept-periods.ts";
 import type { KeyName } from "../../../node/catalog/model/key-names.ts";
 import { type FileName, type PublicName, parseFileName } from "../../../node/catalog/model/names.ts";
+import { actions, permissions } from "../../../node/catalog/model/rights.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import {
   type ClientRecord,
@@ -44,7 +45,6 @@ import {
   retentionModes,
   type TaskRow,
 } from "../../../node/catalog/model/types.ts";
-import { rights } from "../../../node/catalog/tables/access-keys.ts";
 import type { FolderRules, OwnRules, Rules, S3Versions } from "../../../node/catalog/tables/rules.ts";
 import { entryTypes } from "../../../node/catalog/versions/history-entries.ts";
 import { anyRemoteRule, remoteCommands } from "./remote-arbitraries.ts";
@@ -125,6 +125,7 @@ export const anyClient: fc.Arbitrary<ClientRecord> = withOptional<
     quotaBytes: anyInteger,
     sealedSecret: anySealed,
     usedAt: anyInteger,
+    sessionEpoch: anyInteger,
     hasRules: fc.constant(true),
     evictedUpTo: anyInteger,
     versionBytes: anyInteger,
@@ -406,7 +407,55 @@ const commandsFromLevel4: readonly fc.Arbitrary<Command>[] = [
   ),
 ];
 
+const anyRights = fc.array(record({ prefix: anyText, actions: fc.subarray([...actions]) }), { maxLength: 3 });
+const anyPolicyName = fc.stringMatching(/^[a-z-]{1,12}$/);
+const anyPolicyNames = fc.array(anyPolicyName, { maxLength: 3 });
+const userRequest = { provenBy: anyFingerprint, storesResponse: anyTrue };
+const userCommands = [
+  withOptional(
+    { type: fc.constant("edit-user" as const), clientId: anyClientId, keyId: anyClientId },
+    {
+      ...userRequest,
+      secretHash: anySha256,
+      sealedSecret: anySealed,
+      hasPublishedPassword: anyTrue,
+      rights: anyRights,
+      isDisabled: fc.boolean(),
+      policies: anyPolicyNames,
+      attach: anyPolicyNames,
+      detach: anyPolicyNames,
+    },
+  ),
+  withOptional(
+    {
+      type: fc.constant("set-policy" as const),
+      clientId: anyClientId,
+      policy: anyPolicyName,
+      document: anyText,
+      rights: anyRights,
+      at: anyInteger,
+    },
+    userRequest,
+  ),
+  withOptional(
+    { type: fc.constant("remove-policy" as const), clientId: anyClientId, policy: anyPolicyName },
+    userRequest,
+  ),
+  withOptional({ type: fc.constant("end-sessions" as const), clientId: anyClientId, keyId: anyClientId }, userRequest),
+];
+const userKey = {
+  isUser: anyTrue,
+  rights: anyRights,
+  policies: anyPolicyNames,
+  isDisabled: anyTrue,
+  hasPublishedPassword: anyTrue,
+  parent: anyClientId,
+  description: anyText,
+  policyDocument: anyText,
+};
+
 export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
+  ...userCommands,
   ...commandsFromLevel4,
   withOptional(
     {
@@ -435,12 +484,12 @@ export const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       clientId: anyClientId,
       secretHash: anySha256,
       label: optional(anyText),
-      can: fc.constantFrom(...rights),
+      can: fc.constantFrom(...permissions),
       folder: anyText,
       endsAt: optional(anyInteger),
       at: anyInteger,
     },
-    { sealedSecret: anySealed, provenBy: anyFingerprint, ...chosenKey, otherFolders: fc.array(anyText) },
+    { sealedSecret: anySealed, ...userRequest, ...chosenKey, ...userKey, otherFolders: fc.array(anyText) },
   ),
   withOptional(
     {

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import type { BlobId, ClientId } from "../../../node/base/ids.ts";
 import type { Command, CommandOf } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
+import type { Permission } from "../../../node/catalog/model/rights.ts";
 import { secretFingerprint } from "../../../node/catalog/model/secret-fingerprint.ts";
 import type { Outcome } from "../../../node/catalog/model/types.ts";
-import type { Right } from "../../../node/catalog/tables/access-keys.ts";
 import type { RulesChange } from "../../../node/catalog/tables/rules.ts";
 import { type HistoryEntry, isS3Version } from "../../../node/catalog/versions/history-entries.ts";
 import { entryOf } from "../../../node/catalog/versions/read-history.ts";
@@ -31,7 +31,7 @@ export function copyOf(content: string, blob: number) {
 }
 
 /** Adds an access key to the client, and returns the command fields that authenticate with it. */
-export function byKey(catalog: TestCatalog, can: Right, folder = "") {
+export function byKey(catalog: TestCatalog, can: Permission, folder = "") {
   const serial = catalog.next;
   const secretHash = sha(`key ${serial}`);
   const key = { keyId: id<ClientId>(0x9000 + serial), secretHash, label: undefined, can, folder, endsAt: undefined };

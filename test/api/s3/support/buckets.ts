@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type IncomingMessage, request } from "node:http";
-import type { Right } from "../../../../node/catalog/tables/access-keys.ts";
+import type { Permission } from "../../../../node/catalog/model/rights.ts";
 import { InProcessCluster } from "../../../support/in-process-cluster.ts";
 import { HttpClient } from "./http-client.ts";
 import { elements } from "./responses.ts";
@@ -55,7 +55,7 @@ export async function openBuckets(level?: number, nodes = 1) {
       const [response] = (await once(sent, "response")) as [IncomingMessage];
       return response.resume().statusCode;
     },
-    async key(can: Right, folder = "") {
+    async key(can: Permission, folder = "") {
       const { key, secret } = await service.addKey(cluster.grant, { label: undefined, can, folder, endsAt: undefined });
       return { clientId: key.keyId, secret };
     },

@@ -1,0 +1,121 @@
+/** Decides the commands that change users and policies, and that end sessions. */
+
+import type { ClientId } from "../../base/ids.ts";
+import type { CommandOf } from "../commands/command-types.ts";
+import type { EditUserCommand } from "../commands/user-commands.ts";
+import { refuse } from "../model/preconditions.ts";
+import type { CatalogView, Outcome } from "../model/types.ts";
+import { type AccessKey, type KeyId, readAccessKey } from "../tables/access-keys.ts";
+import type { Draft } from "../tables/draft.ts";
+import { policyKey } from "../tables/keys.ts";
+import { builtInRights, encodePolicy, maxAttachedPolicies, readPolicy, readPolicyRights } from "../tables/policies.ts";
+import { readClient } from "../tables/read-rows.ts";
+import { refuseByClient } from "./decide-client.ts";
+
+/** Disabling and a new password end the user's sessions, which must not come back with the old state. */
+export function decideEditUser(draft: Draft, edit: EditUserCommand): Outcome {
+  const { clientId, secretHash, attach = [], detach = [] } = edit;
+  const refusal = refuseByClient(readClient(draft, clientId), edit);
+  if (refusal !== undefined) return refusal;
+  const user = readUser(draft, clientId, edit.keyId);
+  if (user === undefined) return refuseMissingUser();
+  const { rights = user.rights, isDisabled = user.isDisabled, policies: base = user.policies ?? [] } = edit;
+  const policies = [...new Set([...base, ...attach])].filter((name) => !detach.includes(name)).sort();
+  if (policies.length > maxAttachedPolicies)
+    return refuse("precondition-failed", `a user can have at most ${maxAttachedPolicies} policies: detach some first`);
+  const missing = refuseMissingPolicy(draft, clientId, policies);
+  if (missing !== undefined) return missing;
+  const isNewPassword = secretHash !== undefined && secretHash !== user.secretHash;
+  const { sealedSecret, hasPublishedPassword } = edit;
+  draft.replaceAccessKey(user, {
+    ...user,
+    rights,
+    policies: policies.length === 0 ? undefined : policies,
+    isDisabled: isDisabled ? true : undefined,
+    ...(isNewPassword && { secretHash, sealedSecret, hasPublishedPassword }),
+    ...((isNewPassword || edit.isDisabled === true) && nextEpoch(user)),
+  });
+  countAttachments(draft, clientId, { before: user.policies, after: policies });
+  return { type: "done" };
+}
+
+/** A published password is no proof of who asks, so its user cannot replace it. */
+export function isOwnPasswordChange(key: AccessKey, edit: EditUserCommand): boolean {
+  const others = [edit.rights, edit.isDisabled, edit.policies, edit.attach, edit.detach];
+  return edit.keyId === key.keyId && !key.hasPublishedPassword && others.every((value) => value === undefined);
+}
+
+export function decideEndSessions(draft: Draft, command: CommandOf<"end-sessions">): Outcome {
+  const { clientId, keyId } = command;
+  const client = readClient(draft, clientId);
+  const refusal = refuseByClient(client, command);
+  if (refusal !== undefined) return refusal;
+  const key = readAccessKey(draft, keyId);
+  if (key?.clientId === clientId) draft.putAccessKey({ ...key, ...nextEpoch(key) });
+  else if (client?.clientId === keyId) draft.putClient({ ...client, ...nextEpoch(client) });
+  return { type: "done" };
+}
+
+function nextEpoch({ sessionEpoch = 0 }: Pick<AccessKey, "sessionEpoch">): Pick<AccessKey, "sessionEpoch"> {
+  return { sessionEpoch: sessionEpoch + 1 };
+}
+
+/** Creates or replaces a policy. The users who have it get the new rights with this command. */
+export function decideSetPolicy(draft: Draft, command: CommandOf<"set-policy">): Outcome {
+  const { clientId, policy: name, document, rights, at: updatedAt } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command) ?? refuseBuiltIn(name);
+  if (refusal !== undefined) return refusal;
+  const userCount = readPolicy(draft, clientId, name)?.userCount ?? 0;
+  draft.write(policyKey(clientId, name), encodePolicy({ document, rights, updatedAt, userCount }));
+  return { type: "done" };
+}
+
+/** A policy that is attached stays: otherwise a later one of the same name would give rights that nobody attached. */
+export function decideRemovePolicy(draft: Draft, command: CommandOf<"remove-policy">): Outcome {
+  const { clientId, policy: name } = command;
+  const refusal = refuseByClient(readClient(draft, clientId), command) ?? refuseBuiltIn(name);
+  if (refusal !== undefined) return refusal;
+  const policy = readPolicy(draft, clientId, name);
+  if (policy === undefined) return { type: "done" };
+  if (policy.userCount > 0)
+    return refuse("precondition-failed", `the policy ${name} is in use: detach it from its users first`);
+  draft.write(policyKey(clientId, name), undefined);
+  return { type: "done" };
+}
+
+function refuseBuiltIn(name: string): Outcome | undefined {
+  if (!builtInRights.has(name)) return undefined;
+  return refuse("forbidden", `the policy ${name} is built in and cannot be changed: choose another name`);
+}
+
+export function readUser(view: CatalogView, clientId: ClientId, keyId: KeyId): AccessKey | undefined {
+  const key = readAccessKey(view, keyId);
+  return key?.clientId === clientId && key.isUser ? key : undefined;
+}
+
+export function refuseMissingUser(): Outcome {
+  return refuse("file-not-found", "the user has been removed");
+}
+
+export function refuseMissingPolicy(
+  view: CatalogView,
+  clientId: ClientId,
+  names: readonly string[] = [],
+): Outcome | undefined {
+  const missing = names.find((name) => readPolicyRights(view, clientId, name) === undefined);
+  return missing === undefined ? undefined : refuse("file-not-found", `there is no policy ${missing}: create it first`);
+}
+
+/** Keeps each policy's `userCount` true when one user's policies change. */
+export function countAttachments(
+  draft: Draft,
+  clientId: ClientId,
+  { before = [], after = [] }: { readonly [Time in "before" | "after"]?: readonly string[] | undefined },
+): void {
+  for (const name of new Set([...before, ...after])) {
+    const change = Number(after.includes(name)) - Number(before.includes(name));
+    const policy = change === 0 ? undefined : readPolicy(draft, clientId, name);
+    if (policy !== undefined)
+      draft.write(policyKey(clientId, name), encodePolicy({ ...policy, userCount: policy.userCount + change }));
+  }
+}

@@ -1,0 +1,79 @@
+/** The types and layouts of the commands that change users, policies and sessions. `add-key` creates a user. */
+
+import type { ClientId, Sha256 } from "../../base/ids.ts";
+import { flagOf, idOf, sha256Field, sha256Of, uuidField } from "../codec/fields.ts";
+import { bool, type Field, integer, repeated, verbatim } from "../codec/layouts.ts";
+import type { Rights } from "../model/rights.ts";
+import { provenByField, type SecretFingerprint } from "../model/secret-fingerprint.ts";
+import type { WallMs } from "../model/types.ts";
+import type { AccessKey, KeyId } from "../tables/access-keys.ts";
+import { policyDocumentField, policyNameField, rightsField } from "../tables/policies.ts";
+import { sealedSecretOf } from "../tables/row-codec.ts";
+
+interface ClientRequest {
+  readonly clientId: ClientId;
+  readonly provenBy?: SecretFingerprint | undefined;
+  readonly storesResponse?: true | undefined;
+}
+
+/** An omitted field is kept. `policies` replaces the list, and `attach` and `detach` then change it. */
+export interface UserChange {
+  readonly rights?: Rights | undefined;
+  readonly isDisabled?: boolean | undefined;
+  readonly policies?: readonly string[] | undefined;
+  readonly attach?: readonly string[] | undefined;
+  readonly detach?: readonly string[] | undefined;
+}
+
+/** `sealedSecret` and `hasPublishedPassword` belong to the new password, and count only with `secretHash`. */
+export interface EditUserCommand
+  extends ClientRequest,
+    UserChange,
+    Pick<AccessKey, "keyId" | "sealedSecret" | "hasPublishedPassword"> {
+  readonly type: "edit-user";
+  readonly secretHash?: Sha256 | undefined;
+}
+
+export type UserCommand =
+  | EditUserCommand
+  | (ClientRequest & {
+      readonly type: "set-policy";
+      readonly policy: string;
+      readonly document: string;
+      readonly rights: Rights;
+      readonly at: WallMs;
+    })
+  | (ClientRequest & { readonly type: "remove-policy"; readonly policy: string })
+  /** `keyId` is the client's id for the sessions of its own secret. */
+  | (ClientRequest & { readonly type: "end-sessions"; readonly keyId: KeyId });
+
+const level = 5;
+const id: Field<ClientId> = { write: uuidField, read: idOf };
+const flag = { level, ...verbatim(flagOf) };
+const policyNames = { level, ...repeated(policyNameField) };
+const request = { provenBy: { number: 1, ...provenByField }, storesResponse: { number: 2, ...flag } };
+
+export const userCommandLayouts = {
+  "edit-user": {
+    level,
+    fields: { clientId: id, keyId: id },
+    extras: {
+      ...request,
+      secretHash: { number: 3, level, write: (value: Sha256) => sha256Field(value), read: sha256Of },
+      sealedSecret: { number: 4, level, ...verbatim(sealedSecretOf) },
+      hasPublishedPassword: { number: 5, ...flag },
+      rights: { number: 6, level, ...rightsField },
+      isDisabled: { number: 7, level, ...bool },
+      policies: { number: 8, ...policyNames },
+      attach: { number: 9, ...policyNames },
+      detach: { number: 10, ...policyNames },
+    },
+  },
+  "set-policy": {
+    level,
+    fields: { clientId: id, policy: policyNameField, document: policyDocumentField, rights: rightsField, at: integer },
+    extras: request,
+  },
+  "remove-policy": { level, fields: { clientId: id, policy: policyNameField }, extras: request },
+  "end-sessions": { level, fields: { clientId: id, keyId: id }, extras: request },
+} as const;

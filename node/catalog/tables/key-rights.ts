@@ -1,0 +1,40 @@
+/** Works out what an access key, a user or a service account may do. The log and every request ask here. */
+
+import { allRights, intersectRights, normalizeRights, presetActions, type Rights } from "../model/rights.ts";
+import type { CatalogView } from "../model/types.ts";
+import { type AccessKey, foldersOf, isFullAccess, readAccessKey } from "./access-keys.ts";
+import { readPolicyRights } from "./policies.ts";
+
+const noRights: Rights = [];
+/** Rows are decoded once, so the identity of the lists that a result was made from shows whether it is current. */
+const cache = new WeakMap<AccessKey, { readonly sources: readonly Rights[]; readonly rights: Rights }>();
+
+/**
+ * Returns the key's effective rights. Undefined if the key may not sign in: it is a disabled user, or the service
+ * account of a user who is disabled or removed.
+ */
+export function readRights(view: CatalogView, key: AccessKey): Rights | undefined {
+  if (key.isDisabled) return undefined;
+  if (key.hasPublishedPassword) return noRights;
+  const { clientId, parent, rights: own } = key;
+  if (parent !== undefined) {
+    const user = readAccessKey(view, parent);
+    const inherited = parent === clientId ? allRights : user && readRights(view, user);
+    if (inherited === undefined || own === undefined) return inherited;
+    return cached(key, [inherited], () => intersectRights(inherited, own));
+  }
+  if (key.isUser) {
+    const attached = (key.policies ?? []).map((name) => readPolicyRights(view, clientId, name) ?? noRights);
+    return cached(key, attached, () => normalizeRights([own ?? noRights, ...attached].flat()));
+  }
+  if (isFullAccess(key)) return allRights;
+  return cached(key, [], () => foldersOf(key).map((prefix) => ({ prefix, actions: presetActions[key.can] })));
+}
+
+function cached(key: AccessKey, sources: readonly Rights[], compute: () => Rights): Rights {
+  const known = cache.get(key);
+  if (known?.sources.every((source, at) => source === sources[at]) === true) return known.rights;
+  const rights = compute();
+  cache.set(key, { sources, rights });
+  return rights;
+}

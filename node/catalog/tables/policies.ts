@@ -1,0 +1,75 @@
+/**
+ * Encodes and reads a client's policies: named lists of rights that are attached to users. A policy keeps the IAM
+ * document that it was compiled from only to show it again; `rights` is what counts.
+ */
+import type { ClientId } from "../../base/ids.ts";
+import { DecodeCache } from "../codec/decode-cache.ts";
+import { decodeFields, encodeFields, type Fields, malformed, textOf } from "../codec/fields.ts";
+import { choice, type Field, integer, repeated, rowOf, verbatim } from "../codec/layouts.ts";
+import { maxPolicyBytes } from "../model/limits.ts";
+import { maxNameBytes } from "../model/names.ts";
+import { actions, allRights, type Right, type Rights } from "../model/rights.ts";
+import type { CatalogView, WallMs } from "../model/types.ts";
+import { policyKey } from "./keys.ts";
+
+export interface StoredPolicy {
+  readonly document: string;
+  readonly rights: Rights;
+  readonly updatedAt: WallMs;
+  /** How many users have the policy. It can be removed only at 0. */
+  readonly userCount: number;
+}
+
+export const maxAttachedPolicies = 20;
+
+/** What `isPolicyName` accepts, for error messages. A comma separates names in MinIO's admin calls. */
+export const policyNameRule = "must have 1 to 128 ASCII characters without spaces or commas";
+
+export function isPolicyName(text: string): boolean {
+  return /^[!-+\--~]{1,128}$/.test(text);
+}
+
+/** The policies that every client has, under the names that MinIO's users know. They have no rows. */
+export const builtInRights: ReadonlyMap<string, Rights> = new Map([
+  ["consoleAdmin", allRights],
+  ["readonly", [{ prefix: "", actions: ["get"] }]],
+  ["readwrite", allRights],
+  ["writeonly", [{ prefix: "", actions: ["add", "put"] }]],
+]);
+
+export const rightsField: Field<Rights> = repeated(
+  rowOf<Right>({ prefix: verbatim((value) => textOf(value, maxNameBytes)), actions: repeated(choice(actions)) }),
+);
+export const policyDocumentField: Field<string> = verbatim((value) => textOf(value, maxPolicyBytes));
+export const policyNameField: Field<string> = verbatim((value) => {
+  if (typeof value !== "string" || !isPolicyName(value)) throw malformed("a policy's name", value);
+  return value;
+});
+
+const row = rowOf<StoredPolicy>({
+  document: policyDocumentField,
+  rights: rightsField,
+  updatedAt: integer,
+  userCount: integer,
+});
+const decodeCache = new DecodeCache<StoredPolicy>();
+
+/** Undefined for a built-in policy too. */
+export function readPolicy(view: CatalogView, clientId: ClientId, name: string): StoredPolicy | undefined {
+  const value = view.get(policyKey(clientId, name));
+  return value && decodeCache.getOrDecode(value, () => decodePolicy(value));
+}
+
+/** The rights of a built-in or stored policy. Undefined if there is none with this name. */
+export function readPolicyRights(view: CatalogView, clientId: ClientId, name: string): Rights | undefined {
+  return builtInRights.get(name) ?? readPolicy(view, clientId, name)?.rights;
+}
+
+export function encodePolicy(policy: StoredPolicy): Uint8Array {
+  return encodeFields(row.write(policy) as Fields);
+}
+
+/** @throws {DepositoError} `catalog-damaged` */
+export function decodePolicy(value: Uint8Array): StoredPolicy {
+  return decodeFields(value, "catalog-damaged", "a policy", row.read);
+}
