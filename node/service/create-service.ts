@@ -59,7 +59,7 @@ import { usage } from "./read/usage.ts";
 import { remoteOperations } from "./remotes/operations.ts";
 import type { DepositRequest, EditRequest } from "./request/file-requests.ts";
 import { Grant } from "./request/grant.ts";
-import { forbidden, withDepositPermissions } from "./request/permissions.ts";
+import { depositAsAllowed, forbidden } from "./request/permissions.ts";
 import { readRecord } from "./request/read-record.ts";
 import { SharedBarrier } from "./request/shared-barrier.ts";
 import type { RunningService } from "./service.ts";
@@ -103,7 +103,7 @@ export function createService(node: ServiceOptions): RunningService {
   const events = new ClusterEvents({ ...options, status });
   const depositOptions = { ...coordinator, batcher: new DepositBatcher(coordinator) };
   const runDeposit = (request: DepositRequest) =>
-    clients.track(() => withDepositPermissions(request, (allowed) => deposit(depositOptions, allowed)));
+    clients.track(() => depositAsAllowed(request, (allowed) => deposit(depositOptions, allowed)));
   const localUploads = createLocalUploads(node, runDeposit);
   const uploads = new UploadRouter({
     ...options,
@@ -143,7 +143,7 @@ export function createService(node: ServiceOptions): RunningService {
     remotes: remoteOperations(options),
     versions: versionOperations({ ...coordinator, ticks, deposit: runDeposit }),
     retrieve: async (grant, name) => withTrafficTracking(clients, retrieve(coordinator, grant, name)),
-    record: async (grant, name) => readRecord(options.replication.catalog, grant, name),
+    record: async (grant, name, purpose) => readRecord(options.replication.catalog, grant, name, purpose),
     health: (record) => healthOf(options, record),
     healthView: () => currentHealthView(options),
     verify: (record, signal) => verify(options, localReplicas, record, signal),

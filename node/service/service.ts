@@ -5,6 +5,7 @@
 
 import type { BlobId, ClientId, NodeId } from "../base/ids.ts";
 import type { FileName } from "../catalog/model/names.ts";
+import type { Action } from "../catalog/model/rights.ts";
 import type { Address, ClientRecord, FileRecord } from "../catalog/model/types.ts";
 import type { MemberSettings } from "../catalog/placement/members.ts";
 import type { Requester } from "../consensus/types.ts";
@@ -105,7 +106,8 @@ export interface Service extends KeyOperations, BatchOperations {
   readonly remotes: RemoteOperations;
   readonly versions: VersionOperations;
   retrieve(grant: Grant, name: FileName): Promise<Retrieval>;
-  record(grant: Grant, name: FileName): Promise<FileRecord>;
+  /** See `requireLookup` for `purpose`. */
+  record(grant: Grant, name: FileName, purpose?: Action): Promise<FileRecord>;
   /** The health of a file whose record another operation returned. */
   health(record: FileRecord): FileHealth;
   /** Computes the health of many files from the current state of the nodes. */

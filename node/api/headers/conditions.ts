@@ -108,7 +108,7 @@ export async function resolveUnmodifiedSince(
 ): Promise<IncomingHttpHeaders> {
   if (headers["if-unmodified-since"] === undefined || headers["if-match"] !== undefined) return headers;
   const since = unmodifiedSince(headers, clock.wallMs());
-  const current = await service.record(grant, name).catch((error: unknown) => {
+  const current = await service.record(grant, name, "list").catch((error: unknown) => {
     if (hasCode(error, "file-not-found")) return undefined;
     throw error;
   });

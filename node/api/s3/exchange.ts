@@ -106,7 +106,7 @@ export async function refineIfMatchError(
   error: unknown,
 ): Promise<unknown> {
   if (!hasCode(error, "precondition-failed") || exchange.request.headers["if-match"] === undefined) return error;
-  return await service.record(exchange.grant, fileNameOf(exchange)).then(
+  return await service.record(exchange.grant, fileNameOf(exchange), "add").then(
     () => error,
     (missing: unknown) => (hasCode(missing, "file-not-found") ? missing : error),
   );
@@ -129,6 +129,15 @@ export async function bucketExists(
   if (bucket === allFilesBucket) return true;
   // A bucket that an access key is restricted to always exists, even if it is empty.
   if (grant.folders.some((folder) => folder.startsWith(prefixOf(bucket)))) return true;
+  // Any action on the whole bucket shows that it exists.
+  return grant.covers(prefixOf(bucket)) && (await isBucketStored({ service }, { grant: grant.ofClient(), bucket }));
+}
+
+/** Whether the bucket has a folder row or a file that the grant may list. */
+export async function isBucketStored(
+  { service }: Pick<S3Options, "service">,
+  { grant, bucket }: BucketRef,
+): Promise<boolean> {
   const prefix = prefixOf(bucket);
   if (service.buckets.isConfigured(grant, prefix)) return true;
   const cacheKey = `${grant.clientId} ${bucket}`;

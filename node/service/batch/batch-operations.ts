@@ -8,7 +8,6 @@ import { hash } from "node:crypto";
 import type { Clock } from "../../base/clock.ts";
 import { DepositoError } from "../../base/errors.ts";
 import type { TickLimiter } from "../../base/flow/tick-limiter.ts";
-import type { ClientId } from "../../base/ids.ts";
 import type { BatchEffect } from "../../catalog/journal/batch-responses.ts";
 import { matchesMetadata } from "../../catalog/model/file-metadata.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -63,11 +62,11 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
       const replay = ({ name, bytes, declaredSha256 }: SmallDeposit) => {
         const { clientId } = context.grant;
         const hasBytes = (record: FileRecord | undefined) =>
-          record?.blob.sha256 === (declaredSha256 ?? hash("sha256", bytes));
+          record?.blob.sha256 === (declaredSha256 ?? hash("sha256", bytes)) && mayReplay(context, record);
         const effect = context.idempotency?.storedDeposit(catalog, name, () =>
           hasBytes(readFile(catalog, clientId, name)),
         );
-        return effect && { outcome: outcomeOf(effect), record: requireUnchanged(catalog, clientId, name, hasBytes) };
+        return effect && { outcome: outcomeOf(effect), record: requireUnchanged(catalog, context, name, hasBytes) };
       };
       return await runBatch(context, files, (file, itemContext) => depositOne(service, itemContext, file), replay);
     },
@@ -76,7 +75,7 @@ export function batchOperations(options: BatchOptions, service: FileOperations):
       const known = storedEffects(changes, context.idempotency?.previousAttempt(catalog)?.effects);
       const replay = (change: FileChange) => {
         const effect = known.get(change);
-        return effect && replayChange(catalog, context.grant.clientId, change, effect);
+        return effect && replayChange(catalog, context, change, effect);
       };
       const run = (change: FileChange, itemContext: RequestContext) => changeOne(service, itemContext, change);
       const copied = (change: FileChange) =>
@@ -120,7 +119,7 @@ function* splitIndependent(
 /** @throws {DepositoError} `precondition-failed` */
 function replayChange(
   catalog: CatalogView,
-  clientId: ClientId,
+  context: BatchContext,
   change: FileChange,
   effect: BatchEffect | "refused",
 ): ChangeResult {
@@ -128,13 +127,13 @@ function replayChange(
     throw new DepositoError("precondition-failed", "an earlier attempt refused this change and applied a later one");
   if (change.type === "remove") return { type: "removed" };
   if (change.type === "deposit") {
-    const record = requireUnchanged(catalog, clientId, change.name, ({ blob }) => blob.sha256 === change.sha256);
+    const record = requireUnchanged(catalog, context, change.name, ({ blob }) => blob.sha256 === change.sha256);
     return { type: "deposited", outcome: outcomeOf(effect), record };
   }
   const { name, newName = name, metadata } = change;
   return {
     type: "edited",
-    record: requireUnchanged(catalog, clientId, newName, (record) => matchesMetadata(record, metadata)),
+    record: requireUnchanged(catalog, context, newName, (record) => matchesMetadata(record, metadata)),
   };
 }
 
@@ -142,15 +141,20 @@ function outcomeOf(effect: BatchEffect) {
   return effect === "edited" || effect === "done" ? "unchanged" : effect;
 }
 
+/** A retry answers with the current record, which a key that may not read the file gets only if it is still its own. */
+function mayReplay({ grant, idempotency }: BatchContext, record: FileRecord): boolean {
+  return grant.may("get", record.name) || idempotency?.isLater(record) === false;
+}
+
 /** @throws {DepositoError} `precondition-failed`: another request has changed the file since */
 function requireUnchanged(
   catalog: CatalogView,
-  clientId: ClientId,
+  context: BatchContext,
   name: FileRecord["name"],
   isSame: (record: FileRecord) => boolean,
 ): FileRecord {
-  const record = readFile(catalog, clientId, name);
-  if (record !== undefined && isSame(record)) return record;
+  const record = readFile(catalog, context.grant.clientId, name);
+  if (record !== undefined && mayReplay(context, record) && isSame(record)) return record;
   throw new DepositoError(
     "precondition-failed",
     "this request changed the file, but another request has changed it since",

@@ -82,10 +82,14 @@ export class PendingDeposit {
     return readFile(this.#options.replication.catalog, this.request.grant.clientId, this.request.name);
   }
 
-  /** Whether the existing file has these bytes. */
+  /** Whether the existing file has these bytes. False if the key may not read it, and so must not find out. */
   isIdentical(sha256: Sha256, sizeBytes: number | undefined): boolean {
     const blob = this.existing?.blob;
-    return blob?.sha256 === sha256 && (sizeBytes ?? blob.sizeBytes) === blob.sizeBytes;
+    return blob?.sha256 === sha256 && (sizeBytes ?? blob.sizeBytes) === blob.sizeBytes && this.#mayRead;
+  }
+
+  get #mayRead(): boolean {
+    return this.request.grant.may("get", this.request.name);
   }
 
   /** How many copies to make if the deposit replaces `file`. */
@@ -193,6 +197,8 @@ export class PendingDeposit {
    * A detected type replaces another detected type, but never one that a client chose. Undefined keeps the file's type.
    */
   #typeToSet(): string | undefined {
+    // A type that the file kept would show in the response.
+    if (!this.#mayRead) return this.#detectedType;
     if (this.#detectedType === undefined || this.#keepsType) return undefined;
     const type = this.current()?.contentType;
     return type === undefined || isDerivedType(this.request.name, type) ? this.#detectedType : undefined;

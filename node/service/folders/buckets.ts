@@ -10,7 +10,7 @@ import { foldersIn, isConfigured, readFolder } from "../../catalog/folders/read-
 import type { FileName } from "../../catalog/model/names.ts";
 import type { PublicationSettings } from "../../catalog/tables/publications.ts";
 import type { Grant } from "../request/grant.ts";
-import { forbidden, requireDeposit, requireFullAccess } from "../request/permissions.ts";
+import { refusalOf, requireConfigure, requireDeposit } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { deleteBucket } from "./delete-bucket.ts";
 import { createMarkedBucket, prepareVersioning, setInMarker, tryLegacyWrite } from "./legacy-buckets.ts";
@@ -66,9 +66,13 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
     set: (grant, bucket, change, context = {}) => setBucket(options, grant, bucket, change, context),
     setVersioning: (grant, bucket, change, context = {}) => setVersioning(options, grant, bucket, change, context),
     async remove(grant, bucket, context = {}) {
-      // The key must cover the whole bucket; otherwise it could not see everything in it.
-      if (!grant.covers(bucket) || !grant.may("write"))
-        throw forbidden(`only ${grant.key?.can} files in ${grant.folders.join(", ") || "buckets"}`);
+      if (!grant.may("bucket", bucket))
+        throw refusalOf(
+          grant,
+          "bucket",
+          bucket,
+          `only ${grant.preset} files in ${grant.folders.join(", ") || "buckets"}`,
+        );
       return await deleteBucket(options, grant, bucket, context);
     },
   };
@@ -76,14 +80,14 @@ export function bucketOperations(options: FolderOptions): BucketOperations {
 
 /** @throws {DepositoError} `forbidden` */
 export function requireBucketWrite(grant: Grant, bucket: string): void {
-  if (!grant.may("write") || !grant.covers(bucket)) throw forbidden("not change the settings of this bucket");
+  if (!grant.may("bucket", bucket)) throw refusalOf(grant, "bucket", bucket, "not change the settings of this bucket");
 }
 
 /** @throws {DepositoError} `forbidden` */
 export function requireBucketCreate(grant: Grant, bucket: string, { hasLocks, listedAs }: NewBucket): void {
-  requireDeposit(grant, bucket as FileName);
-  if (hasLocks !== undefined) requireFullAccess(grant, "change the rules of folders");
-  if (listedAs !== undefined) requireFullAccess(grant, "publish folders");
+  if (!grant.may("bucket", bucket)) requireDeposit(grant, bucket as FileName);
+  if (hasLocks !== undefined) requireConfigure(grant, bucket, "change the rules of folders");
+  if (listedAs !== undefined) requireConfigure(grant, bucket, "publish folders");
 }
 
 async function createBucket(
@@ -116,10 +120,12 @@ async function setBucket(
 ): Promise<void> {
   const { replication, clock } = options;
   const { clientId } = grant;
-  requireBucketWrite(grant, bucket);
+  // To suspend versioning that was never enabled is a setting, but whoever may enable it may do that too.
+  const isVersioning = Object.keys(change).every((setting) => setting === "isSuspended");
+  if (!isVersioning || !grant.may("configure", bucket)) requireBucketWrite(grant, bucket);
   const isPublished = foldersIn(replication.catalog, clientId, bucket).some(({ publication }) => publication);
   if (isPublished && (change.blocks !== undefined || change.ownership !== undefined))
-    requireFullAccess(grant, "change what is public");
+    requireConfigure(grant, bucket, "change what is public");
   if (await tryLegacyWrite(options, () => setInMarker(options, grant, bucket, change, context))) return;
   const command = { type: "set-bucket", clientId, folder: bucket, change, at: clock.wallMs() } as const;
   await proposeSetting(replication, command, context, grant);
@@ -132,7 +138,7 @@ async function setVersioning(
   change: VersioningChange,
   context: SettingContext,
 ): Promise<boolean> {
-  requireFullAccess(grant, "change the rules of folders");
+  requireConfigure(grant, bucket, "change the rules of folders");
   try {
     await tryLegacyWrite(options, () => prepareVersioning(options, grant, bucket, change));
     await setRules(options, grant, bucket, change, context);

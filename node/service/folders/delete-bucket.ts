@@ -12,7 +12,7 @@ import { listedFile } from "../../catalog/tables/listed-file.ts";
 import { rangePages } from "../../catalog/tables/range-pages.ts";
 import { list } from "../read/list.ts";
 import type { Grant } from "../request/grant.ts";
-import { requireFullAccess } from "../request/permissions.ts";
+import { requireConfigure, requireFullAccess } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting } from "../request/propose-once.ts";
 import { listS3Versions, type S3VersionsCursor, type S3VersionsPage } from "../versions/s3-list.ts";
 import { deleteMarkedBucket, isLegacyLevel, tryLegacyWrite } from "./legacy-buckets.ts";
@@ -33,7 +33,8 @@ export async function deleteBucket(
   const { catalog } = replication;
   const { clientId } = grant;
   const mayDelete = async () => {
-    if (!(await isBucketEmpty(options, grant, bucket))) return false;
+    // Files count even if the key may not list them.
+    if (!(await isBucketEmpty(options, grant.ofClient(), bucket))) return false;
     if (!isLegacyLevel(options)) requireRights(options, grant, bucket);
     if (!grant.hasFullAccess) await requireOnlyOwnUploads(options, grant, bucket);
     await checkBucketRemoval(options, grant, bucket);
@@ -63,7 +64,7 @@ export async function deleteBucket(
 function requireRights({ replication }: FolderOptions, grant: Grant, bucket: string): void {
   const folders = foldersIn(replication.catalog, grant.clientId, bucket);
   if (folders.some(({ rules, publication }) => rules !== undefined || publication !== undefined))
-    requireFullAccess(grant, "delete a bucket that has rules or is published");
+    requireConfigure(grant, bucket, "delete a bucket that has rules or is published");
 }
 
 /** A restricted key can abort only its own uploads, and the completion of another would bring the bucket back. */

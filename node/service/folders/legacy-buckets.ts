@@ -24,7 +24,7 @@ import {
 } from "../../catalog/tables/rules.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
-import { requireFullAccess } from "../request/permissions.ts";
+import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { checkRulesSize } from "./limits.ts";
 import type {
@@ -187,7 +187,7 @@ export async function deleteMarkedBucket(
   const { replication, files } = options;
   const { clientId } = grant;
   const isPublished = readFolder(replication.catalog, clientId, bucket)?.publication !== undefined;
-  if (isPublished) requireFullAccess(grant, "publish folders");
+  if (isPublished) requireConfigure(grant, bucket, "publish folders");
   await removeBucketRules(options, grant, bucket);
   await whenEmpty?.();
   const withoutId = { isAborted: context.isAborted };
@@ -219,7 +219,7 @@ async function removeBucketRules(options: FolderOptions, grant: Grant, bucket: s
       return keepFormerMs === undefined || isSetByS3 || keepsVersionsForever(each) ? [] : { folder, keepFormerMs };
     });
     if (isDeepStrictEqual(after, before)) return;
-    requireFullAccess(grant, "change the rules of folders");
+    requireConfigure(grant, bucket, "change the rules of folders");
     const outcome = await proposeOnce(replication, withBucketRules(options, grant, bucket, after), {}, grant);
     if (outcome.type !== "refused") return;
     if (outcome.code !== "precondition-failed") throw refusalError(outcome);

@@ -66,7 +66,9 @@ export async function moveRules(
   const all = await access.read();
   const source = all.filter(({ folder }) => folder.startsWith(from));
   if (source.length === 0) return { outcome: "none" };
-  if (!grant.hasFullAccess) return { outcome: "stayed", reason: "restricted-key" };
+  // The rules of a bucket are replaced as a whole.
+  if (!grant.may("configure", bucketOf(from)) || !grant.may("configure", bucketOf(to)))
+    return { outcome: "stayed", reason: "restricted-key" };
   const { own, configured } = separateLifecycle(all, [bucketOf(from), bucketOf(to)]);
   const moving = portableRules(catalog, own)
     .filter(({ folder }) => folder.startsWith(from))

@@ -13,12 +13,13 @@ import {
   type PublicAccess,
   withSubfolderEpoch,
 } from "../../catalog/folders/public-access.ts";
-import { allFolders, readFolder } from "../../catalog/folders/read-folders.ts";
+import { allFolders, foldersIn, readFolder } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { maxAttributeLength } from "../../catalog/model/limits.ts";
 import { uploadOutcomeOf, uploadsFolder, uploadTargetName } from "../../catalog/model/multipart-names.ts";
 import { originalName, type PublicName } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
+import { fileRange } from "../../catalog/tables/keys.ts";
 import {
   type Publication,
   type PublicationChange,
@@ -26,7 +27,7 @@ import {
 } from "../../catalog/tables/publications.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { Grant } from "../request/grant.ts";
-import { requireFullAccess } from "../request/permissions.ts";
+import { requireConfigure } from "../request/permissions.ts";
 import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { SharedBarrier } from "../request/shared-barrier.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
@@ -36,7 +37,7 @@ import { checkFolderLimit } from "./limits.ts";
 import type { FolderOptions } from "./options.ts";
 import { recordsUnder } from "./rules-plan.ts";
 
-/** Listing and changing publications requires a key with full access. */
+/** Listing and changing publications requires the action `configure` on their folders. */
 export interface PublicationOperations {
   /** Lists the client's publications in folder order. @throws {DepositoError} `forbidden` */
   list(grant: Grant): Promise<readonly Publication[]>;
@@ -65,13 +66,16 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
   const { catalog } = replication;
   return {
     async list(grant) {
-      requireFullAccess(grant, "publish folders");
-      return (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
+      requireConfigure(grant, undefined, "publish folders");
+      const all = (await allFolders(catalog, grant.clientId)).flatMap((folder) => publicationOf(folder) ?? []);
+      return all.filter(({ folder }) => grant.may("configure", folder));
     },
     async set(grant, folder, change, context = {}) {
-      requireFullAccess(grant, "publish folders");
+      requireConfigure(grant, folder, "publish folders");
       const { clientId } = grant;
       const current = () => publicationOf(readFolder(catalog, clientId, folder));
+      if (typeof change.name === "string" && change.name !== current()?.name)
+        await requireOwnName(options, grant, change.name);
       const isNew = typeof change.name === "string" && current() === undefined;
       await checkFolderLimit(catalog, clientId, "publication", isNew ? 1 : 0);
       const isScanned = change.name === null && needsAclScan(options, grant, folder, context);
@@ -95,6 +99,20 @@ export function publicationOperations(options: FolderOptions, barrier: SharedBar
       return Grant.ofAnonymous(catalog, name);
     },
   };
+}
+
+/**
+ * S3 publishes a bucket under its own name. A key must not take that name from a bucket that it may not configure, nor
+ * serve its files at that bucket's address.
+ * @throws {DepositoError} `name-taken`
+ */
+async function requireOwnName({ replication }: FolderOptions, grant: Grant, name: PublicName): Promise<void> {
+  const { catalog } = replication;
+  const bucket = `${name}/`;
+  if (grant.may("configure", bucket)) return;
+  const files = await catalog.range({ ...fileRange(grant.clientId, bucket, undefined), limit: 1 });
+  if (files.length > 0 || foldersIn(catalog, grant.clientId, bucket).length > 0)
+    throw new DepositoError("name-taken", `the public name ${name} belongs to a bucket: choose another`);
 }
 
 /** @throws {DepositoError} `forbidden` if nodes of the previous release could not apply the change */
@@ -128,10 +146,12 @@ function needsAclScan(
 /** @throws {DepositoError} `forbidden` if a file, a version or an upload in the folder may have a public ACL */
 async function requireNoPublicAcl(
   options: FolderOptions,
-  { clientId }: Grant,
+  grant: Grant,
   prefix: string,
   { isAborted = () => false }: SettingContext,
 ): Promise<void> {
+  const { clientId } = grant;
+  const shown = (name: string) => (grant.may("list", name) ? name : "a file");
   const { catalog } = options.replication;
   const bucket = bucketOf(prefix);
   const refuse = (what: string) => new DepositoError("forbidden", `${what}, or unpublish ${bucket}`);
@@ -140,12 +160,12 @@ async function requireNoPublicAcl(
     if (isAborted()) throw new DepositoError("upload-aborted", "the client disconnected");
     if (entry.type !== "version" || !hasPublicAcl(catalog, clientId, entry.name, entry.record)) continue;
     throw entry.record.ended === undefined
-      ? refuse(`${entry.name} is public by its ACL: make the file private`)
-      : refuse(`an earlier version of ${entry.name} has a public ACL: delete it for good`);
+      ? refuse(`${shown(entry.name)} is public by its ACL: make the file private`)
+      : refuse(`an earlier version of ${shown(entry.name)} has a public ACL: delete it for good`);
   }
   for await (const upload of recordsUnder(options, { clientId, isAborted }, uploadsFolder))
     if (uploadTargetName(upload).startsWith(prefix) && uploadOutcomeOf(upload) === undefined)
-      throw refuse(`the upload of ${uploadTargetName(upload)} may have a public ACL: complete or abort it`);
+      throw refuse(`the upload of ${shown(uploadTargetName(upload))} may have a public ACL: complete or abort it`);
 }
 
 function publicationOf(folder: Folder | undefined): Publication | undefined {

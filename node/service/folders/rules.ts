@@ -32,7 +32,8 @@ import {
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { parseCount } from "../placement/replica-count.ts";
 import type { Grant } from "../request/grant.ts";
-import { requireFullAccess } from "../request/permissions.ts";
+import { missingRight } from "../request/missing-right.ts";
+import { requireConfigure } from "../request/permissions.ts";
 import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import { HistoryReader } from "../versions/history-reader.ts";
 import { historySourceOf } from "../versions/options.ts";
@@ -56,10 +57,10 @@ export interface ChangePlan extends RulesPlan {
 }
 type BucketRulesChange = (rules: readonly FolderRules[]) => readonly FolderRules[];
 
-/** `list` and all changes require a key with full access. */
+/** `list` and all changes require the action `configure` on the folder or bucket. */
 export interface RuleOperations {
   /**
-   * Lists the client's rules in folder order; with `bucket`, only that bucket's.
+   * Lists the rules that the key may change, in folder order; with `bucket`, only that bucket's.
    * @throws {DepositoError} `forbidden`
    */
   list(grant: Grant, bucket?: string): Promise<readonly FolderRules[]>;
@@ -113,14 +114,19 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
       grant.folders.some((own) => own.startsWith(folder) || folder.startsWith(own)),
     );
   return {
-    list: async (grant, bucket) =>
-      bucket === undefined ? await allRules(options, grant) : bucketRules(options, grant, bucket),
+    async list(grant, bucket) {
+      requireConfigure(grant, bucket, rulesAction);
+      if (bucket !== undefined) return bucketRules(options, grant, bucket);
+      return (await allRules(options, grant)).filter(({ folder }) => grant.may("configure", folder));
+    },
     visibleTo,
     defaultReplicas: () => Math.min(options.defaultReplicas, maxDefaultCount(options.replication.members())),
     set: (grant, folder, change, context = {}) => setRules(options, grant, folder, change, context),
     async plan(grant, folder, change, { isAborted } = {}) {
       const { clientId } = grant;
       const kept = await checkChange(options, grant, folder, change, { acceptsEarlierExpiry: true });
+      // The plan counts the files and their bytes.
+      if (!grant.may("list", folder)) throw missingRight("list", folder);
       const expiresEarlier = await checkChange(options, grant, folder, change, {}).then(
         () => false,
         (error: unknown) => hasCode(error, "precondition-failed") || Promise.reject(error),
@@ -151,12 +157,10 @@ export function ruleOperations(options: FolderOptions): RuleOperations {
 const rulesAction = "see or change the rules of folders";
 
 async function allRules({ replication }: FolderOptions, grant: Grant): Promise<readonly FolderRules[]> {
-  requireFullAccess(grant, rulesAction);
   return rulesIn(await allFolders(replication.catalog, grant.clientId));
 }
 
 function bucketRules({ replication }: FolderOptions, grant: Grant, bucket: string): readonly FolderRules[] {
-  requireFullAccess(grant, rulesAction);
   return rulesIn(foldersIn(replication.catalog, grant.clientId, bucket));
 }
 
@@ -186,6 +190,7 @@ async function checkChange(
   change: RulesChange,
   { acceptsEarlierExpiry }: RulesContext,
 ): Promise<readonly KeptPeriod[]> {
+  requireConfigure(grant, folder, rulesAction);
   const { catalog } = options.replication;
   const members = options.replication.members();
   const bucket = bucketOf(folder);
@@ -293,6 +298,7 @@ async function replaceRules(
   change: BucketRulesChange,
   context: ReplacementContext,
 ): Promise<void> {
+  requireConfigure(grant, bucket, rulesAction);
   const { isLifecycle, acceptsEarlierExpiry } = context;
   for (;;) {
     const built = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));

@@ -16,7 +16,7 @@ export function fileEvents(
   listener: (event: FileEvent) => void,
 ): () => void {
   return options.replication.files.watch(grant.clientId, undefined, (change) => {
-    if (change.after === undefined || isHidden(change.after.name) || !grant.covers(change.after.name)) return;
+    if (change.after === undefined || isHidden(change.after.name) || !grant.may("list", change.after.name)) return;
     const { before, after } = change;
     const isNew = before?.blob.blobId !== after.blob.blobId;
     const { state, placement } = healthOf(options, after);

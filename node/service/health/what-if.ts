@@ -87,7 +87,7 @@ async function clientFiles(
   const folders = new Map<string, FilesAtRisk>();
   const names: FileName[] = [];
   const { clientId } = grant;
-  const scope = scanScope(options.replication.catalog, grant, "");
+  const scope = grant.mayAnywhere("list") ? scanScope(options.replication.catalog, grant, "") : undefined;
   if (scope === undefined) return { files, folders, names };
   const scan = {
     signal: new AbortController().signal,

@@ -31,7 +31,7 @@ import type { RetrieveOptions } from "../read/retrieve.ts";
 import type { EditRequest } from "../request/file-requests.ts";
 import { actorOf } from "../request/grant.ts";
 import { idempotencyKeyReused } from "../request/idempotency.ts";
-import { redactQuotaError, requireEdit } from "../request/permissions.ts";
+import { redactEntityTag, redactQuotaError, restrictEdit } from "../request/permissions.ts";
 import { readRecord } from "../request/read-record.ts";
 import {
   metadataForLevel,
@@ -57,11 +57,13 @@ const maxAttempts = 4;
  * @throws {DepositoError} `file-not-found`, `replicas-out-of-range`, `precondition-failed`, `not-enough-space`,
  * `no-quorum`
  */
-export async function edit(options: RetrieveOptions, ledger: SpaceLedger, request: EditRequest): Promise<FileRecord> {
-  requireEdit(request);
+export async function edit(options: RetrieveOptions, ledger: SpaceLedger, given: EditRequest): Promise<FileRecord> {
+  const request = restrictEdit(given);
   return runChange(options.replication, request, {
     replay: (stored) => replayEdit(options, request, stored),
     attempt: (consistency) => attemptEdit(options, ledger, request, consistency),
+  }).catch((error: unknown) => {
+    throw redactEntityTag(request.grant, request.name, error);
   });
 }
 
@@ -152,8 +154,8 @@ function commandFor(options: ServiceOptions, request: EditRequest, ranking: read
  * Returns what an edit would do now, without changing anything.
  * @throws {DepositoError} the refusal that the edit itself would get.
  */
-export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): Promise<EditPlan> {
-  requireEdit(request);
+export async function planEdit(options: ServiceOptions, ledger: SpaceLedger, given: EditRequest): Promise<EditPlan> {
+  const request = restrictEdit(given);
   return ledger.runPlan(() => buildEditPlan(options, ledger, request));
 }
 
@@ -176,7 +178,7 @@ function buildEditPlan(options: ServiceOptions, ledger: SpaceLedger, request: Ed
 /** Checks and plans an edit before any work starts. The catalog's `decide` repeats the checks in log order. */
 function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: EditRequest): PlannedEdit {
   const { replication } = options;
-  const record = readRecord(replication.catalog, request.grant, request.name);
+  const record = readRecord(replication.catalog, request.grant, request.name, "put");
   const count = requestedCount(options, request);
   const refusal =
     refuseByRecord(request.preconditions, record, readLevel(replication.catalog)) ??
@@ -190,7 +192,7 @@ function prepareEdit(options: ServiceOptions, ledger: SpaceLedger, request: Edit
     return stored === undefined ? unchangedCount(record) : planCountChange(options, ledger, record, replicas);
   if (fileToCopy(replication.catalog, grant, request, at) === undefined)
     return planMovedCount(options, ledger, record, { newName, count: stored });
-  const context = { index: replication.applied, actor: actorOf(grant) };
+  const context = { index: replication.applied, actor: actorOf(grant, newName) };
   const writeTarget = writeTargetOf(replication.catalog, context, { clientId: grant.clientId, at }, newName);
   const refused = refuseMove(writeTarget, record, { isCopied: true });
   if (refused?.type === "refused") throw redactQuotaError(grant, refusalError(refused));

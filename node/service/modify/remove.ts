@@ -7,7 +7,7 @@ import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { type FileName, levelOfName } from "../../catalog/model/names.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
-import { removalLimits, requireRemoval } from "../request/permissions.ts";
+import { redactEntityTag, removalLimits, requireConditions, requireRemoval } from "../request/permissions.ts";
 import { fileNotFound } from "../request/read-record.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import type { RemoveRequest, RemoveResult } from "../types.ts";
@@ -20,6 +20,7 @@ export async function remove(
 ): Promise<RemoveResult> {
   requireRemoval(request.grant, name);
   const preconditions = { ifMatch, ifNoneMatch };
+  requireConditions(request.grant, name, preconditions);
   const context = { ...request, preconditions };
   return await runChange<RemoveResult>(replication, context, {
     replay: () => ({}),
@@ -35,5 +36,7 @@ export async function remove(
       invariant(outcome.type === "done", () => `removing ${name}: ${outcome.type}`);
       return { marker: outcome.marker };
     },
+  }).catch((error: unknown) => {
+    throw redactEntityTag(request.grant, name, error);
   });
 }

@@ -25,7 +25,7 @@ export function precheckQuota(
 ): Outcome | undefined {
   if (grant.client.quotaBytes === undefined) return undefined;
   const { catalog, applied: index } = replication;
-  const actor = actorOf(grant);
+  const actor = actorOf(grant, name);
   const writeTarget = writeTargetOf(catalog, { index, actor }, { clientId: grant.clientId, at: clock.wallMs() }, name);
   const { client, current } = writeTarget;
   if (!hasFolderAndVersionRows(readLevel(catalog)))

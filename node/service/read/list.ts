@@ -94,7 +94,7 @@ async function* entriesOf(
   const { grant, prefix, delimiter, after, limit } = request;
   const { clientId } = grant;
   const scope =
-    request.withHidden === true && grant.covers(prefix) ? { prefix, catalog } : scanScope(catalog, grant, prefix);
+    request.withHidden === true && grant.may("list", prefix) ? { prefix, catalog } : scanScope(catalog, grant, prefix);
   if (scope === undefined) return;
   const bounds = fileRange(clientId, scope.prefix, after);
   const maxRows = Math.min(limit + 1, maxRowsPerRead);

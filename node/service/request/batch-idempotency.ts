@@ -9,7 +9,7 @@ import { uuidText } from "../../catalog/codec/uuid-bytes.ts";
 import { type BatchEffect, readBatchResponse } from "../../catalog/journal/batch-responses.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import type { FileName } from "../../catalog/model/names.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
+import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { RequestIdempotency, type RequestIdentity } from "./idempotency.ts";
 
 /** A retry processes files beyond this limit a second time. */
@@ -34,6 +34,7 @@ export class BatchIdempotency {
   #count = 0;
   #effects: PreviousAttempt["effects"] | undefined;
   #since: LogIndex | undefined;
+  #until = 0;
   /** This request's index among identical requests with the same key. */
   #occurrence: number | undefined;
   #latest: Promise<unknown> = Promise.resolve();
@@ -91,6 +92,11 @@ export class BatchIdempotency {
     return this.#since === undefined ? undefined : { since: this.#since, effects };
   }
 
+  /** Whether the version is newer than all that earlier attempts did. Call it after their effects were read. */
+  isLater({ version }: Pick<FileRecord, "version">): boolean {
+    return version > this.#until;
+  }
+
   #loadEffects(catalog: CatalogView): PreviousAttempt["effects"] {
     const effects = new Map<FileName, BatchEffect[]>();
     const { attempt } = this.#request;
@@ -102,6 +108,7 @@ export class BatchIdempotency {
       const index = indexOfCommand(catalog, this.#idAt(this.#count));
       if (index === undefined) return effects;
       this.#since ??= index;
+      this.#until = index;
       for (const [name, effect] of readBatchResponse(catalog, index) ?? []) {
         const before = effects.get(name as FileName);
         if (before !== undefined) before.push(effect);

@@ -99,6 +99,8 @@ export interface EditRequest extends RequestContext {
   readonly newName?: FileName | undefined;
   /** Refuses the move if a file with the new name exists. */
   readonly noOverwrite?: true | undefined;
+  /** The caller shows nothing of the resulting record, so the key need not be able to read it. */
+  readonly hidesRecord?: true | undefined;
   /** Called when a move starts to copy the file's bytes, which may take a long time. */
   readonly onCopy?: (() => void) | undefined;
   /** Compared with the record's entity tag, `"v<version>"`. */

@@ -6,15 +6,25 @@
 import { hash, timingSafeEqual } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { type ClientId, parseClientId, type Sha256 } from "../../base/ids.ts";
+import { actorFor } from "../../catalog/apply/decide-access-keys.ts";
+import { bucketOf } from "../../catalog/folders/folder.ts";
 import { mayList, mayRead, type PublicAccess, publicAccess } from "../../catalog/folders/public-access.ts";
-import { isHidden, type PublicName } from "../../catalog/model/names.ts";
-import { allRights, type Permission, permissions, presetActions, type Rights } from "../../catalog/model/rights.ts";
+import { type FileName, isHidden, type PublicName } from "../../catalog/model/names.ts";
+import {
+  type Action,
+  allows,
+  allRights,
+  normalizeRights,
+  type Permission,
+  prefixesOf,
+  presetActions,
+  type Right,
+  type Rights,
+} from "../../catalog/model/rights.ts";
 import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/secret-fingerprint.ts";
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
-  type Folders,
-  foldersOf,
   isFullAccess,
   type KeyId,
   publicIdOf,
@@ -32,7 +42,6 @@ const dummySecretHash = hashSecret("");
  */
 const matched = new WeakMap<Credentials, Sha256>();
 const tagLength = 10;
-const allNames: Folders = [""];
 
 /** A secret that gives access to a client's files: the client's own, or that of an additional access key. */
 export interface SecretRow extends Pick<ClientRecord, "secretHash" | "sealedSecret"> {
@@ -165,20 +174,34 @@ export class Grant {
     return this.anonymous === undefined && (this.key === undefined || isFullAccess(this.key));
   }
 
-  may(right: Permission): boolean {
-    if (this.anonymous !== undefined) return right === "read";
-    return this.key === undefined || permissions.indexOf(right) <= permissions.indexOf(this.key.can);
+  /**
+   * Whether the key may do this to a name, or to everything under a prefix. Every authorization comes down to this.
+   * Hidden files hold unfinished uploads, so a key that may upload may read and change its own.
+   */
+  may(action: Action, name: string): boolean {
+    if (!isHidden(name)) return allows(this.rights, action, name);
+    if (action === "bucket" || action === "configure") return false;
+    return this.mayAnywhere("add") && (this.tag === "" || name.includes(`/${this.tag}`));
   }
 
-  /** The name prefixes that the grant is limited to, in UTF-8 order; `[""]` if there is no limit. */
-  get folders(): Folders {
-    if (this.anonymous !== undefined) return [this.anonymous.folder];
-    return this.key === undefined ? allNames : foldersOf(this.key);
+  mayAnywhere(action: Action): boolean {
+    return this.rights.some(({ actions }) => actions.includes(action));
   }
 
-  /** Whether the grant is not limited to folders. */
+  /** The fixed permission of a plain key. Undefined for a user or a service account, whose rights are a list. */
+  get preset(): Permission | undefined {
+    if (this.key === undefined) return this.anonymous === undefined ? "write" : "read";
+    return this.key.isUser === true || this.key.parent !== undefined ? undefined : this.key.can;
+  }
+
+  /** The prefixes under which the key has any action, in UTF-8 order; `[""]` if there is no limit. May be empty. */
+  get folders(): readonly string[] {
+    return prefixesOf(this.rights);
+  }
+
+  /** Whether the key may list all of the client's files, and therefore learn their totals. */
   get coversAll(): boolean {
-    return this.covers("");
+    return this.may("list", "");
   }
 
   /** Whether the grant was authenticated with the root key, which also signs in as operator. */
@@ -186,10 +209,9 @@ export class Grant {
     return this.key?.isRoot === true;
   }
 
-  /** Whether the grant gives access to a name or prefix. Among hidden files, a restricted key can access only its own. */
+  /** Whether the key has any action for a name or prefix. To the key, other names look missing. */
   covers(name: string): boolean {
-    if (!isHidden(name) || this.anonymous !== undefined) return this.folders.some((folder) => name.startsWith(folder));
-    return this.tag === "" || name.includes(`/${this.tag}`);
+    return isHidden(name) ? this.may("get", name) : this.rights.some(({ prefix }) => name.startsWith(prefix));
   }
 
   /** Like `covers`, for an existing file. Also checks that an anonymous reader may read it. */
@@ -203,22 +225,38 @@ export class Grant {
   }
 
   /**
-   * Narrows `prefix` to the prefixes of the names that the grant may list, in UTF-8 order. Every listing calls this,
-   * through `scanScope`, so a client's prefix can never reach hidden names, or the suffix after the NUL in a noncurrent
-   * version's name.
+   * Narrows `prefix` to the prefixes of the names that the key may list, or for which it has any action, in UTF-8 order.
+   * Every listing calls this, through `scanScope`, so a client's prefix can never reach hidden names, or the suffix after
+   * the NUL in a noncurrent version's name.
    */
-  narrowPrefix(prefix: string): readonly string[] {
-    if (isHidden(prefix) || prefix.includes("\0")) return [];
+  narrowPrefix(prefix: string, action: "list" | "any" = "list"): readonly string[] {
+    if (!isListable(prefix)) return [];
     const { anonymous } = this;
     if (anonymous !== undefined)
       return this.covers(prefix) && mayList(anonymous, prefix.slice(anonymous.folder.length)) ? [prefix] : [];
-    return this.covers(prefix) ? [prefix] : this.folders.filter((folder) => folder.startsWith(prefix));
+    if (action === "any" ? this.covers(prefix) : this.may(action, prefix)) return [prefix];
+    const allowed = prefixesOf(this.rights, action === "any" ? undefined : action);
+    return allowed.filter((each) => each.startsWith(prefix) && isListable(each));
+  }
+
+  /**
+   * A grant that lists the buckets in which a user has any action. Use it to find their names, never to list files. A
+   * plain key sees a bucket only if it sees something in it, so it gets its own grant.
+   */
+  ofBucketNames(): Grant {
+    if (this.preset !== undefined) return this;
+    const buckets = this.folders.map((prefix): Right => ({ prefix: bucketOf(prefix) || prefix, actions: ["list"] }));
+    return new Grant({ client: this.client, key: this.key, rights: normalizeRights(buckets) }, undefined);
   }
 }
 
-/** The limits that the log will derive from the key behind a command, for checks made before proposing. */
-export function actorOf(grant: Grant): Actor {
-  return { isLimited: !grant.hasFullAccess, mayOnlyAdd: !grant.may("write") };
+function isListable(prefix: string): boolean {
+  return !isHidden(prefix) && !prefix.includes("\0");
+}
+
+/** The limits that the log will derive from the key behind a command for this name, for checks made before proposing. */
+export function actorOf({ key, rights }: Grant, name: FileName): Actor {
+  return actorFor(key, rights, name);
 }
 
 /** Before the first sign-out it is the secret's fingerprint alone, as in the tokens of older releases. */

@@ -1,15 +1,19 @@
 /**
- * Checks whether a grant allows a deposit, edit or removal, in the same way for both APIs. Reads use `Grant.covers`
- * (`read-record.ts`) and listings use `scanScope`; a name outside the key's folder looks like a missing file.
+ * Says which actions each change needs, in the same way for both APIs; `Grant.may` says whether the key has them. Reads
+ * use `read-record.ts` and listings use `scanScope`. A name for which the key has no action looks like a missing file.
  * If a key is removed while its request is in flight, the log refuses the change.
  */
+
 import { DepositoError, hasCode } from "../../base/errors.ts";
-import type { Command } from "../../catalog/commands/command-types.ts";
-import { type FileName, isHidden } from "../../catalog/model/names.ts";
-import type { CatalogView } from "../../catalog/model/types.ts";
+import type { Command, Preconditions } from "../../catalog/commands/command-types.ts";
+import type { FileName } from "../../catalog/model/names.ts";
+import type { Action } from "../../catalog/model/rights.ts";
+import type { CatalogView, FileAttributes } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
+import type { DepositResult } from "../types.ts";
 import type { DepositRequest, EditRequest } from "./file-requests.ts";
-import type { Grant } from "./grant.ts";
+import { actorOf, type Grant } from "./grant.ts";
+import { missingRight } from "./missing-right.ts";
 import { fileNotFound } from "./read-record.ts";
 import type { ReadConsistency } from "./run-change.ts";
 
@@ -19,22 +23,82 @@ export const addOnlyMessage = "a file with this name exists, and this key only a
 
 /** @throws {DepositoError} `forbidden` */
 export function requireDeposit(grant: Grant, name: FileName): void {
-  if (!grant.may("add")) throw forbidden("only read");
-  if (!grant.covers(name)) throw forbidden(`deposit only in ${grant.folders.join(", ")}`);
+  if (grant.may("add", name)) return;
+  const folders = grant.folders.join(", ");
+  throw refusalOf(grant, "add", name, grant.preset === "read" ? "only read" : `deposit only in ${folders}`);
 }
 
 /**
- * Restricts a deposit to the key's rights. For an add-only key, it makes the log refuse the deposit if the file exists
- * or if noncurrent versions would have to be evicted.
+ * Restricts a deposit to the key's rights. It makes the log refuse the deposit if the file exists and the key may not
+ * replace it, or if noncurrent versions would have to be evicted and the key may not delete them.
  * @throws {DepositoError} `forbidden`
  */
 function restrictDeposit<Request extends Deposit>(request: Request): Request {
   const { grant, name, preconditions, restoresLostBytes = false } = request;
   requireDeposit(grant, name);
-  if (grant.may("write")) return request;
+  if (!restoresLostBytes) requireConditions(grant, name, preconditions);
+  const mayReplace = grant.may("put", name);
+  if (mayReplace && !actorOf(grant, name).mayOnlyAdd) return request;
   const restricted = { ...request, keepsNoncurrent: true } as const;
-  if (isHidden(name) || restoresLostBytes) return restricted;
+  if (mayReplace || restoresLostBytes) return restricted;
   return { ...restricted, preconditions: { ...preconditions, ifNoneMatch: { type: "any" } } };
+}
+
+/**
+ * Runs a deposit whose body is at hand. A key that may not read the name must not learn whether the file had the same
+ * bytes, or inherit its attributes, so its deposit always makes a new version from the request alone.
+ * @throws {DepositoError} `forbidden`, and the errors of `deposit`
+ */
+export async function depositAsAllowed(
+  request: DepositRequest,
+  deposit: (allowed: DepositRequest) => Promise<DepositResult>,
+): Promise<DepositResult> {
+  const { grant, name, metadata, aclOf } = request;
+  requireAttributes(grant, name, metadata.attributes, aclOf !== undefined);
+  if (grant.may("get", name) || request.restoresLostBytes === true)
+    return await withDepositPermissions(request, deposit);
+  const attributes = { ...metadata.attributes, tags: metadata.attributes?.tags ?? {} };
+  const fresh: DepositRequest = { ...request, metadata: { ...metadata, attributes }, isNewVersion: true };
+  const { outcome, record } = await withDepositPermissions(fresh, deposit);
+  return { outcome: outcome === "created" ? outcome : "replaced", record };
+}
+
+/**
+ * Checks the attributes that need a right of their own. An inherited ACL needs none, and a key with a preset may lock
+ * whatever it may write.
+ * @throws {DepositoError} `forbidden`
+ */
+export function requireAttributes(
+  grant: Grant,
+  name: FileName,
+  { retention, isHeld, isPublic }: FileAttributes = {},
+  inheritsAcl = false,
+): void {
+  if (grant.preset !== undefined) return;
+  if ((retention !== undefined || isHeld !== undefined) && !grant.may("lock", name)) throw missingRight("lock", name);
+  if (isPublic === true && !inheritsAcl && !grant.may("configure", name)) throw missingRight("configure", name);
+}
+
+/** Whether the key may learn a file's entity tags, size and time. Listings show them too. */
+function maySee(grant: Grant, name: FileName): boolean {
+  return grant.may("get", name) || grant.may("list", name);
+}
+
+/** For a condition, which would confirm a guess about the file. @throws {DepositoError} `forbidden` */
+export function requireSight(grant: Grant, name: FileName): void {
+  if (!maySee(grant, name)) throw missingRight("get", name);
+}
+
+/** @throws as `requireSight` */
+export function requireConditions(grant: Grant, name: FileName, { ifMatch, ifNoneMatch }: Preconditions): void {
+  if (ifMatch?.type === "tags" || ifNoneMatch?.type === "tags") requireSight(grant, name);
+}
+
+/** The log's refusal of `If-None-Match: *` quotes the file's entity tag. This hides it from a key that may not see it. */
+export function redactEntityTag(grant: Grant, name: FileName, error: unknown): unknown {
+  if (!hasCode(error, "precondition-failed") || !error.message.startsWith("If-None-Match") || maySee(grant, name))
+    return error;
+  return new DepositoError("precondition-failed", "If-None-Match does not hold: a file with this name exists");
 }
 
 /** Runs a deposit with the restrictions of its key, and rewords the errors that those restrictions cause. */
@@ -50,7 +114,9 @@ export async function withDepositPermissions<Request extends Deposit, Value>(
       request.preconditions.ifMatch !== undefined || request.preconditions.ifNoneMatch !== undefined;
     // A reused `Idempotency-Key` is refused with the same code, so check the message too.
     const nameExists = hasCode(error, "precondition-failed") && error.message.startsWith("If-None-Match");
-    if (allowed === request || hasClientCondition || !nameExists) throw redactQuotaError(request.grant, error);
+    const { grant, name } = request;
+    if (allowed.preconditions === request.preconditions || hasClientCondition || !nameExists)
+      throw redactEntityTag(grant, name, redactQuotaError(grant, error));
     throw new DepositoError("precondition-failed", addOnlyMessage, { cause: error });
   }
 }
@@ -61,12 +127,28 @@ export function redactQuotaError({ client, coversAll }: Grant, error: unknown): 
   return new DepositoError("not-enough-space", "not enough space on the nodes or in the client's quota");
 }
 
-/** @throws {DepositoError} `file-not-found`, `forbidden` */
-export function requireWrite(grant: Grant, name: FileName): void {
-  if (!grant.covers(name)) throw fileNotFound();
-  // A key that may upload may also change the hidden files that the API keeps for its uploads.
-  if (!grant.may(isHidden(name) ? "add" : "write"))
-    throw forbidden(grant.may("add") ? "only add new files" : "only read");
+/** For an action on a file that may exist. @throws {DepositoError} `file-not-found`, `forbidden` */
+export function requireAction(grant: Grant, action: Action, name: FileName): void {
+  if (grant.may(action, name)) return;
+  throw grant.covers(name) ? refusalOf(grant, action, name) : fileNotFound();
+}
+
+/** Refuses a request about many files at once if it can succeed for none. @throws {DepositoError} `forbidden` */
+export function requireAnywhere(grant: Grant, action: Action): void {
+  if (!grant.mayAnywhere(action)) throw refusalOf(grant, action, "any file");
+}
+
+/**
+ * For a request that acts on all that the key covers under a prefix. It is refused unless the key has the actions on
+ * all of that, because it would otherwise leave out files without saying so.
+ * @throws {DepositoError} `forbidden`
+ */
+export function requireThroughout(grant: Grant, needed: readonly Action[], prefix: string): void {
+  for (const action of needed) {
+    const denied = grant.narrowPrefix(prefix, "any").find((each) => !grant.may(action, each));
+    if (denied !== undefined) throw refusalOf(grant, action, denied);
+    requireAnywhere(grant, action);
+  }
 }
 
 /**
@@ -75,15 +157,15 @@ export function requireWrite(grant: Grant, name: FileName): void {
  */
 const resticLock = /(?:^|\/)locks\/([0-9a-f]{64})$/;
 
-/** Checks a removal by name only; `removalLimits` checks the rest. @throws as `requireWrite` */
+/** Checks a removal by name only; `removalLimits` checks the rest. @throws as `requireAction` */
 export function requireRemoval(grant: Grant, name: FileName): void {
-  if (!grant.may("add") || !grant.covers(name) || !resticLock.test(name)) requireWrite(grant, name);
+  if (grant.preset !== "add" || !grant.covers(name) || !resticLock.test(name)) requireAction(grant, "delete", name);
 }
 
 /**
  * The fields that limit a `remove` command to what the key may delete. For an add-only key the log deletes only the
  * version whose bytes were checked here, and no noncurrent version with it.
- * @throws as `requireWrite`
+ * @throws as `requireAction`
  */
 export async function removalLimits(
   catalog: CatalogView,
@@ -91,7 +173,7 @@ export async function removalLimits(
   name: FileName,
   consistency: ReadConsistency,
 ): Promise<Pick<Extract<Command, { type: "remove" }>, "blobId" | "keepsNoncurrent">> {
-  if (grant.may("write") || isHidden(name)) return {};
+  if (grant.may("delete", name)) return {};
   await consistency.confirm();
   const file = readFile(catalog, grant.clientId, name);
   if (file === undefined) throw fileNotFound();
@@ -99,13 +181,42 @@ export async function removalLimits(
   return { blobId: file.blob.blobId, keepsNoncurrent: true };
 }
 
-/** A key may not move a file into or out of its folders. An empty edit counts as a read. @throws as `requireWrite` */
-export function requireEdit({ grant, name, newName, metadata, isNewVersion }: EditRequest): void {
+/**
+ * Restricts an edit to the key's rights. An empty edit counts as a read. A move takes the file from one name and adds
+ * it under another, where it replaces a file only if the key may.
+ * @throws as `requireAction`
+ */
+export function restrictEdit(request: EditRequest): EditRequest {
+  const { grant, name, newName, metadata, isNewVersion } = request;
+  const isMove = newName !== undefined && newName !== name;
   const hasChanges = [newName, isNewVersion, ...Object.values(metadata)].some((value) => value !== undefined);
-  if (!hasChanges && grant.covers(name)) return;
-  requireWrite(grant, name);
-  if (newName !== undefined && !grant.covers(newName))
-    throw forbidden(`move files only in ${grant.folders.join(", ")}`);
+  if (hasChanges) requireAction(grant, isMove ? "delete" : "put", name);
+  if (isMove || !hasChanges || request.hidesRecord !== true) requireAction(grant, "get", name);
+  requireConditions(grant, name, request.preconditions);
+  requireAttributes(grant, newName ?? name, metadata.attributes);
+  if (!isMove || grant.may("put", newName)) return request;
+  if (grant.may("add", newName)) return { ...request, noOverwrite: true };
+  throw refusalOf(grant, "add", newName, `move files only in ${grant.folders.join(", ")}`);
+}
+
+/**
+ * For a change to the rules or the publication of a folder. Without a folder, the key must be able to change some.
+ * `attempt` names the change in the message.
+ * @throws {DepositoError} `forbidden`
+ */
+export function requireConfigure(grant: Grant, folder: string | undefined, attempt: string): void {
+  if (folder === undefined ? grant.mayAnywhere("configure") : grant.may("configure", folder)) return;
+  throw refusalOf(grant, "configure", folder ?? "any folder", `not ${attempt}: use the client's own secret`);
+}
+
+/** Names the missing right. A key with a preset cannot be given one, so it is told what it may do: `limit`. */
+export function refusalOf(
+  grant: Grant,
+  action: Action,
+  name: string,
+  limit: string = grant.preset === "add" ? "only add new files" : "only read",
+): DepositoError {
+  return grant.preset === undefined ? missingRight(action, name) : forbidden(limit);
 }
 
 /** Refuses a restricted key. `action` names the attempted action in the message. @throws {DepositoError} `forbidden` */

@@ -5,15 +5,29 @@
 
 import { DepositoError } from "../../base/errors.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { Action } from "../../catalog/model/rights.ts";
 import type { CatalogView, FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { Grant } from "./grant.ts";
+import { missingRight } from "./missing-right.ts";
 
 /**
- * @throws {DepositoError} `file-not-found`, alike for a missing file, another client's file, and one outside the grant.
+ * Checks that the key may look the name up for `purpose`. A caller that gives another purpose than `get` must not show
+ * the record.
+ * @throws {DepositoError} `file-not-found` if the key has no action for the name; `forbidden`
  */
-export function readRecord(catalog: CatalogView, grant: Grant, name: FileName): FileRecord {
-  const record = grant.covers(name) ? readFile(catalog, grant.clientId, name) : undefined;
+export function requireLookup(grant: Grant, name: FileName, purpose: Action = "get"): void {
+  if (grant.may("get", name) || grant.may(purpose, name)) return;
+  throw grant.covers(name) ? missingRight(purpose, name) : fileNotFound();
+}
+
+/**
+ * @throws {DepositoError} `file-not-found`, alike for a missing file, another client's file, and one outside the grant;
+ * `forbidden` as `requireLookup`, whether or not the file exists
+ */
+export function readRecord(catalog: CatalogView, grant: Grant, name: FileName, purpose?: Action): FileRecord {
+  requireLookup(grant, name, purpose);
+  const record = readFile(catalog, grant.clientId, name);
   if (record === undefined || !grant.coversFile(record)) throw fileNotFound();
   return record;
 }

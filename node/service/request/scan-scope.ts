@@ -7,6 +7,7 @@ import { fileRange, rangeFrom } from "../../catalog/tables/keys.ts";
 import type { Row } from "../../catalog/tables/read-rows.ts";
 import { eventRange } from "../../catalog/tables/version-keys.ts";
 import type { Grant } from "./grant.ts";
+import { missingRight } from "./missing-right.ts";
 
 /** Scan `prefix` in this `catalog`, and in no other: the prefix alone may reach beyond the grant. */
 export interface ScanScope {
@@ -17,11 +18,16 @@ export interface ScanScope {
 /**
  * Returns where to scan for the names under `prefix`; undefined if the grant may list none. If these lie in several of
  * a key's folders, the catalog's ranges skip the rows between them, at one seek for each folder.
+ * @throws {DepositoError} `forbidden` if the key may list none but has other actions there, because it would take an
+ * empty listing for the truth
  */
 export function scanScope(catalog: CatalogReader, grant: Grant, prefix: string): ScanScope | undefined {
   const prefixes = grant.narrowPrefix(prefix);
   const [first] = prefixes;
-  if (first === undefined) return undefined;
+  if (first === undefined) {
+    if (grant.narrowPrefix(prefix, "any").length > 0) throw missingRight("list", prefix);
+    return undefined;
+  }
   if (prefixes.length === 1) return { prefix: first, catalog };
   const { clientId } = grant;
   const ranges = prefixes

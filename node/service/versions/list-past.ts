@@ -53,7 +53,7 @@ export async function listPast(options: VersionOptions, request: PastRequest): P
   const prefixes: string[] = [];
   let [read, next] = [0, undefined as string | undefined];
   for await (const found of reader.names()) {
-    const state = pastStateOf(options, request, found);
+    const state = pastStateOf(options, request, found, "list");
     const isListed = onlyChanged ? state.type !== "same" : found.past !== "none";
     const subfolder = subfolderOf(found.name);
     if (isListed && subfolder === undefined) files.push(toListed(found, state));

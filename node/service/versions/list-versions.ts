@@ -2,6 +2,7 @@
  * Lists and reads versions for the HTTP API: the version history of one name, the noncurrent versions in a folder, and
  * the trash. `s3-list.ts` is the counterpart for S3.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import { type Version, version } from "../../base/ids.ts";
 import type { FileName } from "../../catalog/model/names.ts";
@@ -11,7 +12,8 @@ import { periodOf } from "../../catalog/versions/expiry.ts";
 import type { HistoryEntry, HistoryEvent } from "../../catalog/versions/history-entries.ts";
 import { entryOf, followMoves } from "../../catalog/versions/read-history.ts";
 import type { Grant } from "../request/grant.ts";
-import { fileNotFound } from "../request/read-record.ts";
+import { missingRight } from "../request/missing-right.ts";
+import { requireLookup } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
 import { HistoryReader, type HistorySource, isCurrent } from "./history-reader.ts";
 
@@ -57,13 +59,14 @@ export function versionRefOf(record: FileRecord): VersionRef {
 
 /**
  * Reads a current or noncurrent version of a name, following any later moves and restores.
- * @throws {DepositoError} `file-not-found`, both if the version is not retained and if the key does not cover it
+ * @throws {DepositoError} `file-not-found`, both if the version is not retained and if the key does not cover it;
+ * `forbidden`
  */
 export function readVersion(catalog: CatalogView, grant: Grant, { name, version }: VersionRef): FileRecord {
-  if (!grant.covers(name)) throw fileNotFound();
+  requireLookup(grant, name);
   const current = readFile(catalog, grant.clientId, name);
   if (current?.version === version) return current;
-  const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) => grant.covers(each));
+  const found = followMoves(catalog, grant.clientId, { name, position: version }, (each) => grant.may("get", each));
   if (found !== undefined) return found;
   throw new DepositoError("file-not-found", `version ${version} of this file does not exist or is no longer kept`);
 }
@@ -118,7 +121,11 @@ function scopeOf(
   { catalog }: HistorySource,
   { grant, of }: VersionsRequest,
 ): (Pick<VersionsRequest, "of"> & Pick<HistorySource, "catalog">) | undefined {
-  if ("name" in of) return grant.covers(of.name) ? { of, catalog } : undefined;
+  if ("name" in of) {
+    if (grant.may("list", of.name)) return { of, catalog };
+    if (grant.covers(of.name)) throw missingRight("list", of.name);
+    return undefined;
+  }
   const scope = scanScope(catalog, grant, of.prefix);
   return scope && { of: { prefix: scope.prefix }, catalog: scope.catalog };
 }

@@ -92,16 +92,20 @@ export class PastReader {
   }
 }
 
-/** Compares a name's past with its current file. It reads both again, because they may have moved since the scan. */
+/**
+ * Compares a name's past with its current file. It reads both again, because they may have moved since the scan. A
+ * version is lost if it has moved to where the key lacks the action `use`.
+ */
 export function pastStateOf(
   { replication: { catalog }, clock }: VersionOptions,
   { grant, folder, to }: Pick<PastScope, "grant" | "folder" | "to">,
   { name, past }: PastName,
+  use: "list" | "get",
 ): PastState {
   const { clientId } = grant;
   const current = readFile(catalog, clientId, name);
   const source =
-    typeof past === "string" ? undefined : followMoves(catalog, clientId, past, (each) => grant.covers(each));
+    typeof past === "string" ? undefined : followMoves(catalog, clientId, past, (each) => grant.may(use, each));
   if (past !== "none" && source === undefined) return { type: "lost", source, current };
   // The reverse is no difference: restoring a version may drop its ACL, and a repeated revert must find nothing to do.
   const isPublic = (file: FileRecord | undefined) =>
@@ -113,7 +117,7 @@ export function pastStateOf(
   // Deleting a file that the revert cannot put back under its old name would leave it under neither.
   const origin = current && forgottenOrigin(catalog, current, to);
   const isUnknown =
-    (origin?.startsWith(folder) === true && grant.covers(origin)) ||
+    (origin?.startsWith(folder) === true && grant.may("list", origin)) ||
     evictedUpTo > to ||
     clock.wallMs() - to >= historyMs(rulesOf(catalog, { clientId, name }));
   return { type: isUnknown ? "unknown" : "differs", source, current };

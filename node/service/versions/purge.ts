@@ -14,7 +14,7 @@ import { type HistoryEntry, isS3Version } from "../../catalog/versions/history-e
 import { readVersionAt } from "../../catalog/versions/read-history.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
-import { forbidden, requireWrite } from "../request/permissions.ts";
+import { requireAction, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import { fileNotFound } from "../request/read-record.ts";
 import { scanScope } from "../request/scan-scope.ts";
@@ -64,7 +64,7 @@ const entriesPerPage = 4096;
 export async function purgeName(options: VersionOptions, request: PurgeNameRequest): Promise<void> {
   const { grant, name, version } = request;
   const { catalog } = options.replication;
-  requireWrite(grant, name);
+  requireAction(grant, "delete", name);
   const purger = new Purger(options, request);
   if (version === undefined) await purger.run({ of: { name } }, Number.POSITIVE_INFINITY);
   else {
@@ -87,7 +87,7 @@ export async function purgeName(options: VersionOptions, request: PurgeNameReque
 /** Purges the histories of one page of names. @throws {DepositoError} `forbidden`, `upload-aborted`, `no-quorum` */
 export async function purgeFolder(options: VersionOptions, request: PurgeFolderRequest): Promise<PurgeFolderResult> {
   const { grant, after } = request;
-  if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
+  requireThroughout(grant, ["delete", "list"], request.prefix);
   const scope = scanScope(options.replication.catalog, grant, request.prefix);
   const purger = new Purger(options, request);
   const next =

@@ -22,7 +22,7 @@ import { noClientTotals } from "../../catalog/tables/totals.ts";
 import { PointInTimeFinder } from "../../catalog/versions/point-in-time.ts";
 import type { BatchIdempotency } from "../request/batch-idempotency.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
-import { forbidden, redactQuotaError } from "../request/permissions.ts";
+import { redactQuotaError, requireThroughout } from "../request/permissions.ts";
 import { proposeAllAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
 import { HistoryReader } from "./history-reader.ts";
@@ -87,7 +87,7 @@ export async function revertFolder(options: RestoreOptions, request: RevertFolde
 
 async function revertPage(options: RestoreOptions, request: RevertFolderRequest): Promise<RevertFolderResult> {
   const { grant } = request;
-  if (!grant.may("write")) throw forbidden(grant.may("add") ? "only add new files" : "only read");
+  requireThroughout(grant, ["put", "delete", "get", "list"], request.folder);
   const seen = options.replication.applied;
   const executor = new RevertExecutor(options, request);
   const replay = request.isDryRun ? undefined : replayedSteps(options, request);
@@ -111,7 +111,7 @@ function planStep(
   const { catalog } = options.replication;
   const { clientId } = grant;
   const nothing = (result: Result): Step => ({ type: "nothing", result });
-  const { type, source, current } = pastStateOf(options, { grant, folder, to }, { name, past });
+  const { type, source, current } = pastStateOf(options, { grant, folder, to }, { name, past }, "get");
   if (type === "same") return nothing("unchanged");
   if (type !== "differs" || checkRevertLoss(options, grant, name) !== undefined) return nothing("lost");
   const preconditions = ifUnchanged(current);

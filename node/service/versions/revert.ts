@@ -13,7 +13,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { FileRecord, Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { actorOf, type Grant } from "../request/grant.ts";
-import { redactQuotaError, requireWrite } from "../request/permissions.ts";
+import { redactQuotaError, requireAction } from "../request/permissions.ts";
 import { proposeChange, runChange } from "../request/run-change.ts";
 import type { RequestContext } from "../types.ts";
 import { readVersion, type VersionRef } from "./list-versions.ts";
@@ -33,7 +33,7 @@ const preconditions: Preconditions = { ifMatch: undefined, ifNoneMatch: undefine
 export async function revert(options: RestoreOptions, { confirm, ...request }: RevertRequest): Promise<FileRecord> {
   const { replication } = options;
   const { grant, name, isAborted, onAbort, idempotency } = request;
-  requireWrite(grant, name);
+  requireAction(grant, "put", name);
   await confirm?.();
   if (request.from !== undefined && !hasFeature(readLevel(replication.catalog), "moveOrigins"))
     throw new DepositoError(
@@ -67,7 +67,7 @@ export function checkRevertLoss(options: RestoreOptions, grant: Grant, name: Fil
 export function revertTargetOf({ replication, clock }: RestoreOptions, grant: Grant, name: FileName): WriteTarget {
   // Level 3 cannot preserve the `null` version under an id of its own.
   const isRevert = hasFolderAndVersionRows(readLevel(replication.catalog)) || undefined;
-  const context = { index: replication.applied, actor: actorOf(grant) };
+  const context = { index: replication.applied, actor: actorOf(grant, name) };
   const command = { clientId: grant.clientId, at: clock.wallMs(), isRevert } as const;
   return writeTargetOf(replication.catalog, context, command, name);
 }

@@ -5,12 +5,13 @@
 import type { DepositoError } from "../../base/errors.ts";
 import { rulesOf } from "../../catalog/folders/read-folders.ts";
 import type { FileName } from "../../catalog/model/names.ts";
+import type { Action } from "../../catalog/model/rights.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { readFile } from "../../catalog/tables/read-rows.ts";
 import type { S3Versions } from "../../catalog/tables/rules.ts";
 import { type RetrieveOptions, retrievalOf } from "../read/retrieve.ts";
 import type { Grant } from "../request/grant.ts";
-import { fileNotFound } from "../request/read-record.ts";
+import { fileNotFound, requireLookup } from "../request/read-record.ts";
 import type { Retrieval } from "../types.ts";
 import { historySourceOf, type VersionOptions } from "./options.ts";
 import { editVersion, type VersionEdit } from "./s3-edit.ts";
@@ -25,9 +26,9 @@ export interface S3VersionOperations {
   versioning(grant: Grant, name: string): S3Versions | undefined;
   /**
    * Returns undefined if no entry has this id.
-   * @throws {DepositoError} `file-not-found` if the key does not cover the name
+   * @throws {DepositoError} as `requireLookup`, which explains `purpose`
    */
-  find(grant: Grant, name: FileName, id: VersionId): Promise<S3Entry | undefined>;
+  find(grant: Grant, name: FileName, id: VersionId, purpose?: Action): Promise<S3Entry | undefined>;
   /** Retrieves a version that `find` returned. */
   retrieval(record: FileRecord): Retrieval;
   /**
@@ -48,13 +49,13 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
   const { catalog } = source;
   return {
     versioning: ({ clientId }, name) => rulesOf(catalog, { clientId, name: name as FileName }).s3Versions,
-    async find(grant, name, id) {
-      requireVersionAccess(grant, name);
+    async find(grant, name, id, purpose) {
+      requireVersionAccess(grant, name, purpose);
       return await findS3Entry(source, { clientId: grant.clientId, name }, id);
     },
     retrieval: (record) => retrievalOf(options, record),
     async marker(grant, name, which = "latest") {
-      requireVersionAccess(grant, name);
+      requireVersionAccess(grant, name, "delete");
       if (which === "latest" && readFile(catalog, grant.clientId, name) !== undefined) return undefined;
       for await (const entry of s3EntriesOf(source, { clientId: grant.clientId, name })) {
         if (entry.type === "marker") return markerIdOf(entry);
@@ -69,6 +70,7 @@ export function s3VersionOperations(options: RetrieveOptions & VersionOptions): 
 }
 
 /** Anonymous readers see only current files. */
-function requireVersionAccess(grant: Grant, name: FileName): void {
-  if (grant.anonymous !== undefined || !grant.covers(name)) throw fileNotFound();
+function requireVersionAccess(grant: Grant, name: FileName, purpose: Action | undefined): void {
+  if (grant.anonymous !== undefined) throw fileNotFound();
+  requireLookup(grant, name, purpose);
 }

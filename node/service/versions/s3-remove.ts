@@ -10,7 +10,7 @@ import type { FileName } from "../../catalog/model/names.ts";
 import type { Outcome } from "../../catalog/model/types.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { BatchProposer } from "../request/batch-proposer.ts";
-import { redactQuotaError, requireWrite } from "../request/permissions.ts";
+import { redactQuotaError, requireAction } from "../request/permissions.ts";
 import { proposeAllAs, proposeAs } from "../request/propose.ts";
 import type { RequestContext } from "../types.ts";
 import { compareEntries, refOf } from "./history-reader.ts";
@@ -26,7 +26,7 @@ export interface VersionRemoval extends Pick<RequestContext, "idempotency"> {
 
 export interface RemoveVersionsRequest extends Pick<RequestContext, "grant" | "isAborted"> {
   readonly removals: readonly VersionRemoval[];
-  /** The requester may delete a version despite a retention in `governance` mode. */
+  /** Deletes versions despite a retention in `governance` mode, where the key has the action `lock`. */
   readonly mayShorten?: true | undefined;
 }
 
@@ -73,7 +73,7 @@ function needsRemoval(
   refusals: Map<VersionRemoval, DepositoError>,
 ): boolean {
   try {
-    requireWrite(grant, removal.name);
+    requireAction(grant, "delete", removal.name);
   } catch (error) {
     if (!(error instanceof DepositoError)) throw error;
     refusals.set(removal, error);
@@ -120,9 +120,10 @@ async function executeSteps(
   };
   for (const step of steps) {
     const isStored = hasFolderAndVersionRows(readLevel(replication.catalog));
+    const allowed = grant.may("lock", step.removal.name) ? request : { ...request, mayShorten: undefined };
     const command = isStored
-      ? await commandFor(options, request, step.entry)
-      : await legacyRemovalCommand(options, request, step.removal);
+      ? await commandFor(options, allowed, step.entry)
+      : await legacyRemovalCommand(options, allowed, step.removal);
     const id = step.removal.idempotency?.next();
     if (isStored && id === undefined && command !== undefined) {
       if (batch.push(command) === commandsPerBatch) await flush();

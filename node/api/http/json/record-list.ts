@@ -3,6 +3,7 @@
  * `record-json.ts`.
  */
 
+import type { FileName } from "../../../catalog/model/names.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import { asListed, type ListedFile } from "../../../catalog/tables/listed-file.ts";
 import type { HealthView } from "../../../service/health/types.ts";
@@ -32,21 +33,31 @@ const comma = json(",");
 
 /**
  * Returns `{"records":[…], …rest}`. For speed, each file's fields are copied from its catalog row without decoding, and
- * identical health values are formatted only once.
+ * identical health values are formatted only once. Attributes are left out unless `mayRead` holds.
  */
-export function serializeRecordList(records: readonly FileRecord[], healthView: HealthView, rest: object): Buffer {
+export function serializeRecordList(
+  records: readonly FileRecord[],
+  healthView: HealthView,
+  rest: object,
+  mayRead: (name: FileName) => boolean = () => true,
+): Buffer {
   const writer = new DocumentWriter(typicalRecordBytes * records.length + 4096, jsonEscaping);
   const healthCache = new HealthJsonCache(healthView);
   writer.raw(json('{"records":['));
   for (const [index, record] of records.entries()) {
     if (index > 0) writer.raw(comma);
-    writeFile(writer, asListed(record), healthCache);
+    writeFile(writer, asListed(record), healthCache, mayRead);
   }
   writer.raw(json(`],${JSON.stringify(rest).slice(1)}`));
   return writer.written;
 }
 
-function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: HealthJsonCache): void {
+function writeFile(
+  writer: DocumentWriter,
+  file: ListedFile,
+  healthCache: HealthJsonCache,
+  mayRead: (name: FileName) => boolean,
+): void {
   const sha256 = file.rawSha256;
   writer.raw(prefixes.name);
   writer.text(file.rawName);
@@ -58,7 +69,7 @@ function writeFile(writer: DocumentWriter, file: ListedFile, healthCache: Health
   writer.text(file.rawContentType);
   writer.raw(prefixes.replicas);
   writer.integer(file.replicas);
-  if (file.hasRecordAttributes)
+  if (file.hasRecordAttributes && mayRead(file.name))
     writer.raw(json(`,${JSON.stringify({ ...attributesJson(file), ...lockJson(file) }).slice(1, -1)}`));
   writer.raw(prefixes.version);
   writer.integer(file.version);

@@ -4,7 +4,12 @@
  */
 
 import { requireBucketWrite } from "../../../service/folders/buckets.ts";
-import { forbidden, requireDeposit, requireFullAccess, requireWrite } from "../../../service/request/permissions.ts";
+import {
+  requireAction,
+  requireAnywhere,
+  requireConfigure,
+  requireDeposit,
+} from "../../../service/request/permissions.ts";
 import { fileNameOf, lookupNameOf, prefixOf, type S3Exchange } from "../exchange.ts";
 
 /** @throws {DepositoError} `forbidden`; `file-not-found` for an object outside the key's folder */
@@ -12,15 +17,24 @@ export type RightsCheck = (request: Pick<S3Exchange, "grant" | "bucket" | "key">
 
 export const requireAddObject: RightsCheck = (request) => requireDeposit(request.grant, fileNameOf(request));
 
-export const requireChangeObject: RightsCheck = (request) => requireWrite(request.grant, lookupNameOf(request));
+export const requireChangeObject: RightsCheck = (request) => requireAction(request.grant, "put", lookupNameOf(request));
 
-/** For a document that lists objects. Each object is checked individually later. */
-export const requireAnyWrite: RightsCheck = ({ grant }) => {
-  if (!grant.may("add")) throw forbidden("only read");
+export const requireLockObject: RightsCheck = (request) => requireAction(request.grant, "lock", lookupNameOf(request));
+
+/** For a document that lists objects. Each object is checked later, since an add-only key may delete restic's locks. */
+export const requireAnyDelete: RightsCheck = ({ grant }) => {
+  if (grant.preset !== "add") requireAnywhere(grant, "delete");
 };
 
 export const requireChangeBucket: RightsCheck = ({ grant, bucket }) => requireBucketWrite(grant, prefixOf(bucket));
 
-export const requireChangeRules: RightsCheck = ({ grant }) => requireFullAccess(grant, "change the rules of folders");
+/** For a document whose content decides which of the two actions it needs. */
+export const requireChangeBucketOrRules: RightsCheck = (request) => {
+  if (!request.grant.may("configure", prefixOf(request.bucket))) requireChangeBucket(request);
+};
 
-export const requirePublish: RightsCheck = ({ grant }) => requireFullAccess(grant, "publish folders");
+export const requireChangeRules: RightsCheck = ({ grant, bucket }) =>
+  requireConfigure(grant, prefixOf(bucket), "change the rules of folders");
+
+export const requirePublish: RightsCheck = ({ grant, bucket }) =>
+  requireConfigure(grant, prefixOf(bucket), "publish folders");

@@ -178,11 +178,11 @@ async function requireSameVersion(
   const { grant, request } = exchange;
   requireDeclaredSize(request.headers, blob.sizeBytes);
   requireDeclaredChecksum(request.headers, attributes?.checksum);
-  const current = await ignoreNotFound(() => service.record(grant, name));
+  const current = await ignoreNotFound(() => service.record(grant, name, "add"));
   const found =
     current?.blob.blobId === blob.blobId
       ? { record: current }
-      : await service.versions.s3.find(grant, name, { type: "version", blobId: blob.blobId });
+      : await service.versions.s3.find(grant, name, { type: "version", blobId: blob.blobId }, "add");
   // A version that is gone has no lock.
   requireProtections(found !== undefined && "record" in found ? found.record : {}, request.headers);
 }
@@ -193,7 +193,7 @@ async function findCompletedObject(
   exchange: S3Exchange,
   id: string,
 ): Promise<FileRecord | undefined> {
-  const record = await ignoreNotFound(() => service.record(exchange.grant, fileNameOf(exchange)));
+  const record = await ignoreNotFound(() => service.record(exchange.grant, fileNameOf(exchange), "add"));
   return record?.attributes?.uploadId === id ? record : undefined;
 }
 

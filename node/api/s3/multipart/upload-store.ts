@@ -31,6 +31,7 @@ import { recordTag } from "../../../catalog/model/preconditions.ts";
 import type { FileRecord } from "../../../catalog/model/types.ts";
 import type { DepositRequest } from "../../../service/request/file-requests.ts";
 import type { Grant } from "../../../service/request/grant.ts";
+import { requireDeposit } from "../../../service/request/permissions.ts";
 import type { Service } from "../../../service/service.ts";
 import type { RequestContext } from "../../../service/types.ts";
 import type { ChecksumAlgorithm } from "../body/checksums.ts";
@@ -151,6 +152,8 @@ async function readUploadOf(uploads: ClientUploads, exchange: S3Exchange, id: st
 export async function requireUpload(uploads: ClientUploads, exchange: S3Exchange, id: string): Promise<Upload> {
   const upload = await readUploadOf(uploads, exchange, id);
   if (uploadOutcomeOf(upload.record) === "aborted") throw noSuchUpload(id);
+  // The key may have lost its right since it started the upload.
+  requireDeposit(exchange.grant, fileNameOf(exchange));
   requireProtections(upload, exchange.request.headers);
   return upload;
 }
@@ -215,7 +218,7 @@ export async function readUploads(uploads: ClientUploads, bucket: string): Promi
       const upload = await readUpload(uploads, id);
       const fullName = fullNameOf(upload);
       const { startedAt, replicas } = upload;
-      if (fullName.startsWith(prefix))
+      if (fullName.startsWith(prefix) && uploads.context.grant.covers(fullName))
         found.push({ key: fullName.slice(prefix.length), startedAt, replicas, uploadId: id });
     } catch (error) {
       if (!(error instanceof S3Error)) throw error; // an S3Error means that the upload was just completed or aborted

@@ -5,12 +5,13 @@
 
 import { DepositoError, hasCode } from "../../../base/errors.ts";
 import { compareNames } from "../../../catalog/model/names.ts";
-import { addOnlyMessage, requireDeposit } from "../../../service/request/permissions.ts";
+import { addOnlyMessage, requireAttributes, requireDeposit } from "../../../service/request/permissions.ts";
 import { parseAlgorithm } from "../body/checksums.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { parseObjectMetadata } from "../object/attributes.ts";
 import { ownerOf, storageClassOf } from "../object/info.ts";
+import { parseLockHeaders } from "../object/lock.ts";
 import { writeConditions } from "../request/conditions.ts";
 import { type NameEncoding, parseEncodingType, parseNumberParam } from "../request/pagination.ts";
 import { sendEmpty, sendXml } from "../response/send.ts";
@@ -58,8 +59,9 @@ async function precheckDeposit({ service }: S3Options, exchange: S3Exchange): Pr
   const { grant } = exchange;
   const name = fileNameOf(exchange);
   requireDeposit(grant, name);
-  if (grant.may("write")) return;
-  const isFree = await service.record(grant, name).then(
+  requireAttributes(grant, name, parseLockHeaders(exchange.request.headers));
+  if (grant.may("put", name)) return;
+  const isFree = await service.record(grant, name, "add").then(
     () => false,
     (error: unknown) => hasCode(error, "file-not-found"),
   );

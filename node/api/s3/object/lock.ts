@@ -70,10 +70,10 @@ export function lockRules({ service }: S3Options, { grant, bucket, key }: Object
   return service.rules.of({ clientId: grant.clientId, name: (prefixOf(bucket) + key) as FileName });
 }
 
-/** Whether the request bypasses governance-mode retention. That takes the bypass header and write permission. */
-export function bypassesGovernance({ grant, request }: Pick<S3Exchange, "grant" | "request">): true | undefined {
+/** Whether the request asks to bypass governance-mode retention. The service checks whether its key may. */
+export function bypassesGovernance({ request }: Pick<S3Exchange, "request">): true | undefined {
   const isRequested = String(request.headers["x-amz-bypass-governance-retention"]).toLowerCase() === "true";
-  return isRequested && grant.may("write") ? true : undefined;
+  return isRequested ? true : undefined;
 }
 
 /** Returns the response headers that report an object's lock. */

@@ -7,9 +7,12 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { hasCode } from "../../../base/errors.ts";
 import { type BlobId, newBlobId } from "../../../base/ids.ts";
 import { type FileName, originalName } from "../../../catalog/model/names.ts";
+import type { Action } from "../../../catalog/model/rights.ts";
 import type { FileAttributes, FileRecord } from "../../../catalog/model/types.ts";
+import { requireSight } from "../../../service/request/permissions.ts";
 import type { Retrieval } from "../../../service/types.ts";
 import type { VersionEdit } from "../../../service/versions/s3-edit.ts";
+import type { S3Entry } from "../../../service/versions/s3-find.ts";
 import { parseVersionId, type VersionId, versionIdOf } from "../../../service/versions/s3-version-id.ts";
 import { conditionHeaders } from "../../headers/conditions.ts";
 import { noSuchVersion, S3Error } from "../errors.ts";
@@ -40,10 +43,21 @@ export function requestedVersionId(
   return isUnversioned ? undefined : versionId;
 }
 
-/** Returns the record of the requested object or version. @throws as `retrieveVersion` does */
-export async function requestedRecord(options: S3Options, exchange: S3Exchange): Promise<FileRecord> {
+/**
+ * Returns the record of the requested object or version. See `requireLookup` for `purpose`.
+ * @throws as `retrieveVersion` does
+ */
+export async function requestedRecord(options: S3Options, exchange: S3Exchange, purpose?: Action): Promise<FileRecord> {
   const versionId = requestedVersionId(options, exchange);
-  return (await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId)).record;
+  const name = lookupNameOf(exchange);
+  if (versionId === undefined) return await options.service.record(exchange.grant, name, purpose);
+  return versionOf(await options.service.versions.s3.find(exchange.grant, name, requireVersionId(versionId), purpose));
+}
+
+function versionOf(found: S3Entry | undefined): FileRecord {
+  if (found === undefined) throw noSuchVersion();
+  if (found.type === "version") return found.record;
+  throw notAllowedOnDeleteMarker();
 }
 
 /**
@@ -61,20 +75,24 @@ export async function editRequestedVersion(
   const versionId = requestedVersionId(options, exchange);
   const conditionsOf = (record: FileRecord) => editConditions(request.headers, record, options.clock.wallMs());
   const context = idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes });
+  const isConditional = conditionHeaders.some((field) => field in request.headers);
+  if (isConditional && grant.covers(name)) requireSight(grant, name);
   if (versionId !== undefined) {
     const id = requireVersionId(versionId);
-    if ((await options.service.versions.s3.find(grant, name, id))?.type === "marker") throw notAllowedOnDeleteMarker();
+    if ((await options.service.versions.s3.find(grant, name, id, "put"))?.type === "marker")
+      throw notAllowedOnDeleteMarker();
     const edit = { ...context, ...editOptions, name, id, attributes, expect: conditionsOf };
     const record = await options.service.versions.s3.edit(edit);
     if (record === undefined) throw noSuchVersion();
     return record;
   }
-  const isConditional = conditionHeaders.some((field) => field in request.headers);
+
   return await options.service.edit({
     name,
     metadata: { attributes },
+    hidesRecord: true,
     preconditions: isConditional
-      ? conditionsOf(await options.service.record(grant, name))
+      ? conditionsOf(await options.service.record(grant, name, "put"))
       : { ifMatch: undefined, ifNoneMatch: undefined },
     ...context,
   });
@@ -149,11 +167,7 @@ export async function retrieveVersion(
 ): Promise<Retrieval> {
   if (versionId === undefined) return await service.retrieve(grant, name);
   const { s3 } = service.versions;
-  const id = requireVersionId(versionId);
-  const found = await s3.find(grant, name, id);
-  if (found === undefined) throw noSuchVersion();
-  if (found.type === "version") return s3.retrieval(found.record);
-  throw notAllowedOnDeleteMarker();
+  return s3.retrieval(versionOf(await s3.find(grant, name, requireVersionId(versionId))));
 }
 
 /**

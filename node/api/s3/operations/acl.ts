@@ -6,9 +6,9 @@
 import type { IncomingHttpHeaders } from "node:http";
 import { parseClientId } from "../../../base/ids.ts";
 import { hasAcls, matchesPublicReads } from "../../../catalog/folders/public-access.ts";
-import { forbidden } from "../../../service/request/permissions.ts";
+import { refusalOf } from "../../../service/request/permissions.ts";
 import { hasBody } from "../../transfer/unused-body.ts";
-import { requireAddObject, requireChangeBucket } from "../auth/rights.ts";
+import { requireAddObject, requireChangeBucketOrRules } from "../auth/rights.ts";
 import { S3Error } from "../errors.ts";
 import { fileNameOf, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../exchange.ts";
 import { ownerOf } from "../object/info.ts";
@@ -77,7 +77,7 @@ async function isTargetPublic(options: S3Options, exchange: S3Exchange): Promise
 export async function putAcl(options: S3Options, exchange: S3Exchange): Promise<void> {
   const { request } = exchange;
   await requireBucket(options, exchange);
-  const record = exchange.key === "" ? undefined : await requestedRecord(options, exchange);
+  const record = exchange.key === "" ? undefined : await requestedRecord(options, exchange, "add");
   refuseBlocked(options, exchange, request.headers);
   const acl = await readAcl(options, exchange);
   if (record === undefined) await changeBucketAcl(options, exchange, acl);
@@ -121,15 +121,24 @@ export async function prepareObjectAcl(
   if (acl !== "public-read") return;
   // Validate first: publishing would create a missing bucket, and would persist if the object key is then rejected.
   await requireBucket(options, target);
-  fileNameOf(target);
+  const name = fileNameOf(target);
   requirePublicAcls(options, target);
   const publication = publicationOf(options, target);
   const access =
     publication && options.service.publications.access(grant, { ...publication, folder: prefixOf(target.bucket) });
   // Tools send `public-read` with every object, even when their access key may not publish. That is harmless if the
   // object is public anyway.
-  if (!grant.hasFullAccess && access !== undefined && matchesPublicReads(access, key)) return;
-  if (!grant.hasFullAccess) throw forbidden("not make files public: publish the folder with the client's own secret");
+  // The first public ACL changes the publication of the whole bucket.
+  const scope = publication?.readsMarked === true ? name : prefixOf(target.bucket);
+  const mayPublish = grant.may("configure", scope);
+  if (!mayPublish && access !== undefined && matchesPublicReads(access, key)) return;
+  if (!mayPublish)
+    throw refusalOf(
+      grant,
+      "configure",
+      scope,
+      "not make files public: publish the folder with the client's own secret",
+    );
   if (publication?.readsMarked !== true) await changePublication(options, target, { readsMarked: true });
   headers["x-amz-acl"] = acl;
 }
@@ -196,7 +205,7 @@ async function readAcl(options: S3Options, exchange: S3Exchange): Promise<Acl> {
     options,
     exchange,
     aclDocument,
-    key === "" ? requireChangeBucket : requireAddObject,
+    key === "" ? requireChangeBucketOrRules : requireAddObject,
   );
   const grants = parseGrantElements(document);
   if (headerAcl !== undefined && grants.length > 0) throw conflictingAclError();

@@ -192,13 +192,13 @@ export class PublicHandler {
 
   /** Whether the file exists, even if it is private. */
   async #exists({ grant, key }: S3Exchange): Promise<boolean> {
-    return (await this.#find({ grant: grant.ofClient() }, grant.folders[0] + key)) !== undefined;
+    return (await this.#find({ grant: grant.ofClient() }, folderOf(grant) + key)) !== undefined;
   }
 
   /** Returns undefined if the file does not exist or the grant may not read it. */
   async #find({ grant }: Pick<S3Exchange, "grant">, key: string): Promise<Retrieval | undefined> {
     try {
-      return await this.#options.service.retrieve(grant, parseFileName(grant.folders[0] + key));
+      return await this.#options.service.retrieve(grant, parseFileName(folderOf(grant) + key));
     } catch (error) {
       if (hasCode(error, "file-not-found") || hasCode(error, "invalid-name")) return undefined;
       throw error;
@@ -307,4 +307,9 @@ function publicHeaders(record: FileRecord, { hasOwnOrigin }: PublicFile) {
     "Cross-Origin-Resource-Policy": "cross-origin",
     "Content-Security-Policy": hasOwnOrigin ? undefined : linkSecurityPolicyOf(contentType),
   };
+}
+
+/** The published folder that an anonymous grant reads. */
+function folderOf({ anonymous }: Grant): string {
+  return anonymous?.folder ?? "";
 }

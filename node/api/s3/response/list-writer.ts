@@ -21,7 +21,8 @@ interface ListEnvelope {
   readonly after: XmlFields;
 }
 interface ObjectFormat {
-  readonly withMetadata: boolean;
+  /** Says which objects are listed with their metadata and tags. */
+  readonly withMetadata: false | ((file: FileRecord) => boolean);
   /** The byte offset of the key in the UTF-8 of a file name. */
   readonly keyOffset: number;
   readonly escaping: Escaping;
@@ -119,7 +120,8 @@ class ObjectWriter {
     list.raw((algorithm && afterTagWith.get(algorithm)) ?? afterTag);
     list.integer(file.sizeBytes);
     list.raw(this.#classOf(file));
-    if (this.#format.withMetadata) list.raw(xml(listedMetadata(file)));
+    const { withMetadata } = this.#format;
+    if (withMetadata !== false && withMetadata(file)) list.raw(xml(listedMetadata(file)));
   }
 
   #classOf(file: ListedFile): Buffer {

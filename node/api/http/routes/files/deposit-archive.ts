@@ -12,7 +12,7 @@ import {
 } from "../../../../../client/batch-wire.ts";
 import type { HealthView } from "../../../../service/health/types.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
-import { forbidden } from "../../../../service/request/permissions.ts";
+import { requireAnywhere } from "../../../../service/request/permissions.ts";
 import type { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
 import { metadataFromHeaders, metadataHeaderSchemas } from "../../../headers/file-metadata.ts";
@@ -52,7 +52,7 @@ async function receive(
   grant: Grant,
 ): Promise<void> {
   const { request, response } = exchange;
-  if (!grant.may("add")) throw forbidden("only read");
+  requireAnywhere(grant, "add");
   const { prefix } = readQuery(exchange, depositArchiveQuery);
   const digests = checkArchiveHeaders(exchange);
   const defaults = {

@@ -217,7 +217,7 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
       const listRequest: ListRequest | SearchRequest = texts.length === 0 ? names : { ...names, search: texts };
       const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
-      const body = serializeRecordList(page.records, service.healthView(), rest);
+      const body = serializeRecordList(page.records, service.healthView(), rest, (name) => grant.may("get", name));
       sendCompressed(exchange, { status: 200, headers: jsonHeaders, body });
     },
   };

@@ -4,6 +4,7 @@ import { create as contentDisposition } from "content-disposition";
 import { retrieveArchiveQuery, selectionQuery, selectionRequest } from "../../../../../client/batch-wire.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
 import type { Grant } from "../../../../service/request/grant.ts";
+import { requireThroughout } from "../../../../service/request/permissions.ts";
 import type { Service } from "../../../../service/service.ts";
 import type { RequestQueue } from "../../../admission/request-queue.ts";
 import type { Exchange } from "../../../exchange.ts";
@@ -56,6 +57,7 @@ export function retrieveArchiveRoutes(
       },
       async handle(exchange, grant) {
         const { prefix, format } = readQuery(exchange, retrieveArchiveQuery);
+        requireThroughout(grant, ["list", "get"], prefix);
         await reserveMemory(exchange, grant);
         const folder = prefix.replace(/(?<!\/)\/+$/, "");
         // As in the CLI, the files under `a/photos/` appear in the archive under `photos/`.

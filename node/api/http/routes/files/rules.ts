@@ -67,7 +67,7 @@ export function rulesRoutes({ service, config }: ApiOptions): readonly Route[] {
           folders: visible.map(rulesJson).filter(hasFields),
           buckets: visible.map(bucketJson).filter(hasFields),
           defaultReplicas: service.rules.defaultReplicas(),
-          canChange: grant.hasFullAccess,
+          canChange: grant.mayAnywhere("configure"),
         };
         sendJson(exchange, 200, json);
       },

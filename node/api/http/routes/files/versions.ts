@@ -326,7 +326,7 @@ async function pageOf(
 ): Promise<VersionPage> {
   const { versions, events, next } = await service.versions.list({ ...request, isAborted: () => response.destroyed });
   const originJson = (place: HistoryPlace | undefined): Pick<FileVersion, "movedFrom"> =>
-    withOrigins && place !== undefined && request.grant.covers(place.name)
+    withOrigins && place !== undefined && request.grant.may("list", place.name)
       ? { movedFrom: { name: place.name, version: place.position } }
       : {};
   const visibleEvents = events.flatMap((event) => {
@@ -355,7 +355,7 @@ function eventJson(grant: Grant, event: StoredEvent): HistoryEvent | undefined {
   const fields = { name: event.name, version: event.position, at: isoTime(event.at) };
   if (event.type === "marker") return event.movedTo === undefined ? { type: "deleted", ...fields } : undefined;
   const { name: to } = event.to;
-  return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.covers(to) && { to }) };
+  return { type: "moved", ...fields, since: isoTime(event.since), ...(grant.may("list", to) && { to }) };
 }
 
 function versionJson({ record, keptUntil }: ListedVersion): FileVersion {

@@ -60,9 +60,10 @@ async function* bucketsAfter(
   prefix: string,
   token: string | undefined,
 ): AsyncGenerator<Bucket> {
+  const names = grant.ofBucketNames();
   let after = token && `${token}/`;
   for (let isLast = false; !isLast; ) {
-    const page = await service.list({ grant, prefix, delimiter: "/", after, limit: listPageSize });
+    const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
     for (const folder of page.prefixes) {
       const Name = folder.slice(0, -1);
       const isBucket = bucketName.test(Name) && Name !== allFilesBucket;
@@ -81,6 +82,8 @@ async function* bucketsAfter(
 async function creationTimeOf(service: Service, grant: Grant, prefix: string): Promise<WallMs | undefined> {
   const { createdAt } = service.buckets.row(grant, prefix) ?? {};
   if (createdAt !== undefined) return createdAt;
+  // The time of the first file is not for a user who may not list that file.
+  if (grant.preset === undefined && !grant.may("list", prefix)) return grant.client.createdAt;
   const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
   return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
 }

@@ -13,7 +13,14 @@ import { requireBucketCreate } from "../../../../service/folders/buckets.ts";
 import type { NewBucket } from "../../../../service/folders/options.ts";
 import { hasBody } from "../../../transfer/unused-body.ts";
 import { invalidBucketName, S3Error } from "../../errors.ts";
-import { bucketExists, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
+import {
+  allFilesBucket,
+  bucketExists,
+  isBucketStored,
+  prefixOf,
+  type S3Exchange,
+  type S3Options,
+} from "../../exchange.ts";
 import { lockRules } from "../../object/lock.ts";
 import { publicationOf } from "../../public/bucket-publication.ts";
 import { idempotentBucketContext, isSdkRetry } from "../../request/idempotency.ts";
@@ -55,7 +62,7 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
   const step = (fingerprint: string) => idempotentBucketContext(exchange, fingerprint);
   const context = { ...step("creation"), step };
   const isRetry = isSdkRetry(exchange) && buckets.wasCreated(context);
-  const isNew = isRetry || !(await bucketExists(options, exchange));
+  const isNew = isRetry || (await isMissing(options, exchange));
   const settings = await readRequest(options, exchange, isNew ? name : undefined);
   if (isNew) await buckets.create(grant, prefixOf(bucket), newBucket(name, settings), context);
   // Compare even after creating: a concurrent request may have created the bucket first.
@@ -67,6 +74,15 @@ export async function createBucket(options: S3Options, exchange: S3Exchange): Pr
       { BucketName: bucket },
     );
   sendEmpty(exchange, 200, { Location: `/${bucket}` });
+}
+
+/** A bucket that a user's rights name seems to exist from the start. A user who may create it really does so. */
+async function isMissing(options: S3Options, { grant, bucket }: S3Exchange): Promise<boolean> {
+  const prefix = prefixOf(bucket);
+  const mayCreate = grant.may("bucket", prefix) || grant.may("add", prefix);
+  if (grant.preset !== undefined || !mayCreate || bucket === allFilesBucket)
+    return !(await bucketExists(options, { grant, bucket }));
+  return !(await isBucketStored(options, { grant: grant.ofClient(), bucket }));
 }
 
 /** Parses the requested settings from the headers and the body. `newName` is undefined if the bucket exists. */

@@ -5,7 +5,7 @@
 
 import { hasCode } from "../../../../base/errors.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
-import { requireChangeBucket } from "../../auth/rights.ts";
+import { requireChangeBucketOrRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
 import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
@@ -42,7 +42,7 @@ function versioningOf({ service }: S3Options, { grant, bucket }: Pick<S3Exchange
 
 /** PutBucketVersioning */
 export async function putVersioning(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucket);
+  const { Status: status } = await readDocument(options, exchange, versioningDocument, requireChangeBucketOrRules);
   if (status !== "Enabled" && status !== "Suspended")
     throw new S3Error("MalformedXML", "Status must be Enabled or Suspended");
   const s3Versions = status === "Enabled" ? "enabled" : "suspended";

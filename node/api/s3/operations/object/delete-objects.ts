@@ -10,12 +10,12 @@ import { fileTag } from "../../../../catalog/model/preconditions.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
 import type { FileChange } from "../../../../service/batch/types.ts";
-import { forbidden } from "../../../../service/request/permissions.ts";
+import { refusalOf, requireSight } from "../../../../service/request/permissions.ts";
 import type { RemoveResult } from "../../../../service/types.ts";
 import { uniqueIdOf } from "../../../../service/versions/s3-find.ts";
 import { markerIdOf, parseVersionId, type VersionId } from "../../../../service/versions/s3-version-id.ts";
-import { floorToSecondMs } from "../../../headers/conditions.ts";
-import { requireAnyWrite } from "../../auth/rights.ts";
+import { conditionHeaders, floorToSecondMs } from "../../../headers/conditions.ts";
+import { requireAnyDelete } from "../../auth/rights.ts";
 import { noSuchVersion, S3Error, toS3Error } from "../../errors.ts";
 import {
   lookupNameOf,
@@ -82,7 +82,8 @@ export async function deleteObject(options: S3Options, exchange: S3Exchange): Pr
 
 /** The service takes a name outside the key's folders for a missing file, whose deletion S3 reports as a success. */
 function requireOwnFolder({ grant, bucket, key }: S3Exchange): void {
-  if (!grant.covers(prefixOf(bucket) + key)) throw forbidden(`delete only in ${grant.folders.join(", ")}`);
+  const name = prefixOf(bucket) + key;
+  if (!grant.covers(name)) throw refusalOf(grant, "delete", name, `delete only in ${grant.folders.join(", ")}`);
 }
 
 async function resultingMarkerId(
@@ -128,7 +129,10 @@ async function resolveVersion(
   conditions: IncomingHttpHeaders,
   expected: DeleteConditions,
 ): Promise<{ readonly id: VersionId; readonly isMarker: boolean }> {
-  const entry = await service.versions.s3.find(exchange.grant, lookupNameOf(exchange), id);
+  const name = lookupNameOf(exchange);
+  const entry = await service.versions.s3.find(exchange.grant, name, id, "delete");
+  const given = [...conditionHeaders.map((field) => conditions[field]), expected.sizeBytes, expected.modifiedAt];
+  if (given.some((condition) => condition !== undefined)) requireSight(exchange.grant, name);
   if (entry?.type === "version") {
     editConditions(conditions, entry.record, clock.wallMs());
     checkDeleteConditions(entry.record, expected);
@@ -173,7 +177,7 @@ async function prepareRemoval(
   if (isConditional && !isSdkRetry(exchange) && (await findDeleteMarker(options, exchange)) !== undefined)
     throw preconditionFailed("If-Match");
   if (sizeBytes !== undefined || modifiedAt !== undefined) {
-    const record = await options.service.record(exchange.grant, name);
+    const record = await options.service.record(exchange.grant, name, "list");
     checkDeleteConditions(record, { sizeBytes, modifiedAt });
     // Log commands support only tag conditions. Require the tag of the content that was just checked, in case the
     // object is replaced before the command is applied.
@@ -193,7 +197,7 @@ function checkDeleteConditions(record: FileRecord, { sizeBytes, modifiedAt }: De
 
 /** DeleteObjects. Deletes up to 1,000 keys of a bucket, and reports an error for each key that could not be deleted. */
 export async function deleteObjects(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const document = await readDocument(options, exchange, deleteDocument, requireAnyWrite);
+  const document = await readDocument(options, exchange, deleteDocument, requireAnyDelete);
   const { Object: objects = [], Quiet: isQuiet = false } = document;
   if (objects.length === 0) throw new S3Error("MalformedXML", `the request must list 1 to ${maxKeys} objects`);
   const echoed = objects.map(({ Key = "", VersionId = "" }) => Key + VersionId);

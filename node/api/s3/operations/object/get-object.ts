@@ -4,6 +4,7 @@
  */
 
 import type { OutgoingHttpHeader, OutgoingHttpHeaders } from "node:http";
+import { hasCode } from "../../../../base/errors.ts";
 import { modifiedAtOf } from "../../../../catalog/model/record-updates.ts";
 import type { Checksum, FileRecord } from "../../../../catalog/model/types.ts";
 import type { Retrieval } from "../../../../service/types.ts";
@@ -79,6 +80,7 @@ async function retrieve(options: S3Options, exchange: S3Exchange): Promise<Retri
   try {
     return await retrieveVersion(options, exchange, lookupNameOf(exchange), versionId);
   } catch (error) {
+    if (hasCode(error, "forbidden")) throw error;
     // Distinguish `NoSuchBucket` from `NoSuchKey`: some tools create a missing bucket automatically.
     if (exchange.request.method === "GET") await requireBucket(options, exchange);
     const isMarker = error instanceof S3Error && error.code === "MethodNotAllowed";

@@ -136,7 +136,7 @@ function sendList(
     after: commonPrefixFields(exchange, params, page.prefixes),
     objects: page.records,
     extraFields: { Owner: withOwner && isOwner ? ownerOf(grant) : undefined },
-    withMetadata: withMetadata && isOwner,
+    withMetadata: withMetadata && isOwner && (({ name }) => grant.may("get", name)),
     keyOffset: Buffer.byteLength(prefixOf(bucket)),
     escaping,
     defaultReplicas,

@@ -3,6 +3,7 @@
 import { version } from "../../../../base/ids.ts";
 import type { FileName } from "../../../../catalog/model/names.ts";
 import { entryTypes } from "../../../../catalog/versions/history-entries.ts";
+import { versionRefOf } from "../../../../service/versions/list-versions.ts";
 import type { S3ListItem, S3VersionsCursor } from "../../../../service/versions/s3-list.ts";
 import { markerIdOf, versionIdOf } from "../../../../service/versions/s3-version-id.ts";
 import { floorToSecondMs } from "../../../headers/conditions.ts";
@@ -50,7 +51,7 @@ export async function listVersions(options: S3Options, exchange: S3Exchange): Pr
     },
     after: commonPrefixFields(exchange, params, commonPrefixes),
     entries: items.flatMap((item) => (item.type === "group" ? [] : [toListEntry(item, Owner)])),
-    withMetadata,
+    withMetadata: withMetadata && ((file) => grant.may("get", versionRefOf(file).name)),
     keyOffset: Buffer.byteLength(bucketPrefix),
     escaping,
     defaultReplicas: options.defaultReplicas,
@@ -104,6 +105,6 @@ async function resolveCursor(
   if (position !== undefined && type !== undefined)
     return { name, entry: { type, position: version(Number(position)) }, current: Number(current) };
   const id = requireVersionId(marker);
-  const entry = await ignoreNotFound(() => options.service.versions.s3.find(grant, name as FileName, id));
+  const entry = await ignoreNotFound(() => options.service.versions.s3.find(grant, name as FileName, id, "list"));
   return { name, entry: entry ?? (id.type === "marker" ? id : undefined) };
 }

@@ -5,7 +5,7 @@
 
 import type { Retention } from "../../../../catalog/model/types.ts";
 import { versionIdOf } from "../../../../service/versions/s3-version-id.ts";
-import { requireChangeObject } from "../../auth/rights.ts";
+import { requireLockObject } from "../../auth/rights.ts";
 import { noSuchVersion, S3Error } from "../../errors.ts";
 import { lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import {
@@ -48,12 +48,12 @@ export async function getLegalHold(options: S3Options, exchange: S3Exchange): Pr
 async function lockOf(options: S3Options, exchange: S3Exchange): Promise<Lock> {
   await requireBucket(options, exchange);
   requireObjectLock(options, exchange);
-  return (await requestedRecord(options, exchange)).attributes ?? {};
+  return (await requestedRecord(options, exchange, "lock")).attributes ?? {};
 }
 
 /** PutObjectRetention. A document without a mode and a date removes the retention. */
 export async function putRetention(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const retention = parseRetention(await readDocument(options, exchange, retentionDocument, requireChangeObject));
+  const retention = parseRetention(await readDocument(options, exchange, retentionDocument, requireLockObject));
   await requireBucket(options, exchange);
   requireObjectLock(options, exchange, retention);
   await changeLock(options, exchange, { retention: retention ?? { mode: "governance", until: 0 } });
@@ -73,7 +73,7 @@ function parseRetention({ Mode, RetainUntilDate }: Parsed<typeof retentionDocume
 
 /** PutObjectLegalHold */
 export async function putLegalHold(options: S3Options, exchange: S3Exchange): Promise<void> {
-  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, requireChangeObject);
+  const { Status: status } = await readDocument(options, exchange, legalHoldDocument, requireLockObject);
   if (status !== "ON" && status !== "OFF") throw new S3Error("MalformedXML", "Status must be ON or OFF");
   await requireBucket(options, exchange);
   requireObjectLock(options, exchange);
@@ -85,7 +85,7 @@ export async function putLegalHold(options: S3Options, exchange: S3Exchange): Pr
  * may add a newer version.
  */
 async function changeLock(options: S3Options, exchange: S3Exchange, attributes: Lock): Promise<void> {
-  const id = requireVersionId(versionIdOf(await requestedRecord(options, exchange)));
+  const id = requireVersionId(versionIdOf(await requestedRecord(options, exchange, "lock")));
   if (id.type === "marker") throw noSuchVersion();
   const name = lookupNameOf(exchange);
   const context = { ...idempotentContext(exchange, { name, operation: "edit", fingerprint: attributes }), name, id };
