@@ -1,5 +1,6 @@
 /** The contents of the trash: deleted files that are still kept, as rows for one folder or for a search. */
 
+import { nameMatcher } from "../../../client/base/name-search.ts";
 import type { FileVersion } from "../../../client/index.ts";
 import { lockEndMs } from "../files/lock-end.ts";
 
@@ -26,24 +27,15 @@ function expiryMs(file: FileVersion): number {
   return Math.max(Date.parse(file.keptUntil ?? ""), lockEndMs(file));
 }
 
-/** Ignores case and accents, like the search in Files. */
-const fold = (text: string) =>
-  text
-    .normalize("NFD")
-    .replaceAll(/[\u0300-\u036f]/g, "")
-    .toLowerCase();
-
 /**
  * Returns the rows of `folder`, most recently deleted first. With a search, the rows are the files at any depth whose
- * paths contain all its words.
+ * paths match all its words.
  */
 export function trashRows(deleted: readonly FileVersion[], folder: string, search: string): readonly TrashRow[] {
-  const words = fold(search).match(/\S+/g) ?? [];
-  const pathOf = ({ name }: FileVersion) => name.slice(folder.length);
+  const words = search.match(/\S+/g) ?? [];
+  const isMatch = nameMatcher(words);
   // An empty file with the folder's own name stands for the folder, whose row is in the parent.
-  const matches = deleted.filter(
-    (file) => file.name !== folder && words.every((word) => fold(pathOf(file)).includes(word)),
-  );
+  const matches = deleted.filter(({ name }) => name !== folder && isMatch(name.slice(folder.length)));
   const groups = Map.groupBy(matches, ({ name }) => {
     const slash = words.length > 0 ? -1 : name.indexOf("/", folder.length);
     return slash === -1 ? name : name.slice(0, slash + 1);

@@ -1,6 +1,6 @@
 /**
- * Searches a client's file names for one or more substrings, ignoring case and accents. There is no index: each request
- * scans a bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
+ * Searches a client's file names for those that match. There is no index: each request scans a
+ * bounded number of catalog rows. `list.ts` delegates here if a request has a search text.
  */
 
 import { DepositoError } from "../../base/errors.ts";
@@ -12,8 +12,8 @@ import { scanScope } from "../request/scan-scope.ts";
 import type { ListPage, ListRequest } from "./list-types.ts";
 
 export interface SearchRequest extends ListRequest {
-  /** The texts that a name must all contain after the prefix, in any order. */
-  readonly search: readonly string[];
+  /** Whether the part of a name after the prefix is wanted. It is called for each row, so it must be quick. */
+  readonly search: (name: string) => boolean;
 }
 
 export function isSearch(request: ListRequest | SearchRequest): request is SearchRequest {
@@ -26,7 +26,7 @@ const rowsPerRead = 1024;
 const maxRows = 100_000;
 
 /**
- * Returns a page of the names that contain the texts after `prefix`. A matching folder is returned instead of its
+ * Returns a page of the names that match after `prefix`. A matching folder is returned instead of its
  * contents: given `photos/cats/1.jpg`, a search for `cat` finds only `photos/cats/`.
  *
  * A page may be short or empty and still have a `next`.
@@ -38,14 +38,13 @@ export async function search(
   request: SearchRequest,
   rowsInPage = maxRows,
 ): Promise<ListPage> {
-  const { grant, prefix, after, limit } = request;
+  const { grant, prefix, after, limit, search: matches } = request;
   const { clientId } = grant;
   const records: FileRecord[] = [];
   const prefixes: string[] = [];
   const page = (next?: string): ListPage => ({ records, prefixes, next });
   const scope = scanScope(catalog, grant, prefix);
   if (scope === undefined) return page();
-  const matches = matcherFor(request.search);
   const range = fileRange(clientId, scope.prefix, after);
   let { from } = range;
   let group = after === undefined || matchingGroup(after, request, matches) !== after ? undefined : after;
@@ -86,20 +85,4 @@ function matchingGroup(
     if (matches(name.slice(prefix.length, end))) return name.slice(0, end);
   }
   return undefined;
-}
-
-function matcherFor(texts: readonly string[]): (name: string) => boolean {
-  const wanted = texts.map(normalize);
-  return (name) => {
-    const normalized = normalize(name);
-    return wanted.every((text) => normalized.includes(text));
-  };
-}
-
-const isAscii = /^[\0-\x7f]*$/;
-const accents = /[\u0300-\u036f]/g;
-
-/** Unicode has a composed and a decomposed form for accented letters. Removing accents makes both forms equal. */
-function normalize(text: string): string {
-  return (isAscii.test(text) ? text : text.normalize("NFD").replaceAll(accents, "")).toLowerCase();
 }

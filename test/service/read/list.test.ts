@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { nameMatcher } from "../../../client/base/name-search.ts";
 import { systemClock } from "../../../node/base/clock.ts";
 import { TickLimiter } from "../../../node/base/flow/tick-limiter.ts";
 import { newBlobId, newClientId, parseReplicaCount, type Sha256, version } from "../../../node/base/ids.ts";
@@ -20,7 +21,7 @@ type ListOverrides = Partial<{
   delimiter: string | undefined;
   after: string | undefined;
   limit: number;
-  search: readonly string[];
+  search: (name: string) => boolean;
   isAborted: () => boolean;
 }>;
 
@@ -126,7 +127,7 @@ test("List: a search matches the names of files and folders at any depth, ignori
     "a/le Ca\u0302t/y",
     "câta",
   ]);
-  const found = await listPage(catalog, { delimiter: "/", search: ["cat"] });
+  const found = await listPage(catalog, { delimiter: "/", search: nameMatcher(["cat"]) });
   assert.deepEqual(
     [found.prefixes, namesOf(found)],
     [
@@ -134,9 +135,9 @@ test("List: a search matches the names of files and folders at any depth, ignori
       ["a/cat.txt", "câta"],
     ],
   );
-  const inside = await listPage(catalog, { delimiter: "/", search: ["cat"], prefix: "a/" });
+  const inside = await listPage(catalog, { delimiter: "/", search: nameMatcher(["cat"]), prefix: "a/" });
   assert.deepEqual([inside.prefixes, namesOf(inside)], [["a/le Ca\u0302t/"], ["a/cat.txt"]]);
-  assert.deepEqual(namesOf(await listPage(catalog, { search: ["CATS"] })), ["Cats/1", "Cats/2"]);
+  assert.deepEqual(namesOf(await listPage(catalog, { search: nameMatcher(["CATS"]) })), ["Cats/1", "Cats/2"]);
 });
 
 test("List: a search for several texts finds the names that contain all of them, in any order", async () => {
@@ -148,9 +149,28 @@ test("List: a search for several texts finds the names that contain all of them,
     "invoices/b 2026",
     "invoices/c",
   ]);
-  const page = await listPage(catalog, { delimiter: "/", search: ["invoice", "2026"] });
+  const page = await listPage(catalog, { delimiter: "/", search: nameMatcher(["invoice", "2026"]) });
   assert.deepEqual(page.prefixes, ["2026 invoices/", "invoices/2026/"]);
   assert.deepEqual(namesOf(page), ["Invoice 1 2026.pdf", "invoices/b 2026"]);
+});
+
+test("List: a search text with * is also a pattern for the whole name of a file or a folder", async () => {
+  const catalog = catalogOf(["2026/Report.PDF", "a.pdf", "a.pdf.bak", "aba", "reports/x.txt", "x a*a y"]);
+  const found = async (...texts: readonly string[]) => {
+    const page = await listPage(catalog, { delimiter: "/", search: nameMatcher(texts) });
+    return [...page.prefixes, ...namesOf(page)];
+  };
+  assert.deepEqual(await found("*.pdf"), ["2026/Report.PDF", "a.pdf"]);
+  assert.deepEqual(await found("rep*"), ["reports/", "2026/Report.PDF"]);
+  assert.deepEqual(await found("*.pdf", "2026"), ["2026/Report.PDF"]);
+  assert.deepEqual(await found("2026/*.pdf"), ["2026/Report.PDF"]);
+  assert.deepEqual(await found("a*a"), ["aba", "x a*a y"]);
+  assert.deepEqual(await found("ab*ba"), [], "the parts of a pattern do not overlap");
+});
+
+test("List: a search pattern with many stars does not backtrack", async () => {
+  const page = await listPage(catalogOf(["a".repeat(1000)]), { search: nameMatcher([`${"*a".repeat(400)}*b*`]) });
+  assert.deepEqual(namesOf(page), []);
 });
 
 test("List: a search continues where its page ended, however few matches the page had", async () => {
@@ -160,7 +180,14 @@ test("List: a search continues where its page ended, however few matches the pag
     const found: string[] = [];
     let after: string | undefined;
     do {
-      const query = { grant: grantTo({ clientId }), ...everything, delimiter: "/", search: ["found"], after, limit };
+      const query = {
+        grant: grantTo({ clientId }),
+        ...everything,
+        delimiter: "/",
+        search: nameMatcher(["found"]),
+        after,
+        limit,
+      };
       const page = await search(catalog, new TickLimiter(systemClock), query, 1024);
       found.push(...page.prefixes);
       after = page.next;
@@ -171,7 +198,7 @@ test("List: a search continues where its page ended, however few matches the pag
 
 test("List: a search skips the contents of a matching folder", async () => {
   const catalog = catalogOf([...Array.from({ length: 20_000 }, (_, at) => `big/${at}`), "small/1", "z"]);
-  const page = await listPage(catalog, { delimiter: "/", search: ["/"] });
+  const page = await listPage(catalog, { delimiter: "/", search: nameMatcher(["/"]) });
   assert.deepEqual([page.prefixes, namesOf(page)], [["big/", "small/"], []]);
   assert.ok(catalog.rowsRead < 3000, `${catalog.rowsRead} rows were read`);
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nameMatcher } from "../../../client/base/name-search.ts";
 import type { NodeId, ReplicaCount } from "../../../node/base/ids.ts";
 import type { Command } from "../../../node/catalog/commands/command-types.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
@@ -76,7 +77,7 @@ class HistoryFixture {
         "a list": () => service.list(page),
         "a list of folders": () => service.list({ ...page, delimiter: "/" }),
         "a list of a bucket": () => service.list({ ...page, prefix: folder, delimiter: "/", after: folder }),
-        "a search": () => service.list({ ...page, search: ["2"] } as typeof page),
+        "a search": () => service.list({ ...page, search: nameMatcher(["2"]) } as typeof page),
         "the sizes of folders": () => service.usage({ ...page, delimiter: "/" }),
         "an account": () => service.account(grant),
         "a deposit": () => this.cluster.deposit(0, name, Buffer.from(`new ${this.#blobs}`)),

@@ -4,6 +4,7 @@
  */
 
 import { z } from "zod";
+import { nameMatcher } from "../../../../../client/base/name-search.ts";
 import {
   type EditPlanJson,
   editPlan,
@@ -214,7 +215,8 @@ export function listRoute({ service }: ApiOptions, largeRequests: RequestQueue):
       const isAborted = () => response.destroyed;
       const names = { grant, prefix, delimiter, after, limit, isAborted };
       const texts = search === undefined ? words : [search, ...words];
-      const listRequest: ListRequest | SearchRequest = texts.length === 0 ? names : { ...names, search: texts };
+      const listRequest: ListRequest | SearchRequest =
+        texts.length === 0 ? names : { ...names, search: nameMatcher(texts) };
       const page = await service.list(listRequest);
       const rest: Omit<RecordPage, "records"> = { prefixes: [...page.prefixes], next: page.next ?? null };
       const body = serializeRecordList(page.records, service.healthView(), rest, (name) => grant.may("get", name));

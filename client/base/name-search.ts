@@ -1,0 +1,45 @@
+/** Decides which names a search finds, for the node's listing and for the console's trash. */
+
+/**
+ * Returns a test of whether a name matches all `texts`, ignoring case and accents. A text matches a name that contains
+ * it. One with `*` is also a pattern for the whole name of the file or of a folder around it, or, if it has a `/`, for
+ * the end of the path. Nothing backtracks: each text costs one pass over the name.
+ */
+export function nameMatcher(texts: readonly string[]): (name: string) => boolean {
+  const tests = texts.map(normalize).map(textMatcher);
+  return (name) => {
+    const normalized = normalize(name);
+    return tests.every((matches) => matches(normalized));
+  };
+}
+
+function textMatcher(text: string): (name: string) => boolean {
+  if (!text.includes("*")) return (name) => name.includes(text);
+  const isPath = text.includes("/");
+  const matches = patternMatcher(isPath ? `*${text}` : text);
+  return (name) => name.includes(text) || (isPath ? matches(name) : name.split("/").some(matches));
+}
+
+function patternMatcher(pattern: string): (name: string) => boolean {
+  const [start = "", ...parts] = pattern.split(/\*+/);
+  const end = parts.pop() ?? "";
+  return (name) => {
+    if (!name.startsWith(start) || !name.endsWith(end)) return false;
+    let from = start.length;
+    // The first occurrence of each part leaves the most room for the others.
+    for (const part of parts) {
+      const at = name.indexOf(part, from);
+      if (at === -1) return false;
+      from = at + part.length;
+    }
+    return from <= name.length - end.length;
+  };
+}
+
+const isAscii = /^[\0-\x7f]*$/;
+const accents = /[\u0300-\u036f]/g;
+
+/** Unicode has a composed and a decomposed form for accented letters. Removing accents makes both forms equal. */
+function normalize(text: string): string {
+  return (isAscii.test(text) ? text : text.normalize("NFD").replaceAll(accents, "")).toLowerCase();
+}
