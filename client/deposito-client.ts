@@ -6,7 +6,6 @@
 import { basic, bearer, rangeHeader } from "./base/headers.ts";
 import { encodeName } from "./base/names.ts";
 import { runtimeModule } from "./base/runtime-module.ts";
-import { isSessionToken } from "./base/session-token.ts";
 import type { Source } from "./base/source.ts";
 import {
   BatchChanges,
@@ -46,7 +45,7 @@ import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
 import { Rules } from "./operations/rules.ts";
-import { requestLink, shareLink } from "./operations/share-link.ts";
+import { createLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
 import { addUser, changePassword, endSessions, getUser, listUsers, removeUser, setUser } from "./operations/users.ts";
 import { Versions } from "./operations/versions.ts";
@@ -322,17 +321,9 @@ export class DepositoClient extends ClusterView {
    */
   async share(name: string, { seconds, signal }: Abortable & { readonly seconds: number }): Promise<string> {
     await this.stat(name, { signal });
-    const status = await this.cluster({ signal });
-    const s3 = status.shareUrl ?? status.s3;
-    if (s3 === undefined || s3 === null)
-      throw new TypeError("the node does not serve S3: its configuration has no S3 address");
     const { clientId, secret } = this.#options;
-    if (isSessionToken(secret)) return await requestLink(this.connection, name, { seconds, signal });
-    const now = new Date();
-    const endsAt = await this.#keyExpiry(signal);
-    const remainingSeconds =
-      endsAt === null ? seconds : Math.max(1, Math.floor((Date.parse(endsAt) - now.getTime()) / 1000));
-    return shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, remainingSeconds), now });
+    const keyExpiry = () => this.#keyExpiry(signal);
+    return await createLink(this.connection, { clientId, secret, name, seconds, signal, keyExpiry });
   }
 
   /** Returns when this client's key expires, or null if it never does. */

@@ -71,6 +71,19 @@ export class NodesUnreachable extends Error {
   }
 }
 
+/** Uploads broke off without a response, although the node answers other requests. A proxy's size limit does that. */
+export class UploadCutOff extends NodesUnreachable {
+  constructor({ attempts, cause }: NodesUnreachable, endpoint: string) {
+    const explained = attempts.map((attempt) =>
+      attempt.endpoint === endpoint ? { endpoint, reason: `${attempt.reason}; ${cutOffReason}` } : attempt,
+    );
+    super(explained, { cause });
+  }
+}
+
+const sizeAdvice = "(in nginx, client_max_body_size)";
+const cutOffReason = `the upload was cut off although the node answers other requests, so check the size limit of any proxy ${sizeAdvice}`;
+
 /** The bytes received differ from the bytes sent: they were corrupted in transit, or their source changed. */
 export class DigestMismatch extends Error {
   override readonly name = "DigestMismatch";
@@ -106,6 +119,13 @@ const unexpectedSlug = "unexpected-answer";
  * `what` completes the sentence "… returned 200".
  */
 export function unexpectedResponse(response: Response, endpoint: string, what: string): DepositoProblem {
+  if (response.status === 413)
+    return new DepositoProblem({
+      ...problemFieldsOf(response, endpoint),
+      slug: unexpectedSlug,
+      title: "A proxy refused the size",
+      detail: `a proxy at ${endpoint} refused the request as too large (413): raise its limit ${sizeAdvice}`,
+    });
   const isRedirect = response.type === "opaqueredirect" || (response.status >= 300 && response.status < 400);
   const target = response.headers.get("location") ?? "another address";
   return new DepositoProblem({

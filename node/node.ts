@@ -488,7 +488,7 @@ async function openApis(
     httpMetrics: new HttpMetrics(metrics),
     admission: createAdmissionControl({ clock, limits: defaultApiLimits }, clientTraffic.bufferMemory),
     s3: nodeConfig.s3 && advertisedAddress(nodeConfig.s3),
-    shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort === true ? new ShareLinks() : undefined,
+    shareLinks: nodeConfig.s3 !== undefined && config.s3.linksOnApiPort !== false ? new ShareLinks() : undefined,
     certificate: context.carryOver.certificate,
   };
   const start = (): void => {

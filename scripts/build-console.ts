@@ -17,27 +17,30 @@ const stampName = "made-of";
 
 /**
  * Adds integrity hashes to the page's scripts, because the content security policy allows only scripts with a known
- * hash.
+ * hash. Also points the page, which is served at `console`, to its assets in `console/`.
  */
-const withIntegrity: Plugin = {
-  name: "integrity",
+const finishPage: Plugin = {
+  name: "finish-page",
   transformIndexHtml: {
     order: "post",
     handler: (html, { bundle = {} }) =>
-      html.replaceAll(/<script [^>]*src="\/console\/([^"]+)"/g, (tag, name: string) => {
-        const script = bundle[name];
-        if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
-        return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
-      }),
+      html
+        .replaceAll(/<script [^>]*src="\.\/([^"]+)"/g, (tag, name: string) => {
+          const script = bundle[name];
+          if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
+          return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
+        })
+        .replaceAll(/ (src|href)="\.\//g, ' $1="./console/'),
   },
 };
 
 export const viteConfig: InlineConfig = {
   root: folder,
-  base: "/console/",
+  // Relative URLs, because a proxy may serve the node under any path.
+  base: "./",
   configFile: false,
   logLevel: "warn",
-  plugins: [withIntegrity],
+  plugins: [finishPage],
   build: {
     assetsDir: "",
     // Never inline assets: the content security policy forbids data: URLs.

@@ -4,7 +4,14 @@
  */
 
 import { orAborted, sleep } from "../base/abortable.ts";
-import { CorsRefusal, DepositoProblem, readProblem, unexpectedResponse } from "../errors.ts";
+import {
+  CorsRefusal,
+  DepositoProblem,
+  NodesUnreachable,
+  readProblem,
+  UploadCutOff,
+  unexpectedResponse,
+} from "../errors.ts";
 import { fetchTransport } from "../transport/fetch.ts";
 import { platformTransport } from "../transport/platform.ts";
 import { isStreamed, type OutgoingRequest, type Transport } from "../transport/request.ts";
@@ -138,7 +145,10 @@ export class Connection {
       const { idleMs } = idleTimer;
       if (thrown instanceof DepositoProblem) return { endpoint, error: thrown, idleMs };
       const refusal = this.#endpoints.hasResponded(endpoint) ? undefined : await detectCorsRefusal(endpoint);
-      return { endpoint, error: refusal ?? networkError(thrown, idleTimer.signal), idleMs };
+      const error = refusal ?? networkError(thrown, idleTimer.signal);
+      const isLarge = request.body !== undefined && Number(headers.get("content-length") ?? largeBytes) >= largeBytes;
+      const isCutOff = isLarge && response === undefined && !idleTimer.signal.aborted && isOutcomeUnknown(error);
+      return { endpoint, error, idleMs, isCutOff };
     } finally {
       idleTimer.stop();
       if (isStreamed(body)) body.close();
@@ -165,19 +175,11 @@ export class Connection {
   #probe(endpoint: string): Promise<boolean> {
     const inFlight = this.#probes.get(endpoint);
     if (inFlight !== undefined) return inFlight;
-    const signal = AbortSignal.timeout(probeTimeoutMs);
-    const outgoing = { method: "GET", url: `${endpoint}/livez`, headers: new Headers(), body: undefined, signal };
-    const probe = this.#transport(outgoing)
-      .then(
-        (response) => {
-          response.body?.cancel().catch(() => undefined); // a broken stream needs no cancelling
-          return true;
-        },
-        () => {
-          this.#endpoints.markUnresponsive(endpoint);
-          return false;
-        },
-      )
+    const probe = this.#statusOfLivez(endpoint)
+      .then((status) => {
+        if (status === undefined) this.#endpoints.markUnresponsive(endpoint);
+        return status !== undefined;
+      })
       .finally(() => this.#probes.delete(endpoint));
     this.#probes.set(endpoint, probe);
     return probe;
@@ -222,7 +224,29 @@ export class Connection {
     { signal, mayRetry = true }: { readonly signal?: AbortSignal | undefined; readonly mayRetry?: boolean },
   ): Promise<void> {
     this.switchFrom(failure.endpoint);
-    await sleep(retryPolicy.pauseAfter(failure, mayRetry), signal);
+    try {
+      await sleep(retryPolicy.pauseAfter(failure, mayRetry), signal);
+    } catch (error) {
+      // A proxy that refuses a size may close the connection before its 413 is read. A browser also hides a 413 that
+      // lacks CORS headers.
+      const { endpoint, isCutOff = false } = failure;
+      const isUp = error instanceof NodesUnreachable && isCutOff && (await this.#isLive(endpoint));
+      throw isUp ? new UploadCutOff(error, endpoint) : error;
+    }
+  }
+
+  /** Unlike `#probe`, is not satisfied with an error from a proxy whose node is down. */
+  async #isLive(endpoint: string): Promise<boolean> {
+    return (await this.#statusOfLivez(endpoint)) === 200;
+  }
+
+  /** Undefined if there is no response in time. */
+  async #statusOfLivez(endpoint: string): Promise<number | undefined> {
+    const signal = AbortSignal.timeout(probeTimeoutMs);
+    const outgoing = { method: "GET", url: `${endpoint}/livez`, headers: new Headers(), body: undefined, signal };
+    const response = await this.#transport(outgoing).catch(() => undefined);
+    response?.body?.cancel().catch(() => undefined); // a broken stream needs no cancelling
+    return response?.status;
   }
 
   /** Sends further requests to the node after `endpoint`. */

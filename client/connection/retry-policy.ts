@@ -63,6 +63,8 @@ export interface AttemptFailure {
   readonly error: Error;
   /** How long the connection had been idle when the attempt failed. */
   readonly idleMs: number;
+  /** Whether the other side closed the connection, without a response, while a large body was being sent. */
+  readonly isCutOff?: boolean;
 }
 
 /** The retry state of one request: exponential backoff with jitter, limited by a timeout. */

@@ -3,12 +3,14 @@
 import { hmac } from "@noble/hashes/hmac.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { encodeName } from "../base/names.ts";
+import { isSessionToken } from "../base/session-token.ts";
 import { hexOf } from "../base/sha256.ts";
-import type { Abortable, Connection } from "../connection/connection.ts";
+import { type Abortable, type Connection, readJson } from "../connection/connection.ts";
+import { clusterStatus } from "../connection/response-checks.ts";
 import type { LinkJson } from "../session-wire.ts";
 
 export interface SharedFile {
-  /** The URL of a node's S3 endpoint. */
+  /** The URL at which links are served. The signature does not cover its path, which a proxy removes. */
   readonly s3: string;
   readonly clientId: string;
   readonly secret: string;
@@ -30,7 +32,7 @@ export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFi
   const date = signedAt.slice(0, 8);
   const scope = `${date}/us-east-1/s3/aws4_request`;
   const url = new URL(s3);
-  const path = `/all-files/${name.split("/").map(escaped).join("/")}`;
+  const path = `/all-files/${escapedName(name)}`;
   const parameters = {
     "X-Amz-Algorithm": "AWS4-HMAC-SHA256",
     "X-Amz-Credential": `${clientId}/${scope}`,
@@ -44,22 +46,49 @@ export function shareLink({ s3, clientId, secret, name, seconds, now }: SharedFi
   const request = ["GET", path, query, `host:${url.host}`, "", "host", "UNSIGNED-PAYLOAD"].join("\n");
   const text = ["AWS4-HMAC-SHA256", signedAt, scope, hexOf(sha256(bytesOf(request)))].join("\n");
   const key = [date, "us-east-1", "s3", "aws4_request"].reduce(sign, bytesOf(`AWS4${secret}`));
-  return `${url.origin}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
+  return `${url.origin}${url.pathname.replace(/\/$/, "")}${path}?${query}&X-Amz-Signature=${hexOf(sign(key, text))}`;
 }
 
-/** Has a node sign the link, because S3 accepts no signature that is made with a session token. */
-export async function requestLink(
-  connection: Connection,
-  name: string,
-  { seconds, signal }: Abortable & { readonly seconds: number },
-): Promise<string> {
-  const request = {
-    method: "POST",
-    path: `/v1/links/${encodeName(name)}`,
-    json: { expiresInSeconds: seconds },
-    signal,
-  };
-  return (await connection.requestJson<LinkJson>(request, { url: "string" })).url;
+interface ShareOptions extends Abortable, Pick<SharedFile, "clientId" | "secret" | "name" | "seconds"> {
+  /** Finds out when the key expires; null if it never does. */
+  readonly keyExpiry: () => Promise<string | null>;
+}
+
+/**
+ * Returns a link at an address that works for the caller. Behind a proxy, a node knows only the `Host` that it is sent.
+ * So if the API port serves links, the link is signed for that host, but leads to the endpoint.
+ * @throws {TypeError} if the node does not serve S3.
+ */
+export async function createLink(connection: Connection, options: ShareOptions): Promise<string> {
+  const { clientId, secret, name, seconds, signal } = options;
+  const { status, endpoint } = await connection.request(
+    { method: "GET", path: "/v1/cluster", signal },
+    async (open) => ({
+      status: await readJson(open, clusterStatus),
+      endpoint: open.endpoint,
+    }),
+  );
+  const s3 = status.shareUrl ?? status.s3;
+  if (s3 === undefined || s3 === null)
+    throw new TypeError("the node does not serve S3: its configuration has no S3 address");
+  const reachable = (link: string, base: string) =>
+    status.shareUrl === undefined ? link : base + link.slice(link.indexOf(`/all-files/${escapedName(name)}?`));
+  if (isSessionToken(secret)) {
+    // The node signs, because S3 accepts no signature that is made with a session token.
+    const request = {
+      method: "POST",
+      path: `/v1/links/${encodeName(name)}`,
+      json: { expiresInSeconds: seconds },
+      signal,
+    };
+    return await connection.request(request, async (open) =>
+      reachable((await readJson<LinkJson>(open, { url: "string" })).url, open.endpoint),
+    );
+  }
+  const now = new Date();
+  const endsAt = await options.keyExpiry();
+  const keySeconds = endsAt === null ? seconds : Math.max(1, Math.floor((Date.parse(endsAt) - now.getTime()) / 1000));
+  return reachable(shareLink({ s3, clientId, secret, name, seconds: Math.min(seconds, keySeconds), now }), endpoint);
 }
 
 /** When a link expires, in milliseconds since the epoch. That is earlier than requested if its key expires first. */
@@ -67,6 +96,10 @@ export function linkExpiryMs(link: string): number {
   const query = new URL(link).searchParams;
   const signedAt = String(query.get("X-Amz-Date")).replace(/^(....)(..)(..T..)(..)/, "$1-$2-$3:$4:");
   return Date.parse(signedAt) + 1000 * Number(query.get("X-Amz-Expires"));
+}
+
+function escapedName(name: string): string {
+  return name.split("/").map(escaped).join("/");
 }
 
 /** Percent-encodes all but letters, digits and `-._~`, as signatures require. */

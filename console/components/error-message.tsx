@@ -2,7 +2,9 @@
 
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { isOverQuota } from "../../client/display/over-quota.ts";
+import { isUnexpected, UploadCutOff } from "../../client/errors.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
+import { baseUrl } from "../state/base-url.ts";
 import { text } from "../text/text.ts";
 
 interface ErrorMessageProps {
@@ -15,7 +17,7 @@ interface ErrorMessageProps {
 export function ErrorMessage({ error, message }: ErrorMessageProps) {
   if (error === undefined) return null;
   const { requestId, helpLink } = text.value;
-  if (message !== undefined || !(error instanceof DepositoProblem) || isOverQuota(error)) {
+  if (message !== undefined || !(error instanceof DepositoProblem) || isOverQuota(error) || isTooLargeForProxy(error)) {
     return (
       <p class="problem" role="alert">
         {message ?? escapeUnprintable(describeError(error))}
@@ -29,7 +31,7 @@ export function ErrorMessage({ error, message }: ErrorMessageProps) {
       </p>
       <p class="dim">
         {/* Opens in a new tab, so that this page keeps its state. */}
-        <a href={`/problems/${encodeURIComponent(error.slug)}`} target="_blank" rel="noreferrer">
+        <a href={`${baseUrl}/problems/${encodeURIComponent(error.slug)}`} target="_blank" rel="noreferrer">
           {helpLink}
         </a>
         {error.requestId !== undefined && (
@@ -43,9 +45,15 @@ export function ErrorMessage({ error, message }: ErrorMessageProps) {
   );
 }
 
+function isTooLargeForProxy(problem: DepositoProblem): boolean {
+  return problem.status === 413 && isUnexpected(problem);
+}
+
 function describeError(error: unknown): string {
-  const { unreachable, digest, overQuota, unexpected } = text.value.problems;
+  const { unreachable, digest, overQuota, proxySize, uploadCutOff, unexpected } = text.value.problems;
   if (error instanceof DepositoProblem && isOverQuota(error)) return overQuota;
+  if (error instanceof DepositoProblem && isTooLargeForProxy(error)) return proxySize;
+  if (error instanceof UploadCutOff) return uploadCutOff;
   if (error instanceof NodesUnreachable) return unreachable;
   if (error instanceof DigestMismatch) return digest;
   return error instanceof Error ? `${unexpected} ${error.message}` : unexpected;

@@ -5,6 +5,7 @@
 
 import { computed, effect, signal } from "@preact/signals";
 import { type ClusterNodeJson, type ClusterStatusJson, DepositoProblem } from "../../client/index.ts";
+import { baseUrl } from "./base-url.ts";
 import { clearEvents, connectedTo, followEvents } from "./events.ts";
 import { acceptsSessions, endpoints, session, signOutIfUnauthenticated, statusClient } from "./session.ts";
 
@@ -26,7 +27,8 @@ export const connectionProblem = signal<DepositoProblem | undefined>(undefined);
 
 /** The node that served the page, if the page's URL identifies it. */
 export const localNode = computed(() => {
-  const nodes = cluster.value?.nodes ?? [];
+  // Only a proxy serves a node under a path.
+  const nodes = baseUrl === location.origin ? (cluster.value?.nodes ?? []) : [];
   const port = Number(location.port || (location.protocol === "https:" ? 443 : 80));
   const candidates = nodes.filter(({ api }) => api.port === port);
   return (
@@ -85,10 +87,7 @@ async function fetchStatus(): Promise<void> {
     cluster.value = status;
     connection.value = "live";
     const others = status.nodes.filter(({ id }) => localNode.value !== undefined && id !== localNode.value.id);
-    const origins = [
-      location.origin,
-      ...others.filter(({ level }) => acceptsSessions(level ?? status.level)).map(originOf),
-    ];
+    const origins = [baseUrl, ...others.filter(({ level }) => acceptsSessions(level ?? status.level)).map(originOf)];
     if (origins.join() !== endpoints.value.join()) endpoints.value = origins;
   } catch (error) {
     if (statusClient.value !== requester) return;

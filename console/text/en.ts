@@ -90,6 +90,10 @@ export const en = {
     unreachable: "This node is not responding.",
     digest: "The data was corrupted in transit. Try again.",
     overQuota: "This would exceed your quota. Delete files or earlier versions, or ask an operator to raise it.",
+    proxySize:
+      "A proxy in front of the server refused an upload of this size. Ask its operator to raise the limit (in nginx, client_max_body_size).",
+    uploadCutOff:
+      "The upload was cut off, although the server responds. A proxy may limit the size of uploads (in nginx, client_max_body_size).",
     unexpected: "Something went wrong.",
   },
 };

@@ -89,6 +89,10 @@ export const pt: Text = {
     unreachable: "Este nó não está respondendo.",
     digest: "Os dados foram corrompidos na transferência. Tente novamente.",
     overQuota: "Isto excederia sua cota. Exclua arquivos ou versões anteriores, ou peça a um operador que a aumente.",
+    proxySize:
+      "Um proxy na frente do servidor recusou um envio deste tamanho. Peça ao operador para aumentar o limite (no nginx, client_max_body_size).",
+    uploadCutOff:
+      "O envio foi interrompido, embora o servidor responda. Um proxy pode estar limitando o tamanho dos envios (no nginx, client_max_body_size).",
     unexpected: "Algo deu errado.",
   },
 };

@@ -12,5 +12,10 @@ export const publishingEn = {
   noFrontPage: "The folder itself has no link. To get one, allow anyone to list files, or set an index page.",
   noIndexPage: (page: string) => `The index page ${page} does not exist in this folder, or is not public.`,
   listHelp: "The folder's link then opens a page that lists its files and subfolders.",
+  s3Address: "Public S3 address",
+  s3AddressHelp:
+    "The server is behind a proxy, and does not know at which address people reach its S3 port. This browser remembers what you enter. To set it for everyone, start the server with MINIO_SERVER_URL.",
+  s3AddressInvalid: "Enter an address such as https://s3.example.org.",
+  awaitsS3Address: "This folder is public. Enter the public S3 address to see its link.",
 };
 export type PublishingText = typeof publishingEn;

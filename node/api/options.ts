@@ -118,11 +118,14 @@ export interface ApiConfig {
   readonly registration: "open" | "admin";
   readonly metrics?: "open" | "admin";
   readonly console?: boolean | undefined;
+  /** The public URL of the API port, without a final slash. */
+  readonly consoleUrl?: string | undefined;
   readonly corsOrigins?: readonly string[];
   readonly trustedProxies?: readonly string[];
   /** `url` is the public S3 URL, if it differs from this node's own address. */
   readonly s3?: {
     readonly url?: string | undefined;
+    readonly linksOnApiPort?: boolean | undefined;
     readonly domains?: readonly string[];
     readonly storageClasses?: Readonly<Record<string, number>>;
   };

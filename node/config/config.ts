@@ -42,6 +42,13 @@ const adminToken = secret.regex(
 const origin = z
   .string()
   .refine((text) => text === "*" || isOrigin(text), "must be an origin, like https://app.example.org, or *");
+const consoleUrl = z
+  .string()
+  .refine(
+    (text) => /^https?:\/\/[^\s?#@/\\][^\s?#@\\]*$/i.test(text) && URL.canParse(text),
+    "must be a URL such as https://example.org/store, without user, query or fragment",
+  )
+  .transform((text) => new URL(text).href.replace(/\/$/, ""));
 const proxy = z
   .string()
   .refine(isProxy, "must be an IP address, a subnet like 10.0.0.0/8, or loopback, linklocal or uniquelocal");
@@ -95,6 +102,8 @@ export const schema = z.strictObject({
   metrics: z.enum(["open", "admin"]).default("open"),
   /** False turns the console off. The HTTP API is still served. */
   console: z.boolean().optional(),
+  /** The URL at which a proxy serves the root of the API port, without a final slash. */
+  consoleUrl: consoleUrl.optional(),
   /** Origins besides the node's own that may call the API from a browser, or `*` for all. */
   corsOrigins: z.array(origin).default([]),
   /** The file that gets one line per change and per refusal. Without it, there is no audit log. */
@@ -107,7 +116,7 @@ export const schema = z.strictObject({
     .strictObject({
       /** The URL advertised to clients instead of the node's own address, for example behind a proxy. */
       url: z.url({ protocol: /^https?$/, error: "must be a URL such as https://s3.example.org" }).optional(),
-      /** Whether the API port serves share links too. Unless `url` is set, new links then point there. */
+      /** Whether new share links point to the API port, unless `url` is set. By default, they do behind a proxy. */
       linksOnApiPort: z.boolean().optional(),
       region: z
         .string()

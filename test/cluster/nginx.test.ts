@@ -1,9 +1,5 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
-import { once } from "node:events";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import { request } from "undici";
@@ -12,37 +8,21 @@ import { DepositoClient } from "../../client/index.ts";
 import { signRequest } from "../api/s3/support/sign-request.ts";
 import { startCluster } from "../support/cluster.ts";
 import { freePorts } from "../support/free-ports.ts";
+import { lacksNginx, startNginx } from "../support/nginx.ts";
 
-const manual = readFileSync(new URL("../../docs/configuration.md", import.meta.url), "utf8");
-const [, location = ""] = /```nginx\n([^]*?)```/.exec(manual) ?? [];
-const program = "nginx";
-const skip = spawnSync(program, ["-v"]).status !== 0 && "NOT RUN: nginx is not installed";
-
-test("Proxies: everyday requests work through nginx as the manual configures it", { skip }, async (t) => {
-  const [s3Port = 0, ...proxies] = await freePorts(3);
-  const [api = 0, s3 = 0] = proxies;
+test("Proxies: everyday requests work through nginx as the manual configures it", { skip: lacksNginx }, async (t) => {
+  const [s3Port = 0] = await freePorts(1);
   const cluster = await startCluster(t, {
     nodes: 1,
     mapNodes: (nodes) => nodes.map((node) => ({ ...node, s3: { host: "127.0.0.1", port: s3Port } })),
   });
   const apiPort = Number(new URL(cluster.node("n1").api).port);
-  const folder = join(cluster.folder, "nginx");
-  mkdirSync(folder);
-  writeFileSync(join(folder, "nginx.conf"), configuration([[api, apiPort] as const, [s3, s3Port] as const]));
-  const nginx = spawn(program, ["-p", `${folder}/`, "-c", "nginx.conf", "-e", "error.log"], { stdio: "inherit" });
-  const ended = once(nginx, "exit");
-  t.after(async () => {
-    nginx.kill();
-    await ended;
-  });
-  const url = `http://127.0.0.1:${api}`;
-  await cluster.eventually("nginx listens", () => {
-    assert.equal(nginx.exitCode, null, "nginx has exited");
-    return request(`${url}/livez`).then(
-      () => true,
-      () => undefined,
-    );
-  });
+  const { urls } = await startNginx(
+    t,
+    [apiPort, s3Port].map((upstreamPort) => ({ upstreamPort, isPlain: true })),
+  );
+  const [url = "", s3Url = ""] = urls;
+  const s3 = Number(new URL(s3Url).port);
   const { credentials } = await cluster.registerClient();
   const client = new DepositoClient({ endpoints: [url], ...credentials });
   const authorization = basic(credentials.clientId, credentials.secret);
@@ -84,6 +64,14 @@ test("Proxies: everyday requests work through nginx as the manual configures it"
     }
   });
 
+  await t.test("share links lead to the proxy, and without it to the S3 port", async () => {
+    await client.put("shared", "text");
+    const link = await client.share("shared", { seconds: 60 });
+    assert.deepEqual([new URL(link).origin, await (await request(link)).body.text()], [url, "text"]);
+    const direct = new DepositoClient({ endpoints: [cluster.node("n1").api], ...credentials });
+    assert.equal(new URL(await direct.share("shared", { seconds: 60 })).port, String(s3Port));
+  });
+
   await t.test("S3 signatures stay valid", async () => {
     const objectRequest = {
       method: "PUT",
@@ -104,21 +92,3 @@ test("Proxies: everyday requests work through nginx as the manual configures it"
     }
   });
 });
-
-/** Debian's default configuration, with the manual's `location` block for each port. */
-function configuration(ports: readonly (readonly [from: number, to: number])[]): string {
-  const tempPaths = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${name};`);
-  const servers = ports.map(
-    ([from, to]) => `server { listen 127.0.0.1:${from}; ${location.replace("127.0.0.1:4001", `127.0.0.1:${to}`)} }`,
-  );
-  // When started as root, nginx looks up its compiled-in user, which may not exist on this machine.
-  const user = process.getuid?.() === 0 ? `user root ${execFileSync("id", ["-gn"], { encoding: "utf8" }).trim()};` : "";
-  return `daemon off; master_process off; pid nginx.pid; ${user}
-events { }
-http {
-  sendfile on; tcp_nopush on; types_hash_max_size 2048; default_type application/octet-stream; gzip on; access_log off;
-  ${tempPaths.join(" ")}
-  ${servers.join("\n  ")}
-}
-`;
-}

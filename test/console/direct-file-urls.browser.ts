@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
+import { recorded } from "./support/media.ts";
 import { startSingleNode } from "./support/single-node.ts";
 
 test("Direct file URLs: a browser plays and displays files according to their content type", async (t) => {
@@ -85,28 +86,6 @@ async function plays(page: Page): Promise<void> {
     });
   });
   assert.equal(played, "played");
-}
-
-/** Records half a second of video in the browser. */
-async function recorded(page: Page, type: string): Promise<Uint8Array<ArrayBuffer>> {
-  const base64 = await page.evaluate(async (mimeType) => {
-    const canvas = document.createElement("canvas");
-    const context = canvas.getContext("2d");
-    const recorder = new MediaRecorder(canvas.captureStream(25), { mimeType });
-    const pieces: Blob[] = [];
-    recorder.ondataavailable = ({ data }) => pieces.push(data);
-    const stopped = new Promise((resolve) => recorder.addEventListener("stop", resolve));
-    recorder.start();
-    for (let frame = 0; frame < 12; frame++) {
-      context?.fillRect(frame * 20, 0, 10, 100);
-      await new Promise((resolve) => setTimeout(resolve, 40));
-    }
-    recorder.stop();
-    await stopped;
-    const bytes = new Uint8Array(await new Blob(pieces).arrayBuffer());
-    return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
-  }, type);
-  return Uint8Array.from(Buffer.from(base64, "base64"));
 }
 
 /** Returns silent MPEG-1 layer III frames. */

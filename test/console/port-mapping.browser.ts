@@ -4,13 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { InProcessServer, mapApiPort, root } from "../server/in-process-server.ts";
 import { ConsoleUser, openBrowser } from "./support/console-user.ts";
-
-const pdf = `%PDF-1.4
-1 0 obj <</Type /Catalog /Pages 2 0 R>> endobj
-2 0 obj <</Type /Pages /Kids [3 0 R] /Count 1>> endobj
-3 0 obj <</Type /Page /Parent 2 0 R /MediaBox [0 0 200 200]>> endobj
-trailer <</Root 1 0 R>>
-%%EOF`;
+import { pdf } from "./support/media.ts";
 
 test("Console: behind a port mapping, documents are shown, and a shared page cannot act as the console", async (t) => {
   const browser = await openBrowser(t);

@@ -12,9 +12,11 @@ import { CopyButton } from "../../components/copy-button.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { fieldValue } from "../../components/form-fields.ts";
+import { S3AddressField } from "../../components/s3-address-field.tsx";
 import {
   folderLinkOf,
   publicFolders,
+  publicUrlOf,
   publish,
   readPublicFolders,
   suggestedName,
@@ -71,6 +73,7 @@ export function PublishForm({ folder, onClose, onBusy }: PublishFormProps) {
             {existing?.files !== "all" && <Exposure folder={folder} />}
             {parent !== undefined && <p>{strings.inherited(escapeUnprintable(parent.folder))}</p>}
           </div>
+          <S3AddressField />
           <PublishFields folder={folder} />
         </>
       )}
@@ -111,6 +114,7 @@ function PublicAddress({ publication }: { readonly publication: PublicFolderJson
   const { publish: strings, share, access } = text.value;
   const { url, frontPage, indexPage } = publication;
   if (url === null) return <p>{strings.noAddress}</p>;
+  if (publicUrlOf(publication) === undefined) return <p>{access.publishing.awaitsS3Address}</p>;
   const link = folderLinkOf(publication);
   return (
     <>
@@ -134,10 +138,11 @@ function PublicAddress({ publication }: { readonly publication: PublicFolderJson
 /** A link to the folder if a browser gets a page there, and otherwise the pattern of its files' addresses. */
 export function FolderAddress({ publication }: { readonly publication: PublicFolderJson }) {
   const link = folderLinkOf(publication);
-  if (publication.url === null) return <>{publication.name}</>;
+  const url = publicUrlOf(publication);
+  if (url === undefined) return <>{publication.name}</>;
   return link === undefined ? (
     <span class="mono">
-      {publication.url}
+      {url}
       <var class="dim">{text.value.access.publishing.fileName}</var>
     </span>
   ) : (

@@ -3,6 +3,7 @@
 import { effect, signal } from "@preact/signals";
 import { publicPartOf } from "../../../client/display/public-parts.ts";
 import type { PublicFolderJson, PublishOptions } from "../../../client/index.ts";
+import { needsS3Address, s3Address } from "../s3-address.ts";
 import { client, owner } from "../session.ts";
 
 /** The folders that have a public name. Undefined if they are not loaded, as with a key that may not publish. */
@@ -23,9 +24,15 @@ export function publicCoverage(folder: string): "all" | "some" | undefined {
   return parts.includes("all") ? "all" : parts.find((part) => part !== undefined);
 }
 
+/** The URL under which a folder's files are public. Undefined if there is no S3, or its address is unknown. */
+export function publicUrlOf({ url, name }: PublicFolderJson): string | undefined {
+  if (!needsS3Address.value) return url ?? undefined;
+  return s3Address.value === undefined ? undefined : `${s3Address.value}/${name}/`;
+}
+
 /** The URL of a public folder, if a browser gets a page there. Its files may be readable even if it does not. */
-export function folderLinkOf({ url, frontPage = "none" }: PublicFolderJson): string | undefined {
-  return frontPage === "none" ? undefined : (url ?? undefined);
+export function folderLinkOf(publication: PublicFolderJson): string | undefined {
+  return (publication.frontPage ?? "none") === "none" ? undefined : publicUrlOf(publication);
 }
 
 export async function readPublicFolders(signal?: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { baseUrlOf } from "../../base/addresses.ts";
 import type { ApiOptions } from "../options.ts";
+import { namesPort } from "../proxy-signs.ts";
 
 /** The known cluster members. `endpoints` is absent while the node is starting. */
 export type ClusterEndpoints = Pick<ApiOptions, "self"> & Partial<Pick<ApiOptions, "endpoints">>;
@@ -14,10 +15,8 @@ export type ClusterEndpoints = Pick<ApiOptions, "self"> & Partial<Pick<ApiOption
 export function clusterOrigins({ self, endpoints }: ClusterEndpoints, host: string | undefined): readonly string[] {
   const nodes = endpoints?.() ?? [];
   const local = nodes.find(({ id }) => id === self);
-  if (local === undefined) return [];
-  const requested = URL.parse(`${local.isSecure ? "https" : "http"}://${host}`);
-  if (requested === null || Number(requested.port || (local.isSecure ? 443 : 80)) !== local.api.port) return [];
-  const name = requested.hostname.replace(/^\[|\]$/g, "");
+  if (local === undefined || !namesPort(host, local.api.port, local.isSecure)) return [];
+  const name = new URL(`http://${host}`).hostname.replace(/^\[|\]$/g, "");
   return nodes.flatMap(({ id, api, isSecure }) => {
     const address = api.host === local.api.host ? { host: name, port: api.port } : api;
     return id === self ? [] : (URL.parse(baseUrlOf(address, { isSecure }))?.origin ?? []);

@@ -3,10 +3,11 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { DepositoError } from "../../base/errors.ts";
 import type { ApiResponse } from "../exchange.ts";
+import { forwardHostAdvice, type ProxiedRequest, seemsToHaveLostHost } from "../proxy-signs.ts";
 import { varyBy } from "../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "./cluster-origins.ts";
 
-type RequestHead = Pick<IncomingMessage, "method" | "headers">;
+type RequestHead = Pick<IncomingMessage, "method"> & ProxiedRequest;
 
 /**
  * A browser attaches its stored credentials to requests from any page, so writes from origins that are not allowed are
@@ -50,15 +51,21 @@ export class CorsPolicy {
     if (safeMethods.has(method) || !isCrossOrigin(headers)) return undefined;
     if (origin !== undefined && this.#isAllowed(origin, headers)) return undefined;
     if (this.#allowsAnyOrigin && !mayBeForged(request)) return undefined;
-    return new DepositoError(
-      "forbidden",
-      `a page from ${origin ?? "another site"} may not make changes here unless corsOrigins in the configuration lists its origin`,
-    );
+    return new DepositoError("forbidden", refusalOf(request));
   }
 
   #isAllowed(origin: string, { host }: IncomingHttpHeaders): boolean {
     return this.#origins.has(origin) || clusterOrigins(this.#cluster, host).includes(origin);
   }
+}
+
+function refusalOf(request: RequestHead): string {
+  const { origin = "another site", host, "sec-fetch-site": site } = request.headers;
+  // Without `Sec-Fetch-Site`, the refusal rests on `Host` alone.
+  if (site === undefined && seemsToHaveLostHost(request))
+    return `a proxy seems to have changed Host to ${host}, so the page from ${origin} counts as another site: ${forwardHostAdvice}. If it is another site, list it in corsOrigins`;
+  const refusal = `a page from ${origin} may not make changes here unless corsOrigins in the configuration lists its origin`;
+  return site === undefined ? `${refusal}. If that is this server's own address, ${forwardHostAdvice}` : refusal;
 }
 
 /** Whether a page from another origin may have made the browser send this write with its stored credentials. */

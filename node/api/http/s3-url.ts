@@ -1,8 +1,9 @@
-/** Works out the S3 endpoint URL that the HTTP API advertises to clients. */
+/** Works out the URLs for S3 and for share links that the HTTP API advertises to clients. */
 
 import type { Request } from "express";
 import { baseUrlOf, isWildcardAddress } from "../../base/addresses.ts";
 import type { ApiOptions } from "../options.ts";
+import { namesPort } from "../proxy-signs.ts";
 
 /** The optional fields are absent while the node is starting. */
 export type S3UrlOptions = Pick<ApiOptions, "self"> &
@@ -28,11 +29,26 @@ export function s3Url(
   );
 }
 
-/** Returns the origin by which the request arrived if share links should use it, and undefined if they use `s3Url`. */
+/**
+ * Returns the URL by which the request arrived if share links should use it, and undefined if they use `s3Url`. Behind
+ * an untrusted proxy, only its host is right, which is all that a signature covers.
+ */
 export function shareUrl(
-  { config, shareLinks }: S3UrlOptions,
+  options: S3UrlOptions,
   { protocol, host = "" }: Partial<Pick<Request, "protocol" | "host">>,
 ): string | undefined {
+  const { config, shareLinks, self, endpoints, certificate } = options;
   if (shareLinks === undefined || config?.s3?.url !== undefined) return undefined;
-  return URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin;
+  const api = endpoints?.().find(({ id }) => id === self)?.api;
+  const isDirect = api === undefined || namesPort(host, api.port, certificate !== undefined);
+  if (isDirect && config?.s3?.linksOnApiPort !== true) return undefined;
+  return (
+    requestedConsoleUrl(options, host) ?? URL.parse(`${protocol === "https" ? "https" : "http"}://${host}/`)?.origin
+  );
+}
+
+/** Returns the configured `consoleUrl` if `host` is its host. The server may be reached at other addresses too. */
+export function requestedConsoleUrl({ config }: S3UrlOptions, host: string | undefined): string | undefined {
+  const url = config?.consoleUrl;
+  return url !== undefined && new URL(url).host === host ? url : undefined;
 }

@@ -62,5 +62,8 @@ export function sendPlainPage(
 ): void {
   setSecurityHeaders(exchange.request, exchange.response, () => undefined);
   const headers = { ...extraHeaders, "Content-Type": "text/html; charset=utf-8", "Cache-Control": cacheControl };
-  sendCompressed(exchange, { status, headers: { ...exchange.response.getHeaders(), ...headers }, body: page });
+  // Links to the node's other pages become relative, because a proxy may serve the node under a path.
+  const root = "../".repeat(Math.max(0, exchange.target.path.split("/").length - 2)) || "./";
+  const body = page.replaceAll(' href="/', ` href="${root}`);
+  sendCompressed(exchange, { status, headers: { ...exchange.response.getHeaders(), ...headers }, body });
 }

@@ -23,6 +23,7 @@ import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
+import { signInFailureOf } from "./auth/signature-mismatch.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
 import { verifySigner } from "./auth/verify-signer.ts";
@@ -113,7 +114,7 @@ class S3Protocol implements Protocol {
   async #countAuthFailure(error: unknown, { request, response }: Exchange): Promise<never> {
     const isAuthFailure = error instanceof S3Error && /^(?:InvalidAccessKeyId|SignatureDoesNotMatch)$/.test(error.code);
     if (!isAuthFailure) throw error;
-    this.#failedSignIns.log(request, error.details["AWSAccessKeyId"], error.code);
+    this.#failedSignIns.log(request, error.details["AWSAccessKeyId"], signInFailureOf(error, request));
     await this.#authFailures.count(request, response);
     throw error;
   }
@@ -258,10 +259,11 @@ function redirectToConsole(options: Options, exchange: Exchange): void {
 }
 
 /**
- * Returns the console's URL for a browser that reached S3 at `host`. Returns undefined behind a proxy or a port mapping
- * (the port is not this node's own), because the console's port may then lead to another server.
+ * Returns the console's URL for a browser that reached S3 at `host`. Unless it is configured, it is unknown behind a
+ * proxy or a port mapping (the port is not this node's own), because the console's port may lead to another server.
  */
 export function consoleUrlOf({ config, self, endpoints, s3 }: Options, host: string | undefined): string | undefined {
+  if (config.console !== false && config.consoleUrl !== undefined) return `${config.consoleUrl}/console`;
   const local = endpoints?.().find(({ id }) => id === self);
   if (config.console === false || local === undefined || s3 === undefined) return undefined;
   const { api, isSecure } = local;

@@ -30,7 +30,7 @@ const readElsewhere = new Set([
 
 /** deposito's own variables, including those of the client commands, which may share the server's environment. */
 const own =
-  /^DEPOSITO_(?:BUCKETS|JOIN|LOG_LEVEL|(?:OTHER_)?(?:SECRET|ADMIN_TOKEN)|SUPERVISED|NODE|CA|CLIENT_(?:ID|SECRET)|ENDPOINTS|PROFILES?)$/;
+  /^DEPOSITO_(?:BUCKETS|JOIN|LOG_LEVEL|(?:OTHER_)?(?:SECRET|ADMIN_TOKEN)|SERVER_DIR|SUPERVISED|NODE|CA|CLIENT_(?:ID|SECRET)|ENDPOINTS|PROFILES?)$/;
 
 /** deposito needs no setting for these: it never updates itself, always syncs, and applies a changed key at each start. */
 const fulfilled = /^MINIO_(?:UPDATE|UPDATE_MINISIGN_PUBKEY|FS_OSYNC|FORCE_NEW_KEYS|SKIP_CLIENT|CI_CD)$/;
@@ -44,6 +44,8 @@ const region = (value: string): SettingValues => ({ s3: { region: value } });
 const honoured: Readonly<Record<string, (value: string) => SettingValues | string>> = {
   MINIO_DOMAIN: (value) => ({ s3: { domains: listOf(value) } }),
   MINIO_SERVER_URL: (value) => ({ s3: { url: value.replace(/\/$/, "") } }),
+  MINIO_BROWSER_REDIRECT_URL: (value) => ({ consoleUrl: value }),
+  DEPOSITO_CONSOLE_URL: (value) => ({ consoleUrl: value }),
   MINIO_API_CORS_ALLOW_ORIGIN: (value) => ({ s3: { corsOrigins: listOf(value) } }),
   MINIO_REGION_NAME: region,
   MINIO_SITE_REGION: region,

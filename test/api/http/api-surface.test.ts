@@ -88,6 +88,7 @@ const contract: readonly (readonly [string, string, Route["auth"]])[] = [
   ["get", "/docs", "none"],
   ["get", "/", "none"],
   ["get", "/console", "none"],
+  ["get", "/console/", "none"],
   ["get", "/console/{file}", "none"],
 ];
 

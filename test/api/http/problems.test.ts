@@ -71,7 +71,7 @@ describe("the status table", async () => {
       assert.match(page.headers["content-type"] ?? "", /^text\/html/);
       assert.match(page.headers["content-security-policy"] ?? "", /default-src 'none'/);
       assert.ok(page.text.includes(code) && page.text.includes(String(problems[code].status)));
-      assert.doesNotMatch(page.text, /(?:src|href)="(?!\/[a-z])/, "no external resource");
+      assert.doesNotMatch(page.text, /(?:src|href)="(?!\.\.\/[a-z])/, "no external resource");
     });
   }
 

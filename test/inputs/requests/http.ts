@@ -379,7 +379,9 @@ const cluster = [
 ];
 
 const pages = [
-  ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/"].map((path) => route(`GET ${path}`)),
+  ...["/livez", "/readyz", "/metrics", "/problems", "/openapi.json", "/docs", "/", "/console/"].map((path) =>
+    route(`GET ${path}`),
+  ),
   route("GET /problems/{code}", () => ({ params: { code: "file-not-found" } })),
   // /console returns a page whether or not the console is built, and main.js never exists.
   route("GET /console", undefined, { refusal: "" }),

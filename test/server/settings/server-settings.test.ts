@@ -151,6 +151,25 @@ test("Server settings: variables that ask for protection are refused together, b
   assert.throws(() => read({ MINIO_SERVER_URL: "minio:9000" }), /MINIO_SERVER_URL is minio:9000: it must be a URL/);
 });
 
+test("Server settings: the console's URL has two names, and a malformed one is refused", () => {
+  const minio = { MINIO_BROWSER_REDIRECT_URL: "https://a.test/minio/" };
+  assert.deepEqual(read(minio).node.values, { consoleUrl: "https://a.test/minio/" });
+  const both = read({ ...minio, DEPOSITO_CONSOLE_URL: "https://b.test" });
+  assert.deepEqual([both.node.values, both.warnings], [{ consoleUrl: "https://b.test" }, []]);
+  for (const url of [
+    "a.test:9001",
+    "/store",
+    "ftp://a.test",
+    "https://a.test/?a",
+    "https://a.test/#a",
+    "https://u@a.test",
+  ])
+    assert.throws(
+      () => read({ MINIO_BROWSER_REDIRECT_URL: url }),
+      /MINIO_BROWSER_REDIRECT_URL is .*: it must be a URL/,
+    );
+});
+
 test("Server settings: other variables are named in a warning, except those of Kubernetes' services", () => {
   const { warnings, node } = read({
     MINIO_PASSWORD: "hunter2",

@@ -83,5 +83,6 @@ export const operationNames: Readonly<Record<string, string>> = {
   "get /docs": "readApiPage",
   "get /": "openNode",
   "get /console": "openConsole",
+  "get /console/": "redirectFromConsoleFolder",
   "get /console/{file}": "readConsoleFile",
 };

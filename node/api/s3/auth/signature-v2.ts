@@ -8,6 +8,7 @@ import { isMetadataHeader } from "../../headers/file-metadata.ts";
 import { parseHttpDate } from "../../headers/http-date.ts";
 import { S3Error } from "../errors.ts";
 import { findSubresource } from "../request/subresource.ts";
+import { HeadSentAsGet } from "./signature-mismatch.ts";
 import { type SignedRequest, signaturesMatch, unsignedPayload } from "./signature-v4.ts";
 
 /** A parsed version 2 signature that has not been verified yet. */
@@ -88,15 +89,19 @@ export function verifySignatureV2(parsed: SignatureV2, signed: SignedRequest, se
     parsed.dates.map((date) => stringToSign(signed, date, pathSuffix)),
   );
   // Node decodes headers as Latin-1, one character per byte. Python signs the UTF-8 encoding of those characters.
-  const candidates = texts.flatMap((text) => [Buffer.from(text, "latin1"), Buffer.from(text)]);
-  const isValid = (text: Uint8Array) =>
-    signaturesMatch(parsed.signature, createHmac("sha1", secret).update(text).digest("base64"));
-  if (candidates.some(isValid)) return;
-  throw new S3Error("SignatureDoesNotMatch", "the signature does not match: check the secret key", {
+  const isValid = (text: string) =>
+    [Buffer.from(text, "latin1"), Buffer.from(text)].some((bytes) =>
+      signaturesMatch(parsed.signature, createHmac("sha1", secret).update(bytes).digest("base64")),
+    );
+  if (texts.some(isValid)) return;
+  const details = {
     AWSAccessKeyId: parsed.accessKey,
     StringToSign: texts[0] ?? "",
     SignatureProvided: parsed.signature,
-  });
+  };
+  if (request.method === "GET" && texts.some((text) => isValid(text.replace(/^GET/, "HEAD"))))
+    throw new HeadSentAsGet(details);
+  throw new S3Error("SignatureDoesNotMatch", "the signature does not match: check the secret key", details);
 }
 
 /** The query parameters that the signature covers, as listed in botocore. */

@@ -6,10 +6,12 @@
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { isMetadataHeader } from "../../headers/file-metadata.ts";
+import type { ProxiedRequest } from "../../proxy-signs.ts";
 import type { RequestTarget } from "../../request-target.ts";
 import { S3Error } from "../errors.ts";
 import { headerValue } from "../request/header-value.ts";
 import { canonicalRequest, sha256Hex } from "./canonical-request.ts";
+import { HeadSentAsGet, hostOrSecretMismatch } from "./signature-mismatch.ts";
 
 /** The credential scope: `<date>/<region>/s3/aws4_request`. */
 export interface Scope {
@@ -40,7 +42,7 @@ export interface SigningKey {
 
 /** The parts of a request that signature verification needs. */
 export interface SignedRequest {
-  readonly request: Pick<IncomingMessage, "method" | "headers" | "rawHeaders">;
+  readonly request: Pick<IncomingMessage, "method" | "rawHeaders"> & ProxiedRequest;
   readonly target: RequestTarget;
   readonly query: ReadonlyMap<string, string>;
   /** The hosts that the client may have signed. Defaults to the Host header. */
@@ -198,27 +200,28 @@ export function verifySignatureV4(parsed: SignatureV4, signed: SignedRequest, se
   const { request, target } = signed;
   const key = signingKey(secret, parsed.scope);
   const { signedAt, scope, signedHeaders, payload } = parsed;
-  const canonicalOf = (rawHeaders: readonly string[]) =>
-    canonicalRequest({ method: request.method ?? "", target, rawHeaders, signedHeaders, payload });
+  const canonicalOf = (method: string, rawHeaders: readonly string[]) =>
+    canonicalRequest({ method, target, rawHeaders, signedHeaders, payload });
   const isValid = (text: string | Buffer) =>
     signaturesMatch(parsed.signature, mac(key, stringToSign(signedAt, scope, text)));
-  for (const rawHeaders of headerVariants(signed, signedHeaders)) {
-    const canonical = canonicalOf(rawHeaders);
-    // Node decodes headers as Latin-1, one character per byte. Python also sends Latin-1, but signs the UTF-8 encoding.
-    if (isValid(Buffer.from(canonical, "latin1")) || isValid(canonical))
-      return { key, signedAt, scope, seed: parsed.signature };
-  }
-  const canonical = canonicalOf(request.rawHeaders);
-  throw new S3Error(
-    "SignatureDoesNotMatch",
-    `the signature does not match: check the secret key, and that no proxy changes Host, which is ${request.headers.host} here`,
-    {
-      AWSAccessKeyId: parsed.accessKey,
-      StringToSign: stringToSign(signedAt, scope, canonical),
-      SignatureProvided: parsed.signature,
-      CanonicalRequest: canonical,
-    },
-  );
+  const isSignedAs = (method: string): boolean => {
+    for (const rawHeaders of headerVariants(signed, signedHeaders)) {
+      const canonical = canonicalOf(method, rawHeaders);
+      // Node decodes headers as Latin-1, one character per byte. Python sends Latin-1 too, but signs the UTF-8 encoding.
+      if (isValid(Buffer.from(canonical, "latin1")) || isValid(canonical)) return true;
+    }
+    return false;
+  };
+  const { method = "" } = request;
+  if (isSignedAs(method)) return { key, signedAt, scope, seed: parsed.signature };
+  const canonical = canonicalOf(method, request.rawHeaders);
+  const details = {
+    AWSAccessKeyId: parsed.accessKey,
+    StringToSign: stringToSign(signedAt, scope, canonical),
+    SignatureProvided: parsed.signature,
+    CanonicalRequest: canonical,
+  };
+  throw method === "GET" && isSignedAs("HEAD") ? new HeadSentAsGet(details) : hostOrSecretMismatch(request, details);
 }
 
 /** The Accept-Encoding values that clients sign, `identity` first. A proxy may have changed or removed the header. */

@@ -5,6 +5,7 @@ import type { Grant } from "../../../service/request/grant.ts";
 import type { Service } from "../../../service/service.ts";
 import { senderOf } from "../../admission/sender.ts";
 import { S3Error } from "../errors.ts";
+import { HeadSentAsGet } from "./signature-mismatch.ts";
 
 /**
  * Passes the read barrier, and returns the key's grant with the result of `verify`, which throws if the signature does
@@ -34,7 +35,7 @@ export async function verifySigner<Result>(
     } catch (error) {
       failure = error;
     }
-    return verified !== undefined;
+    return verified !== undefined || failure instanceof HeadSentAsGet;
   });
   if (verified === undefined) throw failure;
   return verified;

@@ -16,9 +16,12 @@ describe("/console", async () => {
   const script = "const text = 'as it was built';";
   const integrity = `sha256-${createHash("sha256").update(script).digest("base64")}`;
 
-  test("is the redirect target of /", async () => {
-    const reply = await http.get("/");
-    assert.deepEqual([reply.status, reply.headers["location"]], [302, "/console"]);
+  test("is the redirect target of / and /console/, under whatever path a proxy adds", async () => {
+    for (const path of ["/", "/console/"]) {
+      const { status, headers } = await http.get(path);
+      const target = new URL(headers["location"] ?? "", `https://files.test/store${path}`);
+      assert.deepEqual([status, target.href], [302, "https://files.test/store/console"]);
+    }
   });
 
   test("explains how to build a missing console, and serves the console once it is built", async () => {
@@ -119,7 +122,6 @@ describe("/console", async () => {
 
   test("serves only its own assets", async () => {
     for (const path of [
-      "/console/",
       "/console/made-of",
       "/console/index.html",
       "/console/..%2fpackage.json",

@@ -40,12 +40,12 @@ describe("documentation pages", async () => {
     assert.equal(new Set(ids).size, ids.length, "an id occurs twice");
     for (const [, target = ""] of docs.matchAll(/(?:href|src|action)="([^"]*)"/g)) {
       if (target.startsWith("#")) assert.ok(ids.includes(target.slice(1)), target);
-      else if (target.startsWith("/problems/"))
+      else if (target.startsWith("./problems/"))
         assert.ok(
           problemCodes.some((code) => target.endsWith(`/${code}`)),
           target,
         );
-      else assert.notEqual((await http.get(target)).status, 404, target);
+      else assert.ok(target.startsWith("./") && (await http.get(target.slice(1))).status !== 404, target);
     }
   });
 

@@ -24,6 +24,13 @@ function verify(request: SignedRequest, at = nowMs): void {
 
 const authorization = (signature: string) => `AWS AKIAIOSFODNN7EXAMPLE:${signature}`;
 
+test("S3 signature 2: a GET that was signed as HEAD is refused, and the error says so", () => {
+  const date = "Tue, 27 Mar 2007 19:36:42 +0000";
+  const signature = createHmac("sha1", secret).update(`HEAD\n\n\n${date}\n/photos/a`).digest("base64");
+  const request = requestOf("GET", "/photos/a", { date, authorization: authorization(signature) });
+  assert.throws(() => verify(request), { code: "SignatureDoesNotMatch", message: /signed as HEAD/ });
+});
+
 test("S3 signature 2: the published examples are accepted", () => {
   const date = "Tue, 27 Mar 2007 19:36:42 +0000";
   const get = { date, authorization: authorization("bWq2s1WEIj+Ydj0vQ697zp+IXMU=") };

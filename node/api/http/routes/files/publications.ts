@@ -152,7 +152,7 @@ function publishContextOf(exchange: Exchange, grant: Grant, name: FileName, fing
  */
 function publicUrlOf(name: PublicName, s3: string | null, [domain]: readonly string[] = []): string | null {
   if (s3 === null) return null;
-  const url = new URL(`/${name}/`, s3);
+  const url = new URL(`${name}/`, s3.replace(/\/?$/, "/"));
   // A wildcard certificate covers only one label, so over HTTPS a name with dots needs a path-style URL.
   if (domain === undefined || (name.includes(".") && url.protocol === "https:")) return url.href;
   url.hostname = `${name}.${domain}`;

@@ -1,5 +1,5 @@
 /**
- * HTTP routes that serve the web console: its HTML page, its static assets and the redirect from `/`. The page's
+ * HTTP routes that serve the web console: its HTML page, its static assets and the redirects to it. The page's
  * content security policy limits its API requests to the nodes of this cluster.
  */
 
@@ -12,24 +12,29 @@ import { plainPage, sendPlainPage } from "../../../pages/plain-page.ts";
 import { send, sendEmpty, varyBy } from "../../../response.ts";
 import { type ClusterEndpoints, clusterOrigins } from "../../cluster-origins.ts";
 import type { Route } from "../../route.ts";
-import { type S3UrlOptions, s3Url, shareUrl } from "../../s3-url.ts";
+import { requestedConsoleUrl, type S3UrlOptions, s3Url, shareUrl } from "../../s3-url.ts";
 
-/** `GET /`, `GET /console` and `GET /console/{file}`; none if the console is turned off. */
+/** `GET /console`, its assets and the redirects to it; none if the console is turned off. */
 export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOptions): readonly Route[] {
   if (options.config?.console === false) return [];
   const { consolePage } = options;
+  // The node does not know the path under which a proxy serves it, so `root` is relative to the request.
+  const redirect = (path: string, root: string): Route => ({
+    method: "get",
+    path,
+    auth: "none",
+    doc: {
+      summary: "Redirect to the console",
+      responses: { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
+    },
+    handle(exchange) {
+      const Location = `${requestedConsoleUrl(options, exchange.request.host) ?? root}/console`;
+      sendEmpty(exchange, 302, { Location, "Cache-Control": "no-cache" });
+    },
+  });
   const page = { "text/html": { schema: z.string() } };
   return [
-    {
-      method: "get",
-      path: "/",
-      auth: "none",
-      doc: {
-        summary: "Redirect to the console",
-        responses: { 302: { description: "A redirect to `/console`", headers: z.object({ Location: z.string() }) } },
-      },
-      handle: (exchange) => sendEmpty(exchange, 302, { Location: "/console", "Cache-Control": "no-cache" }),
-    },
+    redirect("/", "."),
     {
       method: "get",
       path: "/console",
@@ -47,13 +52,17 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
         const { host } = exchange.request.headers;
         const origins = {
           nodeOrigins: clusterOrigins(options, host),
-          s3Origin: shareUrl(options, exchange.request) ?? URL.parse(s3Url(options, host) ?? "")?.origin,
+          s3Origin:
+            shareUrl(options, exchange.request) === undefined
+              ? URL.parse(s3Url(options, host) ?? "")?.origin
+              : "'self'",
         };
         if (file !== undefined)
           return sendPageFile(exchange, file, { ...pageHeaders(file, origins), "Cache-Control": "no-cache" });
         sendPlainPage(exchange, 503, missingPage, "no-store");
       },
     },
+    redirect("/console/", ".."),
     {
       method: "get",
       path: "/console/{file}",
@@ -79,7 +88,7 @@ export function consoleRoutes(options: PageOptions & ClusterEndpoints & S3UrlOpt
 }
 
 /**
- * The origins that the page may contact: the cluster's other nodes, and this node's S3 port, which serves shared files.
+ * The origins that the page may contact: the cluster's other nodes, and the origin that serves share links.
  */
 interface AllowedOrigins {
   readonly nodeOrigins: readonly string[];
@@ -107,7 +116,7 @@ function sendPageFile(exchange: Exchange, file: PageFile, headers: OutgoingHttpH
 /**
  * Returns the page's security headers. Deposited files share the page's origin, so the policy allows only the scripts
  * from the build, by hash. Previews use `blob:` URLs. Images that could act as documents use `data:` URLs, which have
- * no origin. Streamed media and paged documents load from the S3 origin, where they can safely act as documents.
+ * no origin. Streamed media and paged documents load from share links, which are sandboxed unless their type is inert.
  */
 function pageHeaders({ bytes }: PageFile, { nodeOrigins, s3Origin }: AllowedOrigins): OutgoingHttpHeaders {
   const scripts = [
