@@ -25,8 +25,10 @@ import {
 import { ChosenSecrets } from "./access/chosen-secrets.ts";
 import { editClient, listClients } from "./access/client-admin.ts";
 import { GuessLimit } from "./access/guess-limit.ts";
+import { policyOperations } from "./access/policies.ts";
 import { startResealing } from "./access/reseal-secrets.ts";
 import { Signers } from "./access/signers.ts";
+import { userOperations } from "./access/users.ts";
 import { batchOperations } from "./batch/batch-operations.ts";
 import { ClusterEvents } from "./cluster/cluster-events.ts";
 import { clusterJobs, registerJobMetrics } from "./cluster/cluster-jobs.ts";
@@ -128,11 +130,14 @@ export function createService(node: ServiceOptions): RunningService {
     signer: (accessKey) => signers.signer(accessKey),
     rotateSecret: async (grant, context) => {
       if (grant.isRoot) throw forbidden("not replace its secret: start the server with another root password");
+      if (grant.key?.isUser) throw forbidden("not replace a secret: change the password with `deposito user set`");
       if (grant.key !== undefined) throw forbidden("not replace a secret: remove the key and create a new one");
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },
     resetSecret: (clientId, context) => replaceSecret({ ...options, signers }, { clientId }, context),
     ...keyOperations({ ...options, signers, chosenSecrets, throttle: urgentThrottle, closing: closing.signal }),
+    users: userOperations({ ...options, signers, chosenSecrets, guesses }),
+    policies: policyOperations(options),
     publications: publicationOperations(folders, barrier),
     buckets: bucketOperations(folders),
     clients: (page) => listClients(options, page),

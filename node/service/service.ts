@@ -17,6 +17,8 @@ import type { KeyOperations } from "./access/access-keys.ts";
 import type { RegisterClientContext } from "./access/authentication.ts";
 import type { ClientEdit, ClientPage, ClientPageRequest } from "./access/client-admin.ts";
 import type { GuessLimit, Sender } from "./access/guess-limit.ts";
+import type { PolicyOperations } from "./access/policies.ts";
+import type { UserOperations } from "./access/users.ts";
 import type { BatchOperations } from "./batch/types.ts";
 import type { NodeJobs } from "./cluster/cluster-jobs.ts";
 import type { BucketOperations } from "./folders/buckets.ts";
@@ -72,6 +74,8 @@ export interface Service extends KeyOperations, BatchOperations {
   authenticate(credentials: Proof, sender?: Sender): Promise<Grant>;
   /** Skips the read barrier if this node already knows the client. For operations that accept `confirm`. */
   authenticateOptimistically(credentials: Proof, sender?: Sender): Promise<OptimisticGrant>;
+  readonly users: UserOperations;
+  readonly policies: PolicyOperations;
   /** Limits the guesses at chosen secrets. The two methods above apply it; whoever uses `signer` must do so too. */
   readonly guesses: Pick<GuessLimit, "gate">;
   /** Whether the secret behind the grant is still valid, according to this node's catalog. */

@@ -55,7 +55,7 @@ export class ClientAccess {
     response.locals.access = this.#credentialGuard(grant, response, reauthenticate);
   }
 
-  /** Returns a guard that aborts a long request when the secret it started with is replaced. */
+  /** Returns a guard that aborts a long request when the secret or the rights that it started with are replaced. */
   #credentialGuard(grant: Grant, response: ApiResponse, reauthenticate: () => Promise<unknown>): CredentialGuard {
     const { clock, service } = this.#options;
     const startMs = clock.monotonicMs();
@@ -68,7 +68,10 @@ export class ClientAccess {
           if (!service.isValid(grant)) response.destroy();
         }),
       confirm: async () => {
-        if (!isFresh()) await reauthenticate();
+        if (isFresh()) return;
+        await reauthenticate();
+        if (grant.key !== undefined && !service.isValid(grant))
+          throw new DepositoError("forbidden", "the rights of this key were changed during the request: send it again");
       },
     };
   }

@@ -10,7 +10,14 @@ import { refuse } from "../model/preconditions.ts";
 import { allows, type Rights } from "../model/rights.ts";
 import { secretFingerprint } from "../model/secret-fingerprint.ts";
 import type { Actor, CatalogView, Outcome } from "../model/types.ts";
-import { type AccessKey, isFullAccess, readAccessKey, readKeyByName, readKeyBySecret } from "../tables/access-keys.ts";
+import {
+  type AccessKey,
+  hasChangingRights,
+  isFullAccess,
+  readAccessKey,
+  readKeyByName,
+  readKeyBySecret,
+} from "../tables/access-keys.ts";
 import type { Draft } from "../tables/draft.ts";
 import { readRights } from "../tables/key-rights.ts";
 import { readClient } from "../tables/read-rows.ts";
@@ -115,16 +122,19 @@ export function resolveActor<C extends Command>(
 /** The limits of a key for a change to the file `name`. */
 export function actorFor(key: AccessKey | undefined, rights: Rights, name: string): Actor {
   if (key === undefined) return owner;
-  const isPlain = key.isUser === undefined && key.parent === undefined;
   return {
     isLimited: !isFullAccess(key),
-    mayOnlyAdd: isPlain ? key.can !== "write" : !allows(rights, "delete", originalName(name as FileName) ?? name),
+    mayOnlyAdd: hasChangingRights(key)
+      ? !allows(rights, "delete", originalName(name as FileName) ?? name)
+      : key.can !== "write",
   };
 }
 
 const owner: Actor = { isLimited: false, mayOnlyAdd: false };
 
+/** The name that the command writes. */
 function nameIn(command: Command): string {
+  if (command.type === "edit") return command.newName ?? command.name;
   return "name" in command ? (command.name ?? "") : "";
 }
 

@@ -88,6 +88,11 @@ export function isFullAccess({ can, folder, endsAt }: Pick<AccessKey, "can" | "f
   return can === "write" && folder === "" && endsAt === undefined;
 }
 
+/** Whether the key is a user or a service account, and not a plain key. */
+export function hasChangingRights({ isUser, parent }: AccessKey): boolean {
+  return isUser === true || parent !== undefined;
+}
+
 export type Folders = readonly [string, ...string[]];
 
 /** The prefixes of the names that the key can access; `[""]` for all names. */

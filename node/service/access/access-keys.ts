@@ -9,8 +9,17 @@ import type { Throttle } from "../../base/flow/background-throttle.ts";
 import { type ClientId, newClientId, parseClientId } from "../../base/ids.ts";
 import { isClientIdTaken } from "../../catalog/apply/decide-client.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { Rights } from "../../catalog/model/rights.ts";
 import type { CatalogReader, ClientRecord } from "../../catalog/model/types.ts";
-import { type AccessKey, decodeKeyId, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import {
+  type AccessKey,
+  decodeKeyId,
+  publicIdOf,
+  readAccessKey,
+  readKeyByPublicId,
+  readRootKey,
+} from "../../catalog/tables/access-keys.ts";
+import { readRights } from "../../catalog/tables/key-rights.ts";
 import { keyBySecretRange } from "../../catalog/tables/keys.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
@@ -19,7 +28,7 @@ import type { ChangeListener } from "../request/audit-changes.ts";
 import type { Credentials, Grant } from "../request/grant.ts";
 import { requireFullAccess } from "../request/permissions.ts";
 import { proposeAs } from "../request/propose.ts";
-import { proposeOnce, type SettingContext } from "../request/propose-once.ts";
+import { proposeSetting, type SettingContext } from "../request/propose-once.ts";
 import type { RequestContext } from "../types.ts";
 import { isKnownId, newSecret } from "./authentication.ts";
 import { clientNotFound } from "./client-admin.ts";
@@ -39,6 +48,17 @@ const maxKeys = 1000;
 
 const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] as const;
 export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
+type ServiceAccountFields = Pick<AccessKey, "parent" | "rights" | "description" | "policyDocument">;
+
+/** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */
+export const usesRightsOnly = { can: "read", folder: "" } as const;
+
+export interface ListedKey extends AccessKey {
+  /** Empty while a service account's user is disabled. */
+  readonly effectiveRights: Rights;
+  /** Set for the service account of a user. */
+  readonly user: string | undefined;
+}
 
 /** Manages a client's access keys. Only a key with full access can create or remove keys. */
 export interface KeyOperations {
@@ -46,8 +66,8 @@ export interface KeyOperations {
   client(clientId: ClientId): Promise<ClientRecord>;
   /** See `removeClient` in `remove-client.ts`. */
   removeClient(clientId: ClientId, context?: RemoveClientContext): Promise<ClientRecord | undefined>;
-  /** Lists the client's keys, oldest first. A restricted key sees only itself. */
-  keys(grant: Grant): Promise<readonly AccessKey[]>;
+  /** Lists the client's keys, oldest first, without its users. A restricted key sees only itself. */
+  keys(grant: Grant): Promise<readonly ListedKey[]>;
   /**
    * Creates a key. Its secret is returned only to the caller. Pass `credentials` derived from the request to make
    * retries create the same key.
@@ -64,6 +84,8 @@ export interface KeyOperations {
   ensureRootKey(wanted: RootCredentials | undefined, onChange?: ChangeListener): Promise<RootKey>;
   /** Whether a client or a key signs in with this id, according to the local catalog. False if that is closed. */
   isKnownId(id: string): boolean;
+  /** The client that has the root key, according to the local catalog. */
+  rootClientId(): ClientId | undefined;
   /** Records that a request was admitted, to update `usedAt`. */
   recordUse(grant: Grant): void;
   /**
@@ -86,6 +108,7 @@ export function keyOperations(options: Options): KeyOperations {
     removeClient: (clientId, context) => removeClient(options, clientId, context),
     keys: async (grant) => await listKeys(options.replication.catalog, grant),
     isKnownId: (id) => isKnownId(options, id),
+    rootClientId: () => readRootKey(options.replication.catalog)?.clientId,
     recordUse: (grant) => uses.add(grant),
     addKey: (grant, key, context) => addKey(options, grant, key, context),
     removeKey: (grant, keyId, context) => removeKey(options, grant, keyId, context),
@@ -94,24 +117,38 @@ export function keyOperations(options: Options): KeyOperations {
   };
 }
 
-async function listKeys(catalog: CatalogReader, grant: Grant): Promise<readonly AccessKey[]> {
-  if (!grant.hasFullAccess) return grant.key === undefined ? [] : [grant.key];
-  const rows = await catalog.range({ ...keyBySecretRange(grant.clientId), limit: maxKeys });
+async function listKeys(catalog: CatalogReader, grant: Grant): Promise<readonly ListedKey[]> {
+  const keys = grant.hasFullAccess ? await readKeys(catalog, grant.clientId) : [grant.key];
+  return keys.flatMap((key) => {
+    if (key === undefined || key.isUser) return [];
+    const user = key.parent && readAccessKey(catalog, key.parent)?.name;
+    return { ...key, effectiveRights: readRights(catalog, key) ?? [], user };
+  });
+}
+
+/** All keys of a client, with its users, oldest first. Concurrent requests may have passed the limit by a few. */
+export async function readKeys(catalog: CatalogReader, clientId: ClientId): Promise<readonly AccessKey[]> {
+  const rows = await catalog.range({ ...keyBySecretRange(clientId), limit: 2 * maxKeys });
   const keys = rows.flatMap(({ value }) => readAccessKey(catalog, decodeKeyId(value)) ?? []);
   return keys.toSorted((one, other) => one.createdAt - other.createdAt);
 }
 
-async function addKey(
-  options: Options,
+/** @throws {DepositoError} `limit-reached` */
+export async function requireRoomForKey(catalog: CatalogReader, clientId: ClientId): Promise<void> {
+  if ((await readKeys(catalog, clientId)).length >= maxKeys)
+    throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
+}
+
+export async function addKey(
+  options: ServiceOptions & KeySecretOptions,
   grant: Grant,
-  { id, secret: chosenSecret, ...settings }: NewKey,
+  { id, secret: chosenSecret, ...settings }: NewKey & ServiceAccountFields,
   { credentials, isAborted }: Parameters<KeyOperations["addKey"]>[2] = {},
 ): ReturnType<KeyOperations["addKey"]> {
   requireFullAccess(grant, "manage keys");
   const { replication, clock, random } = options;
   const key = { ...settings, ...normalizeFolders(settings), name: checkChosen({ id, secret: chosenSecret }) };
-  if ((await listKeys(replication.catalog, grant)).length >= maxKeys)
-    throw new DepositoError("limit-reached", `the client has reached the limit of ${maxKeys} keys: remove some first`);
+  await requireRoomForKey(replication.catalog, grant.clientId);
   const keyId = parseClientId(credentials?.clientId ?? "") ?? newClientId(random);
   const { clientId } = grant;
   const secret = chosenSecret ?? credentials?.secret ?? newSecret(random);
@@ -125,6 +162,7 @@ async function addKey(
   });
   if (outcome.type === "refused") {
     if (outcome.code === "precondition-failed") throw new DepositoError("name-taken", outcome.detail);
+    if (outcome.code === "file-not-found") throw new DepositoError("key-not-found", outcome.detail);
     if (readAccessKey(replication.catalog, keyId) !== undefined) throw usedForAnotherKey();
     if (credentials === undefined || !isClientIdTaken(replication.catalog, keyId)) throw refusalError(outcome);
     throw new DepositoError(
@@ -156,12 +194,29 @@ async function removeKey(
   if (context.idempotency?.storedResponse(catalog)?.type === "done") return;
   const key = readKeyByPublicId(catalog, id);
   if (key?.clientId !== clientId) throw new DepositoError("key-not-found", `the client has no key ${id}`);
-  const { keyId } = key;
-  // The command carries only the generated id, which the audit log's other lines do not show for a key with a chosen id.
+  if (key.isUser) throw new DepositoError("key-not-found", `${id} is a user: run \`deposito user remove ${id}\``);
+  await removeKeyRow(replication, grant, key, context);
+}
+
+export async function removeKeyRow(
+  replication: ServiceOptions["replication"],
+  grant: Grant,
+  key: AccessKey,
+  context: SettingContext,
+): Promise<void> {
+  const command = { type: "remove-key", clientId: key.clientId, keyId: key.keyId } as const;
+  await auditKeyAs(grant, publicIdOf(key), () => proposeSetting(replication, command, context, grant));
+}
+
+/** Commands carry only a key's generated id, which the audit log's other lines do not show if it has a chosen one. */
+export async function auditKeyAs<Value>(grant: Grant, keyId: string, change: () => Promise<Value>): Promise<Value> {
   const { onChange } = grant;
-  grant.onChange = onChange && ((change, isCertain) => onChange({ ...change, keyId: id }, isCertain));
-  const outcome = await proposeOnce(replication, { type: "remove-key", clientId, keyId }, context, grant);
-  if (outcome.type === "refused") throw refusalError(outcome);
+  grant.onChange = onChange && ((made, isCertain) => onChange({ ...made, keyId }, isCertain));
+  try {
+    return await change();
+  } finally {
+    grant.onChange = onChange;
+  }
 }
 
 async function account(

@@ -12,7 +12,7 @@ import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import { levelOfCommand } from "../../catalog/commands/command-layouts.ts";
 import { isRecentCommand } from "../../catalog/journal/recent-commands.ts";
 import type { ClientRecord } from "../../catalog/model/types.ts";
-import { readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { hasChangingRights, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
 import { readClient, readLevel } from "../../catalog/tables/read-rows.ts";
 import type { ServiceOptions } from "../options.ts";
 import { type Credentials, Grant, hashSecret, type Proof, readSecretRow, type SecretRow } from "../request/grant.ts";
@@ -97,6 +97,9 @@ export async function authenticateOptimistically(
 ): Promise<OptimisticGrant> {
   const { replication, barrier, clock } = options;
   const row = readRow(options, credentials);
+  // The log checks secrets, but not rights, and this node may not know yet that a user's rights were changed.
+  if (row?.key !== undefined && hasChangingRights(row.key))
+    return { grant: await authenticate(options, credentials, sender), confirm: async () => undefined };
   const grant = row && (await verify(options, row, credentials, sender));
   if (grant !== undefined) {
     const confirm = async () => {

@@ -22,6 +22,9 @@ export interface AuditChange {
     | "delete-bucket"
     | "add-key"
     | "remove-key"
+    | "edit-user"
+    | "set-policy"
+    | "remove-policy"
     | "set-root-key"
     | "add-remote"
     | "set-remote"
@@ -39,6 +42,7 @@ export interface AuditChange {
   readonly versionId?: BlobId | undefined;
   readonly folder?: string;
   readonly keyId?: string;
+  readonly policy?: string;
 }
 
 /**
@@ -57,7 +61,10 @@ export function changesOf(command: Command, outcome: Outcome | undefined): reado
     return entryChanges(command, outcome?.type === "done" ? outcome.entries : undefined);
   if (command.type === "add-key" || command.type === "set-root-key")
     return [{ change: command.type, keyId: publicIdOf(command) }];
-  if (command.type === "remove-key") return [{ change: command.type, keyId: command.keyId }];
+  if (command.type === "remove-key" || command.type === "edit-user")
+    return [{ change: command.type, keyId: command.keyId }];
+  if (command.type === "set-policy" || command.type === "remove-policy")
+    return [{ change: command.type, policy: command.policy }];
   if ("name" in command && command.type !== "set-publication")
     return fileChanges(command, outcome !== undefined && "record" in outcome ? outcome.record : undefined);
   return command.type === "replace-rules" ? [{ change: "set-rules" }] : folderChanges(command);

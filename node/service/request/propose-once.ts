@@ -1,6 +1,6 @@
 /**
- * Proposes idempotent changes that consist of one command and involve no file: folder settings, the removal of an
- * access key, and membership changes. Changes to files use `run-change.ts` instead.
+ * Proposes idempotent changes that consist of one command and involve no file: folder settings, keys and users,
+ * and membership changes. Changes to files use `run-change.ts` instead.
  */
 
 import { hash } from "node:crypto";
@@ -9,6 +9,7 @@ import type { FolderCommand } from "../../catalog/apply/decide-folders.ts";
 import { uuidFrom } from "../../catalog/codec/uuid-bytes.ts";
 import type { CommandOf } from "../../catalog/commands/command-types.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { UserCommand } from "../../catalog/commands/user-commands.ts";
 import { indexOfCommand } from "../../catalog/journal/recent-commands.ts";
 import { wasDone } from "../../catalog/journal/stored-responses.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
@@ -21,7 +22,7 @@ import type { RequestIdempotency } from "./idempotency.ts";
 import { proposeAs } from "./propose.ts";
 
 /** A change to a client's settings or keys. */
-type SettingCommand = FolderCommand | CommandOf<"replace-rules" | "remove-key">;
+type SettingCommand = FolderCommand | UserCommand | CommandOf<"replace-rules" | "add-key" | "remove-key">;
 export type SettingContext = Partial<Pick<RequestContext, "isAborted" | "idempotency">>;
 export type MemberCommand = CommandOf<"add-member" | "remove-member" | "drain-member" | "set-member">;
 export type RemoteAdminCommand = CommandOf<"add-remote" | "set-remote" | "forget-remote">;

@@ -1,0 +1,111 @@
+/** Service operations on a client's policies: named rights that are attached to users. */
+
+import { DepositoError } from "../../base/errors.ts";
+import type { ClientId } from "../../base/ids.ts";
+import { maxPolicyBytes } from "../../catalog/model/limits.ts";
+import type { Right, Rights } from "../../catalog/model/rights.ts";
+import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import { policyNameOfKey, policyRange } from "../../catalog/tables/keys.ts";
+import { builtInRights, isPolicyName, policyNameRule, readPolicy } from "../../catalog/tables/policies.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+import { proposeSetting } from "../request/propose-once.ts";
+import { checkRights, requireUserLevel } from "./user-input.ts";
+
+export interface Policy {
+  readonly name: string;
+  /** The IAM document, as it was given. */
+  readonly document: string;
+  readonly rights: Rights;
+  readonly isBuiltIn: boolean;
+  readonly updatedAt?: WallMs | undefined;
+}
+
+/** An IAM document and what it compiles to. */
+export interface CompiledPolicy {
+  readonly document: string;
+  readonly rights: readonly Right[];
+}
+
+/** All need a key with full access. @throws {DepositoError} `forbidden` */
+export interface PolicyOperations {
+  /** The built-in policies, and then the client's own by name. */
+  list(grant: Grant): Promise<readonly Policy[]>;
+  get(grant: Grant, name: string): Promise<Policy | undefined>;
+  /** Creates or replaces a policy. @throws {DepositoError} `invalid-body`, `limit-reached` */
+  set(grant: Grant, policy: CompiledPolicy & { readonly name: string }): Promise<void>;
+  /** Succeeds if there is no such policy. @throws {DepositoError} `precondition-failed`: a user has it */
+  remove(grant: Grant, name: string): Promise<void>;
+}
+
+/** Small enough to list without paging. */
+const maxPolicies = 1000;
+
+const builtInActions: Readonly<Record<string, readonly string[]>> = {
+  consoleAdmin: ["s3:*"],
+  readonly: ["s3:GetBucketLocation", "s3:GetObject"],
+  readwrite: ["s3:*"],
+  writeonly: ["s3:PutObject"],
+};
+
+export function policyOperations({ replication, clock }: ServiceOptions): PolicyOperations {
+  const { catalog } = replication;
+  const storedNames = async (clientId: ClientId): Promise<readonly string[]> =>
+    (await catalog.range({ ...policyRange(clientId), limit: 2 * maxPolicies })).map(({ key }) => policyNameOfKey(key));
+  return {
+    async list(grant) {
+      requireFullAccess(grant, "manage policies");
+      const names = [...builtInRights.keys(), ...(await storedNames(grant.clientId))];
+      return names.flatMap((name) => findPolicy(catalog, grant.clientId, name) ?? []);
+    },
+    async get(grant, name) {
+      requireFullAccess(grant, "manage policies");
+      return findPolicy(catalog, grant.clientId, name);
+    },
+    async set(grant, { name, ...compiled }) {
+      requireFullAccess(grant, "manage policies");
+      requireUserLevel(catalog);
+      const { clientId } = grant;
+      const fields = { clientId, policy: checkPolicyName(name), ...checkPolicy(compiled), at: clock.wallMs() };
+      if (readPolicy(catalog, clientId, name) === undefined && (await storedNames(clientId)).length >= maxPolicies)
+        throw new DepositoError(
+          "limit-reached",
+          `the client has ${maxPolicies} policies, the limit: remove some first`,
+        );
+      await proposeSetting(replication, { type: "set-policy", ...fields }, {}, grant);
+    },
+    async remove(grant, name) {
+      requireFullAccess(grant, "manage policies");
+      const { clientId } = grant;
+      if (findPolicy(catalog, clientId, name) === undefined) return;
+      requireUserLevel(catalog);
+      await proposeSetting(replication, { type: "remove-policy", clientId, policy: name }, {}, grant);
+    },
+  };
+}
+
+function findPolicy(view: CatalogView, clientId: ClientId, name: string): Policy | undefined {
+  const rights = builtInRights.get(name);
+  if (rights !== undefined) {
+    const statement = { Effect: "Allow", Action: builtInActions[name], Resource: ["arn:aws:s3:::*"] };
+    const document = JSON.stringify({ Version: "2012-10-17", Statement: [statement] });
+    return { name, document, rights, isBuiltIn: true };
+  }
+  const stored = isPolicyName(name) ? readPolicy(view, clientId, name) : undefined;
+  if (stored === undefined) return undefined;
+  return { name, document: stored.document, rights: stored.rights, updatedAt: stored.updatedAt, isBuiltIn: false };
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkPolicyName(name: string): string {
+  if (!isPolicyName(name)) throw new DepositoError("invalid-body", `a policy's name ${policyNameRule}`);
+  return name;
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkPolicy({ document, rights }: CompiledPolicy): Pick<Policy, "document" | "rights"> {
+  if (Buffer.byteLength(document) > maxPolicyBytes || !document.isWellFormed())
+    throw new DepositoError("invalid-body", `a policy must be text of at most ${maxPolicyBytes} bytes`);
+  return { document, rights: checkRights(rights) };
+}

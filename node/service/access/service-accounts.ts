@@ -1,0 +1,96 @@
+/**
+ * Service operations on service accounts: keys for programs, which have the rights of a user or of the client, and
+ * follow when those change. A policy of their own can only narrow them.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import { maxLabelLength } from "../../catalog/model/limits.ts";
+import type { CatalogView, WallMs } from "../../catalog/model/types.ts";
+import {
+  type AccessKey,
+  type KeyId,
+  maxDescriptionLength,
+  publicIdOf,
+  readAccessKey,
+  readKeyByPublicId,
+  readRootKey,
+} from "../../catalog/tables/access-keys.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { requireFullAccess } from "../request/permissions.ts";
+import { addKey, readKeys, usesRightsOnly } from "./access-keys.ts";
+import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
+import { type CompiledPolicy, checkPolicy } from "./policies.ts";
+import { requireUserLevel } from "./user-input.ts";
+
+export interface NewServiceAccount extends ChosenCredentials {
+  /** A user's name, or the id that the caller signed in with. */
+  readonly parent: string;
+  readonly label?: string | undefined;
+  readonly description?: string | undefined;
+  readonly endsAt?: WallMs | undefined;
+  readonly policy?: CompiledPolicy | undefined;
+}
+
+export interface ServiceAccount {
+  readonly key: AccessKey;
+  /** The user's name. For the client's own service accounts, the id of the root key or else of the client. */
+  readonly parent: string;
+}
+
+/** `Service.removeKey` removes a service account. */
+export interface ServiceAccountOperations {
+  addServiceAccount(
+    grant: Grant,
+    account: NewServiceAccount,
+  ): Promise<{ readonly key: AccessKey; readonly secret: string }>;
+  /** Those of `parent`, or all; oldest first. */
+  serviceAccounts(grant: Grant, parent?: string): Promise<readonly ServiceAccount[]>;
+}
+
+export function serviceAccountOperations(options: ServiceOptions & KeySecretOptions): ServiceAccountOperations {
+  const { catalog } = options.replication;
+  return {
+    async addServiceAccount(grant, { parent, policy, id, secret, label, description, endsAt }) {
+      requireFullAccess(grant, "manage keys");
+      requireUserLevel(catalog);
+      checkText("name", label, maxLabelLength);
+      checkText("description", description, maxDescriptionLength);
+      if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
+        throw new DepositoError("invalid-body", "the expiry is in the past: give a later time");
+      const { document: policyDocument, rights } = policy === undefined ? {} : checkPolicy(policy);
+      const fields = { id, secret, label, description, endsAt, policyDocument, rights };
+      return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentIdOf(catalog, grant, parent) });
+    },
+    async serviceAccounts(grant, parent) {
+      requireFullAccess(grant, "manage keys");
+      const wanted = parent === undefined ? undefined : parentIdOf(catalog, grant, parent);
+      return (await readKeys(catalog, grant.clientId))
+        .filter((key) => key.parent !== undefined && (wanted === undefined || key.parent === wanted))
+        .map((key) => ({ key, parent: parentNameOf(catalog, key) ?? "" }));
+    },
+  };
+}
+
+/** The client stands for its keys with full access, so that a new root password does not end their service accounts. */
+function parentIdOf(catalog: CatalogView, { clientId, publicId }: Grant, name: string): KeyId {
+  const key = readKeyByPublicId(catalog, name);
+  if (name === publicId || name === clientId || (key?.clientId === clientId && key.isRoot)) return clientId;
+  if (key?.clientId !== clientId || !key.isUser) throw new DepositoError("key-not-found", `there is no user ${name}`);
+  return key.keyId;
+}
+
+/** See `ServiceAccount.parent`. Undefined for other keys. */
+function parentNameOf(catalog: CatalogView, { clientId, parent }: AccessKey): string | undefined {
+  if (parent === undefined) return undefined;
+  const key = parent === clientId ? readRootKey(catalog) : readAccessKey(catalog, parent);
+  return key?.clientId === clientId ? publicIdOf(key) : parent;
+}
+
+function checkText(what: string, text: string | undefined, maxLength: number): void {
+  if (text !== undefined && (text.length > maxLength || !text.isWellFormed()))
+    throw new DepositoError(
+      "invalid-body",
+      `a service account's ${what} must be text of at most ${maxLength} characters`,
+    );
+}

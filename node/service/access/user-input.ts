@@ -1,0 +1,51 @@
+/** Checks what a request says about a user, and whether the cluster can store users yet. */
+
+import { DepositoError } from "../../base/errors.ts";
+import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
+import { hasFeature } from "../../catalog/model/level.ts";
+import { isHidden, maxNameBytes } from "../../catalog/model/names.ts";
+import { maxRights, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
+import type { CatalogView } from "../../catalog/model/types.ts";
+import { readLevel } from "../../catalog/tables/read-rows.ts";
+import { isValidSecret, secretRule } from "./chosen-secrets.ts";
+
+/** An upgrade may take days, so this is no error that clients retry. @throws {DepositoError} `forbidden` */
+export function requireUserLevel(catalog: CatalogView): void {
+  if (hasFeature(readLevel(catalog), "users")) return;
+  throw new DepositoError(
+    "forbidden",
+    "the cluster has no users, policies or sign-out until all its nodes are upgraded: see `deposito status`",
+  );
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkUserName(text: string): KeyName {
+  const name = parseKeyName(text);
+  if (name === undefined) throw new DepositoError("invalid-body", `a user's name ${keyNameRule}`);
+  return name;
+}
+
+/** @throws {DepositoError} `invalid-body`, which never quotes the password */
+export function checkPassword(password: string): void {
+  if (!isValidSecret(password)) throw new DepositoError("invalid-body", `a password ${secretRule}`);
+}
+
+/** MinIO's Helm chart creates this user on every install whose values do not say otherwise. */
+export function isPublishedPassword(name: string, password: string): boolean {
+  return name === "console" && password === "console123";
+}
+
+/** @throws {DepositoError} `invalid-body` */
+export function checkRights(given: readonly Right[]): Rights {
+  const rights = normalizeRights(given);
+  if (rights.length > maxRights)
+    throw new DepositoError("invalid-body", `rights can name at most ${maxRights} prefixes: give a folder above them`);
+  const invalid = rights.find(
+    ({ prefix }) => isHidden(prefix) || /^\/|[\0\p{Cs}]/u.test(prefix) || Buffer.byteLength(prefix) > maxNameBytes,
+  );
+  if (invalid === undefined) return rights;
+  throw new DepositoError(
+    "invalid-body",
+    `no name can begin with ${JSON.stringify(invalid.prefix.slice(0, 100))}: give a prefix such as photos/, without a slash in front`,
+  );
+}

@@ -1,0 +1,240 @@
+/**
+ * Service operations on users: access keys of a client that have a name, a password and rights that can be changed.
+ * Users share the client's names and quota.
+ */
+
+import { DepositoError } from "../../base/errors.ts";
+import { newClientId } from "../../base/ids.ts";
+import { refusalError } from "../../catalog/commands/refusal-error.ts";
+import type { EditUserCommand, UserChange } from "../../catalog/commands/user-commands.ts";
+import type { Rights } from "../../catalog/model/rights.ts";
+import type { CatalogView, Outcome, WallMs } from "../../catalog/model/types.ts";
+import { type AccessKey, publicIdOf, readAccessKey, readKeyByPublicId } from "../../catalog/tables/access-keys.ts";
+import { readRights } from "../../catalog/tables/key-rights.ts";
+import { maxAttachedPolicies } from "../../catalog/tables/policies.ts";
+import type { ServiceOptions } from "../options.ts";
+import type { Grant } from "../request/grant.ts";
+import { forbidden, requireFullAccess } from "../request/permissions.ts";
+import { proposeOnce, proposeSetting, type SettingContext } from "../request/propose-once.ts";
+import { auditKeyAs, readKeys, removeKeyRow, requireRoomForKey, usesRightsOnly } from "./access-keys.ts";
+import type { GuessLimit, Sender } from "./guess-limit.ts";
+import { type KeySecretOptions, secretFields } from "./new-key.ts";
+import { checkPolicyName } from "./policies.ts";
+import { type ServiceAccountOperations, serviceAccountOperations } from "./service-accounts.ts";
+import { checkPassword, checkRights, checkUserName, isPublishedPassword, requireUserLevel } from "./user-input.ts";
+
+export interface User {
+  readonly name: string;
+  /** The user's own rights, without those of its policies. */
+  readonly rights: Rights;
+  readonly policies: readonly string[];
+  /** What the user may do while enabled. */
+  readonly effectiveRights: Rights;
+  readonly isDisabled: boolean;
+  /** Everybody knows the password, so the user has no rights until a key with full access sets another. */
+  readonly hasPublishedPassword: boolean;
+  readonly createdAt: WallMs;
+  readonly usedAt?: WallMs | undefined;
+}
+
+export interface NewUser extends Pick<UserChange, "rights" | "policies" | "isDisabled"> {
+  readonly name: string;
+  readonly password: string;
+}
+
+/**
+ * All need a key with full access, except where said.
+ * @throws {DepositoError} `forbidden`; `key-not-found`: no such user; `invalid-body`, also for an unknown policy
+ */
+export interface UserOperations extends ServiceAccountOperations {
+  /** By name. A user sees only itself, and another restricted key sees nobody. */
+  list(grant: Grant): Promise<readonly User[]>;
+  /** A user may ask for itself. */
+  get(grant: Grant, name: string): Promise<User>;
+  /** @throws {DepositoError} `name-taken`, `limit-reached` */
+  add(grant: Grant, user: NewUser, context?: SettingContext): Promise<User>;
+  set(
+    grant: Grant,
+    name: string,
+    change: UserChange & { readonly password?: string | undefined },
+    context?: SettingContext,
+  ): Promise<User>;
+  /** Removes the user's service accounts too. */
+  remove(grant: Grant, name: string, context?: SettingContext): Promise<void>;
+  /**
+   * For the user itself. Ends its sessions. The current password is needed because a session may have been left open.
+   * @throws {DepositoError} `forbidden` if that is wrong, `too-many-requests`
+   */
+  changePassword(
+    grant: Grant,
+    passwords: { readonly current: string; readonly password: string },
+    sender: Sender | undefined,
+    context?: SettingContext,
+  ): Promise<void>;
+  /** For any key: makes its session tokens invalid on every node. */
+  endSessions(grant: Grant, context?: SettingContext): Promise<void>;
+}
+
+type Options = ServiceOptions & KeySecretOptions & { readonly guesses: GuessLimit };
+
+export function userOperations(options: Options): UserOperations {
+  const { replication } = options;
+  const { catalog } = replication;
+  return {
+    ...serviceAccountOperations(options),
+    async list(grant) {
+      const keys = grant.hasFullAccess ? await readKeys(catalog, grant.clientId) : [grant.key];
+      const users = keys.flatMap((key) => (key?.isUser ? describeUser(catalog, key) : []));
+      return users.sort((one, other) => (one.name < other.name ? -1 : 1));
+    },
+    async get(grant, name) {
+      if (name !== grant.publicId) requireFullAccess(grant, "manage users");
+      return describeUser(catalog, requireUser(catalog, grant, name));
+    },
+    add: (grant, user, context = {}) => addUser(options, grant, user, context),
+    async set(grant, name, change, context = {}) {
+      requireFullAccess(grant, "manage users");
+      await editUser(options, grant, requireUser(catalog, grant, name), change, context);
+      return describeUser(catalog, requireUser(catalog, grant, name));
+    },
+    async remove(grant, name, context = {}) {
+      requireFullAccess(grant, "manage users");
+      if (wasDone(catalog, context)) return;
+      const user = requireUser(catalog, grant, name);
+      for (const key of await readKeys(catalog, grant.clientId))
+        if (key.parent === user.keyId) await removeKeyRow(replication, grant, key, {});
+      await removeKeyRow(replication, grant, user, context);
+    },
+    async changePassword(grant, { current, password }, sender, context = {}) {
+      const { key } = grant;
+      if (grant.isRoot) throw forbidden("not change its password: start the server with another root password");
+      if (!key?.isUser) throw forbidden("not change a password, because it is no user");
+      if (key.hasPublishedPassword)
+        throw forbidden(`not replace a published password: ask the owner to run \`deposito user set ${key.name}\``);
+      if (wasDone(catalog, context)) return;
+      checkPassword(password);
+      const gate = sender && options.guesses.gate(grant.publicId, key, sender);
+      if (!(await options.chosenSecrets.matches(key, current, gate)))
+        throw new DepositoError("forbidden", "the current password is wrong");
+      await editUser(options, grant, key, { password }, context);
+    },
+    async endSessions(grant, context = {}) {
+      requireUserLevel(catalog);
+      await proposeSetting(
+        replication,
+        { type: "end-sessions", clientId: grant.clientId, keyId: grant.keyId },
+        context,
+        grant,
+      );
+    },
+  };
+}
+
+async function addUser(options: Options, grant: Grant, user: NewUser, context: SettingContext): Promise<User> {
+  requireFullAccess(grant, "manage users");
+  const { replication, clock, random } = options;
+  const { catalog } = replication;
+  requireUserLevel(catalog);
+  const name = checkUserName(user.name);
+  if (!wasDone(catalog, context)) {
+    const { rights = [], policies = [] } = checkChange(user);
+    await requireRoomForKey(catalog, grant.clientId);
+    const ids = { keyId: newClientId(random), clientId: grant.clientId };
+    const command = {
+      type: "add-key",
+      ...ids,
+      ...usesRightsOnly,
+      ...(await passwordFields(options, ids, name, user.password)),
+      name,
+      isUser: true,
+      isSecretChosen: true,
+      isDisabled: user.isDisabled === true ? true : undefined,
+      rights,
+      policies: policies.length === 0 ? undefined : policies,
+      label: undefined,
+      endsAt: undefined,
+      at: clock.wallMs(),
+    } as const;
+    const outcome = await proposeOnce(replication, command, context, grant);
+    if (outcome.type === "refused" && outcome.code === "precondition-failed")
+      throw new DepositoError("name-taken", `another user or key has the name ${name}: choose another name`);
+    requireDone(outcome);
+  }
+  return describeUser(catalog, requireUser(catalog, grant, name));
+}
+
+async function editUser(
+  options: Options,
+  grant: Grant,
+  user: AccessKey,
+  { password, ...change }: Parameters<UserOperations["set"]>[2],
+  context: SettingContext,
+): Promise<void> {
+  const { replication } = options;
+  const { clientId, keyId } = user;
+  const name = publicIdOf(user);
+  const checked = checkChange(change);
+  const secret = password === undefined ? {} : await passwordFields(options, user, name, password);
+  const command = { type: "edit-user", clientId, keyId, ...checked, ...secret } as const;
+  const outcome = await auditKeyAs(grant, name, () => proposeOnce(replication, command, context, grant));
+  if (readAccessKey(replication.catalog, keyId) === undefined) throw userNotFound(name);
+  requireDone(outcome);
+}
+
+function checkChange({ rights, isDisabled, policies, attach, detach }: UserChange): UserChange {
+  const checkNames = (names: readonly string[] | undefined): readonly string[] | undefined => {
+    if (names !== undefined && names.length > maxAttachedPolicies)
+      throw new DepositoError("invalid-body", `a user can have at most ${maxAttachedPolicies} policies`);
+    return names && [...new Set(names.map(checkPolicyName))].sort();
+  };
+  return {
+    rights: rights && checkRights(rights),
+    isDisabled,
+    policies: checkNames(policies),
+    attach: checkNames(attach),
+    detach: checkNames(detach),
+  };
+}
+
+async function passwordFields(
+  options: Options,
+  ids: Pick<AccessKey, "keyId" | "clientId">,
+  name: string,
+  password: string,
+): Promise<Pick<AccessKey, "secretHash"> & Pick<EditUserCommand, "sealedSecret" | "hasPublishedPassword">> {
+  checkPassword(password);
+  const { secretHash, sealedSecret } = await secretFields(options, ids, { secret: password, isChosen: true });
+  if (!isPublishedPassword(name, password)) return { secretHash, sealedSecret };
+  options.logger.warn(
+    { user: name },
+    `this user has the default password of MinIO's Helm chart, and gets no rights until you set another: deposito user set ${name} --password`,
+  );
+  return { secretHash, sealedSecret, hasPublishedPassword: true };
+}
+
+function wasDone(catalog: CatalogView, { idempotency }: SettingContext): boolean {
+  return idempotency?.storedResponse(catalog)?.type === "done";
+}
+
+/** The log refuses an unknown policy as something that was not found. */
+function requireDone(outcome: Outcome): void {
+  if (outcome.type !== "refused") return;
+  throw outcome.code === "file-not-found" ? new DepositoError("invalid-body", outcome.detail) : refusalError(outcome);
+}
+
+function describeUser(catalog: CatalogView, key: AccessKey): User {
+  const { rights = [], policies = [], isDisabled = false, hasPublishedPassword = false, createdAt, usedAt } = key;
+  const effectiveRights = readRights(catalog, { ...key, isDisabled: undefined }) ?? [];
+  const name = publicIdOf(key);
+  return { name, rights, policies, effectiveRights, isDisabled, hasPublishedPassword, createdAt, usedAt };
+}
+
+function requireUser(catalog: CatalogView, { clientId }: Grant, name: string): AccessKey {
+  const key = readKeyByPublicId(catalog, name);
+  if (key?.clientId !== clientId || !key.isUser) throw userNotFound(name);
+  return key;
+}
+
+function userNotFound(name: string): DepositoError {
+  return new DepositoError("key-not-found", `there is no user ${name}`);
+}
