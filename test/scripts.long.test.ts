@@ -87,6 +87,19 @@ test("Scripts: .ci/run waits for the simulator that runs beside the other steps,
   assert.match(stdout, /seed 7 failed\n✖ simulator failed with exit code 3, .*\n\nFailed: simulator\n$/);
 });
 
+test("Scripts: .ci/run repeats the failed tests of an early step at its end", {
+  skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
+}, (t) => {
+  const { write, runCi } = emptyProject(t);
+  write(".ci/run", readFileSync(join(root, ".ci/run"), "utf8"));
+  for (const name of [".ci/chromium", ".ci/programs", "bin/node"]) write(name, "#!/bin/sh\n");
+  const failure = 'echo "✔ good"; echo "✖ failing tests:"; echo "✖ bad"; echo "    at stack"; exit 1';
+  write("bin/npm", `#!/bin/sh\nif [ "$*" = "test --silent" ]; then ${failure}; fi\n`);
+  const { status, stdout } = runCi();
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /━━ Failed in: tests\n✖ failing tests:\n✖ bad\n\nFailed: tests\n$/);
+});
+
 test("Scripts: .ci/run puts the installed programs on PATH, passes without the others, and lists what could not run", {
   skip: process.platform === "linux" ? false : "NOT RUN: needs the Linux timeout command",
 }, (t) => {
