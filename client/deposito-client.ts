@@ -44,6 +44,7 @@ import { createBucket, deleteBucket, listBuckets } from "./operations/buckets.ts
 import { type CopyOptions, copyFile } from "./operations/copy.ts";
 import { withHealth } from "./operations/legacy-records.ts";
 import { type CommonPrefix, sortedEntries } from "./operations/listing.ts";
+import { registerClient } from "./operations/register-client.ts";
 import { Rules } from "./operations/rules.ts";
 import { createLink } from "./operations/share-link.ts";
 import { sumUsagePages, type Usage } from "./operations/usage.ts";
@@ -85,8 +86,8 @@ export interface PageOptions {
   /** Groups the names that contain this string after the prefix. Use `/` to list a folder. */
   readonly delimiter?: string | undefined;
   /**
-   * List only names that contain this text after the prefix, ignoring case. A page may then be short or empty and still
-   * have a `next`.
+   * List only names that contain this text after the prefix, ignoring case. A text with `*` also matches as a pattern
+   * for a whole file or folder name, such as `*.pdf`. A page may then be short or empty and still have a `next`.
    */
   readonly search?: string | undefined;
   /**
@@ -129,8 +130,9 @@ export class DepositoClient extends ClusterView {
   /** Registers a new client. Keep the secret: it is not shown again. */
   static register(options: RegisterOptions): Promise<RegisteredClient> {
     const { label, adminToken } = options;
-    const connection = new Connection(options, adminToken === undefined ? undefined : bearer(adminToken));
-    return connection.requestJson({ method: "POST", path: "/v1/clients", json: { label }, isChange: true }, newSecret);
+    return registerClient(new Connection(options, adminToken === undefined ? undefined : bearer(adminToken)), {
+      label,
+    });
   }
 
   /** The number and size of this client's files, who the caller is, and the caller's rights. */

@@ -7,6 +7,7 @@ import type { Publishing as PublishOptions } from "./publish-wire.ts";
 import type { GroupLevel as ClusterLevel, MadeKey as CreatedKey, DepositAnswerJson as DepositResult } from "./wire.ts";
 
 export { isBucketName, suggestBucketName } from "./base/bucket-names.ts";
+export { type Action, allows, presetActions } from "./base/rights.ts";
 export type { Bytes, Source } from "./base/source.ts";
 export type {
   EditOptions,

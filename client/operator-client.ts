@@ -18,6 +18,7 @@ import {
 } from "./connection/response-checks.ts";
 import type { InvitationJson, InvitationRequest } from "./invitation-wire.ts";
 import type { ClusterJobsJson } from "./jobs-wire.ts";
+import { registerClient } from "./operations/register-client.ts";
 import { Remotes } from "./operations/remotes.ts";
 import type {
   AddNodeRequest,
@@ -30,6 +31,8 @@ import type {
   MachineRemovalJson,
   NodeEdit,
   NodeMembershipJson,
+  RegisterClientRequest,
+  RegisteredClient,
   RotatedSecret,
   UnsafeFileJson,
 } from "./wire.ts";
@@ -136,6 +139,11 @@ export class OperatorClient extends ClusterView {
     const { acceptDataLoss = false, signal } = options;
     const path = `/v1/cluster/machines/${encodeURIComponent(machine)}${acceptDataLoss ? "?accept-data-loss" : ""}`;
     return this.connection.requestJson({ method: "DELETE", path, isChange: true, signal }, machineRemoval);
+  }
+
+  /** Registers a new client, which has its own names and quota. Keep the secret: it is not shown again. */
+  addClient(options: RegisterClientRequest & Abortable = {}): Promise<RegisteredClient> {
+    return registerClient(this.connection, options);
   }
 
   /** Yields every registered client, ordered by id. */

@@ -1,8 +1,7 @@
 /** The JSON of rights, which users, service accounts and the caller's own account report. */
 
 import { z } from "zod";
-
-const actions = ["list", "get", "add", "put", "delete", "lock", "bucket", "configure"] as const;
+import { actions } from "./base/rights.ts";
 
 export const right = z
   .strictObject({
@@ -16,7 +15,6 @@ export const right = z
     }),
   })
   .meta({ id: "Right" });
-export type Right = z.infer<typeof right>;
 
 /** Rights only add up. */
 export const rights = z.array(right).readonly();

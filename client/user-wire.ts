@@ -4,9 +4,9 @@ import { z } from "zod";
 import { right, rights } from "./right-wire.ts";
 import { lastUsedAt, time } from "./wire.ts";
 
-export type { Right } from "./right-wire.ts";
+export type { Right } from "./base/rights.ts";
 
-const maxRights = 100;
+const maxRights = 200;
 const maxPolicies = 100;
 
 const name = z.string().meta({

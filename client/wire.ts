@@ -95,6 +95,9 @@ export const clientAccount = z
     keyId: z.string().optional().meta({ description: "The id that the caller signed in with. Omitted by older nodes" }),
     user: z.string().optional().meta({ description: "The caller's name, if the caller is a user" }),
     rights: rights.optional().meta({ description: "What the caller may do. Omitted by older nodes" }),
+    fullAccess: z.boolean().optional().meta({
+      description: "Whether the caller may also manage keys and users. Omitted by older nodes",
+    }),
   })
   .meta({ id: "ClientAccount" });
 export type ClientAccount = z.infer<typeof clientAccount>;
@@ -293,7 +296,7 @@ export const lastUsedAt = time.nullable().meta({
 
 /** A client as operators see it. */
 export const clientEntry = clientAccount
-  .omit({ keyId: true, user: true, rights: true })
+  .omit({ keyId: true, user: true, rights: true, fullAccess: true })
   .extend({
     disabled: z.boolean().meta({
       description: "If true, the client's credentials are refused as if they were unknown. Its files are kept",
@@ -434,7 +437,7 @@ const maxWords = 16;
 export const recordsQuery = listQuery.extend({
   search: z.string().min(1).optional().meta({
     description:
-      "Only names that contain this text after the prefix, ignoring case and accents. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. A short or empty page may still have a `next`",
+      "Only names that contain this text after the prefix, ignoring case and accents. A text with `*` also matches as a pattern for a whole file or folder name, such as `*.pdf`. With a delimiter, `prefixes` lists the folders, at any depth, whose own name matches. A short or empty page may still have a `next`",
     example: "cat",
   }),
   words: z

@@ -19,7 +19,7 @@ export type SessionOwner = { readonly type: "client"; readonly id: string } | { 
 
 /** The content of a token. */
 export interface Session {
-  /** Identifies the secret or admin token that opened the session. The session is valid only as long as that is. */
+  /** `Grant.sessionFingerprint`, or the hash of the admin token. The session ends when that changes. */
   readonly fingerprint: string;
   readonly expiresAtMs: number;
 }

@@ -142,8 +142,8 @@ export class Authenticator {
         { type: "operator" },
         { fingerprint: sha256(secret).toString("hex"), expiresAtMs },
       );
-    const fingerprint = grant?.provenBy;
-    invariant(fingerprint !== undefined, () => "a client was authenticated without a secret");
+    invariant(grant !== undefined, () => "a client was authenticated without a grant");
+    const fingerprint = grant.sessionFingerprint;
     return await this.#sessions.issue({ type: "client", id: authorization.clientId }, { fingerprint, expiresAtMs });
   }
 

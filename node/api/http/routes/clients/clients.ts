@@ -154,9 +154,13 @@ export function clientAccountRoute({ service }: ApiOptions): Route {
     },
     async handle(exchange, grant) {
       const isAborted = () => exchange.response.destroyed;
-      const account = {
+      const account: ClientAccount = {
         ...accountJson(await service.account(grant, { isAborted })),
         ...(grant.isRoot && { root: true }),
+        keyId: grant.publicId,
+        ...(grant.key?.isUser && { user: grant.publicId }),
+        rights: grant.rights,
+        fullAccess: grant.hasFullAccess,
       };
       // Noncurrent versions are not counted per folder, so a key limited to a folder gets no version totals.
       sendJson(

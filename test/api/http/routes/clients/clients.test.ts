@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { describe, test } from "node:test";
+import { actions } from "../../../../../client/base/rights.ts";
 import {
   clientAccount,
   clientEntry,
@@ -48,6 +49,9 @@ describe("clients", async () => {
       formerVersions: { count: 0, bytes: 0 },
       quotaBytes: null,
       createdAt: body.createdAt,
+      keyId: body.clientId,
+      rights: [{ prefix: "", actions }],
+      fullAccess: true,
     });
   });
 
