@@ -17,30 +17,31 @@ const stampName = "made-of";
 
 /**
  * Adds integrity hashes to the page's scripts, because the content security policy allows only scripts with a known
- * hash. Also points the page, which is served at `console`, to its assets in `console/`.
+ * hash.
  */
-const finishPage: Plugin = {
-  name: "finish-page",
+const withIntegrity: Plugin = {
+  name: "integrity",
   transformIndexHtml: {
     order: "post",
     handler: (html, { bundle = {} }) =>
-      html
-        .replaceAll(/<script [^>]*src="\.\/([^"]+)"/g, (tag, name: string) => {
-          const script = bundle[name];
-          if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
-          return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
-        })
-        .replaceAll(/ (src|href)="\.\//g, ' $1="./console/'),
+      html.replaceAll(/<script [^>]*src="\.\/console\/([^"]+)"/g, (tag, name: string) => {
+        const script = bundle[name];
+        if (script?.type !== "chunk") throw new Error(`${name} is not a script of the page`);
+        return `${tag} integrity="sha256-${createHash("sha256").update(script.code).digest("base64")}"`;
+      }),
   },
 };
 
 export const viteConfig: InlineConfig = {
   root: folder,
-  // Relative URLs, because a proxy may serve the node under any path.
+  // URLs are relative, because a proxy may serve the node under any path. The page is at `console`, its assets inside.
   base: "./",
+  experimental: {
+    renderBuiltUrl: (name, { hostType }) => (hostType === "html" ? `./console/${name}` : { relative: true }),
+  },
   configFile: false,
   logLevel: "warn",
-  plugins: [finishPage],
+  plugins: [withIntegrity],
   build: {
     assetsDir: "",
     // Never inline assets: the content security policy forbids data: URLs.
