@@ -11,9 +11,16 @@ import type { ServerSettings } from "./settings/server-settings.ts";
 
 type Server = ServerConfig & { readonly settings: ServerSettings; readonly directory: ServerDirectory };
 
+/** What only a running node knows. */
+export interface Readiness {
+  /** Whether no rule keeps the deleted and replaced files of all folders of the root key's client. */
+  readonly lacksTrash: boolean;
+}
+
 /** The lines that announce a server whose ports are open. They contain no secret. `roots` are its disks. */
 export function readyLines(
   { settings, config, self, directory }: Server,
+  { lacksTrash }: Readiness,
   roots = [directory.layout.root],
 ): readonly string[] {
   if (settings.output === "quiet") return [];
@@ -39,9 +46,12 @@ export function readyLines(
     `  ${config.console === false ? "API    " : "Console"}  ${api.join("  ")}`,
     "",
     "Next steps:",
-    ...(config.console === false ? [] : ["  Open the console, and sign in with the root user and password."]),
+    ...(config.console === false
+      ? []
+      : ["  Open the console, and sign in: User is the root user, and Password the root password."]),
     `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
-    `  Use the CLI:    deposito login ${api[0]} --client-id ${user}`,
+    `  Use the CLI:    deposito login ${api[0]} --user ${user}`,
+    ...(lacksTrash ? ["  Then turn on a trash for all folders:  deposito rule set / --versions 30d"] : []),
     `  Add a machine:  deposito invite ${shellQuote(root)}`,
   ];
 }

@@ -2,6 +2,10 @@
 
 import { hasCode } from "../base/errors.ts";
 import type { Logger } from "../base/telemetry/logger.ts";
+import { rulesOf } from "../catalog/folders/read-folders.ts";
+import type { FileName } from "../catalog/model/names.ts";
+import type { CatalogView } from "../catalog/model/types.ts";
+import { readRootKey } from "../catalog/tables/access-keys.ts";
 import { readUsedInvitations } from "../catalog/tables/invitations.ts";
 import { readMeta } from "../catalog/tables/meta.ts";
 import { OutdatedDirectoryError } from "../consensus/membership/outdated-directory.ts";
@@ -12,7 +16,7 @@ import type { ChangeListener } from "../service/request/audit-changes.ts";
 import type { Service } from "../service/service.ts";
 import { FormerMemberError } from "../startup/former-member.ts";
 import type { NodeOptions } from "../startup/node-context.ts";
-import { generatedKeyLines, readyLines } from "./announce.ts";
+import { generatedKeyLines, type Readiness, readyLines } from "./announce.ts";
 import { explainOutdated, formerMemberRefusal, unusedInvitationRefusal } from "./changed-machine.ts";
 import { createBuckets } from "./create-buckets.ts";
 import { findServerDirectory } from "./directory/server-directory.ts";
@@ -29,7 +33,7 @@ export interface RunOptions extends Pick<NodeOptions, "environment" | "stop" | "
   /** Replaces the preparation of the root key and the buckets. */
   readonly prepare?: NodeOptions["prepare"];
   /** Called once, when the ports have opened, instead of printing the addresses. */
-  readonly onReady?: (() => void) | undefined;
+  readonly onReady?: ((readiness: Readiness) => void) | undefined;
 }
 
 const supersededWarning =
@@ -42,12 +46,17 @@ export async function runServer(server: OpenServer, { print, onReady, ...options
   for (const warning of [...settings.warnings, ...inspection.warnings, ...server.warnings])
     options.logger.warn(warning);
   const start = new ServerStart(server, { ...options, print, onReady });
+  const checks = nodeChecks(server, options.environment.clock.wallMs());
   try {
     await runUntilStopped({
       ...options,
       config,
       nodeId: self.id,
-      ...nodeChecks(server, options.environment.clock.wallMs()),
+      ...checks,
+      checkCatalog: async (catalog) => {
+        await checks.checkCatalog?.(catalog);
+        start.readCatalog(catalog);
+      },
       requestedSettings: { zone: settings.zone, machine: settings.machine },
       prepare: options.prepare ?? (hasPreparation(server) ? (...args) => start.prepare(...args) : undefined),
       onServing: () => start.announce(),
@@ -75,6 +84,7 @@ class ServerStart {
   readonly #server: OpenServer;
   readonly #options: RunOptions;
   #isPrepared = false;
+  #readiness: Readiness = { lacksTrash: false };
   /** A generated key that has not been shown yet. */
   #generated: RootKey | undefined;
   /** Undefined until the ports have opened. */
@@ -98,9 +108,23 @@ class ServerStart {
     this.#options.logger.info("the root key and the buckets are ready");
   }
 
+  /** Reads this node's own copy, because a member of a cluster announces itself without a quorum. */
+  readCatalog(catalog: CatalogView): void {
+    const { config, directory } = this.#server;
+    const clientId = readRootKey(catalog)?.clientId;
+    const lacksTrash =
+      clientId === undefined
+        ? directory.manifest.joined === undefined && config.keepVersionsDays === 0
+        : (rulesOf(catalog, { clientId, name: "" as FileName }).keepUndoMs ?? 0) === 0;
+    this.#readiness = { lacksTrash };
+  }
+
   announce(): void {
-    const { print, onReady = () => print(readyLines(this.#server)), die } = this.#options;
-    this.announced ??= Promise.all([this.#showGeneratedKey(), this.#forgetFormerPeer()]).then(() => onReady(), die);
+    const { print, onReady = (readiness) => print(readyLines(this.#server, readiness)), die } = this.#options;
+    this.announced ??= Promise.all([this.#showGeneratedKey(), this.#forgetFormerPeer()]).then(
+      () => onReady(this.#readiness),
+      die,
+    );
   }
 
   async #forgetFormerPeer(): Promise<void> {

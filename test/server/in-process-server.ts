@@ -141,8 +141,8 @@ export class InProcessServer {
       (opened, options) =>
         runServer(opened, {
           ...options,
-          onReady: () => {
-            options.print(readyLines(opened));
+          onReady: (readiness) => {
+            options.print(readyLines(opened, readiness));
             options.onReady();
           },
         }),
@@ -163,7 +163,7 @@ export class InProcessServer {
     const opened = await open().catch(fail);
     const ready = Promise.withResolvers<void>();
     const print = (lines: readonly string[]) => void this.printed.push(...lines);
-    this.#running = run(opened, { ...this.#newStart(), print, onReady: ready.resolve })
+    this.#running = run(opened, { ...this.#newStart(), print, onReady: () => ready.resolve() })
       .catch(fail)
       .catch(ready.reject);
     await ready.promise;

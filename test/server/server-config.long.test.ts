@@ -39,7 +39,10 @@ test("Server config: by default all interfaces are bound, and the machine's pres
   assert.deepEqual([self.machine, self.role, config.registration], ["172.17.0.9", "auto", "admin"]);
   assert.deepEqual(startupWarnings(config, self), []);
   assert.deepEqual(lastStartOf(server, container).s3, { host: "127.0.0.1", port: 9000 });
-  assert.match(readyLines(server).join("\n"), /S3 +http:\/\/localhost:9000 +http:\/\/172\.17\.0\.2:9000/);
+  assert.match(
+    readyLines(server, { lacksTrash: false }).join("\n"),
+    /S3 +http:\/\/localhost:9000 +http:\/\/172\.17\.0\.2:9000/,
+  );
   assert.equal(derive({}, { ...container, wildcard: "0.0.0.0" }).self.s3.listen?.host, "0.0.0.0");
 });
 

@@ -78,6 +78,7 @@ class DiskNode {
   #isPrepared = false;
   #isStalled = false;
   #domains: NodeStatus["domains"];
+  #lacksTrash: boolean | undefined;
   #reported = "";
 
   constructor(path: string) {
@@ -136,7 +137,8 @@ class DiskNode {
       onOwnRecord: (record) => {
         this.#domains = { zone: record.zone, machine: machineOf(record) };
       },
-      onReady: () => {
+      onReady: ({ lacksTrash }) => {
+        this.#lacksTrash = lacksTrash;
         this.#isPrepared = true;
         this.#reportStatus();
       },
@@ -178,7 +180,13 @@ class DiskNode {
   /** Returns whether the node is ready. */
   #reportStatus(): boolean {
     const isReady = this.#isPrepared && this.#ports.replication?.readiness().ready === true;
-    const status = { openPorts: this.#ports.openPorts, isReady, isStalled: this.#isStalled, domains: this.#domains };
+    const status = {
+      openPorts: this.#ports.openPorts,
+      isReady,
+      isStalled: this.#isStalled,
+      domains: this.#domains,
+      lacksTrash: this.#lacksTrash,
+    };
     if (JSON.stringify(status) !== this.#reported) void send({ type: "status", status });
     this.#reported = JSON.stringify(status);
     return isReady;

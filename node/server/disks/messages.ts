@@ -51,6 +51,8 @@ export interface NodeStatus {
   readonly isReady: boolean;
   /** Whether the node has log entries that it does not get applied, as when its disk hangs. */
   readonly isStalled: boolean;
+  /** See `Readiness`. Undefined until the node has opened its ports. */
+  readonly lacksTrash?: boolean | undefined;
   /** What the cluster has, which `deposito node set` may have changed. Undefined until the node has a catalog. */
   readonly domains?: Pick<ServerManifest, "zone" | "machine"> | undefined;
 }

@@ -203,8 +203,9 @@ class Supervisor {
     releaseMemoryWhenIdle(systemClock);
     const settings = this.#settings;
     const roots = this.#disks.filter(({ phase }) => phase === "running").map(({ path }) => path);
+    const lacksTrash = this.#disks.some(({ process }) => process.status.lacksTrash === true);
     this.#terminal.print(
-      readyLines({ ...serverConfig(settings, directory, this.#network), settings, directory }, roots),
+      readyLines({ ...serverConfig(settings, directory, this.#network), settings, directory }, { lacksTrash }, roots),
     );
   }
 

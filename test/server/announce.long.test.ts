@@ -1,0 +1,26 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { useCheapScrypt } from "../support/cheap-scrypt.ts";
+import { environmentOf, runCommand } from "../support/run-deposito.ts";
+import { InProcessServer, root } from "./in-process-server.ts";
+
+useCheapScrypt();
+
+test("Server output: each start prints a command that turns on the trash everywhere, until it has been run", async (t) => {
+  const server = await InProcessServer.create(t);
+  const offered = () => /trash.*: +deposito (.*)/.exec(server.printed.join("\n"))?.[1];
+  await server.start();
+  const command = offered() ?? assert.fail(server.printed.join("\n"));
+  await server.client().rules.set({ folder: "photos/", keepVersionsDays: 7 });
+  await server.start();
+  assert.equal(offered(), command, "one folder's trash is not enough");
+
+  const environment = environmentOf([server.apiUrl], { clientId: root.id, secret: root.secret });
+  assert.equal((await runCommand(command.split(" "), environment)).code, 0);
+  await server.client().put("docs/a", "kept");
+  await server.client().remove("docs/a");
+  await server.start();
+
+  assert.equal(offered(), undefined);
+  assert.equal((await runCommand(["revert", "docs/a"], environment)).code, 0);
+});
