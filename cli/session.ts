@@ -17,10 +17,11 @@ import { type ExitReason, exitCodes } from "../node/process/exit-codes.ts";
 import { onExitSignal } from "../node/process/exit-signals.ts";
 import { forceExit } from "../node/process/force-exit.ts";
 import { CommandError } from "./errors/command-error.ts";
-import { type Failure, toFailure } from "./errors/failure.ts";
+import { type Failure, isAboutOption, toFailure } from "./errors/failure.ts";
+import type { LocalServers } from "./local/local-server.ts";
 import { Output } from "./output/output.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
-import { addJoinedNodes, pruneRemovedNodes } from "./profile/node-discovery.ts";
+import { addJoinedNodes, isOnThisMachine, pruneRemovedNodes } from "./profile/node-discovery.ts";
 import { type Profile, Profiles } from "./profile/profiles.ts";
 import { type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
 import { UnreachableNodes } from "./profile/unreachable-nodes.ts";
@@ -53,6 +54,9 @@ export class Session {
   readonly #reportedEndpoints = new Set<string>();
   #hasUnreachableNode = false;
   #profile: Profile | undefined;
+  /** Set if nothing selects a cluster. */
+  #localServers: LocalServers | undefined;
+  #fetch: ConnectionOptions["fetch"];
   #client: DepositoClient | undefined;
   #batch: BatchingClient | undefined;
   #operator: OperatorClient | undefined;
@@ -83,6 +87,27 @@ export class Session {
   /** The URLs of the nodes that this command uses. */
   get endpoints(): readonly string[] {
     return this.#resolveProfile().endpoints;
+  }
+
+  /** The URLs that options, environment or a profile give, without a look at this machine. */
+  get selectedEndpoints(): readonly string[] {
+    return resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts).endpoints;
+  }
+
+  /** Looks for the servers that run on this machine. */
+  async findLocalServers(): Promise<LocalServers> {
+    const { LocalServers } = await import("./local/local-server.ts");
+    return new LocalServers(this.#environment, this.output.texts);
+  }
+
+  /** Lets the command use the server on this machine, if it names no cluster and the user has never logged in. */
+  async fallBackToLocalServer(): Promise<void> {
+    const isSelected = this.#hasExplicitEndpoints || this.#options.profile !== undefined || !this.profiles.isEmpty;
+    if (!isSelected) this.#localServers = await this.findLocalServers();
+  }
+
+  get #hasExplicitEndpoints(): boolean {
+    return this.#options.endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
   }
 
   /** This client's interrupted uploads that can be resumed from this machine. */
@@ -147,8 +172,8 @@ export class Session {
       const { exitReason, slug } = toFailure(error, this.output.texts);
       // No other item succeeded while this one was retried, so each remaining item would wait out the timeout too.
       const isStuck = slug === "no-quorum" && this.#succeeded === succeededBefore;
-      if (exitReason === "interrupted" || exitReason === "refused" || error instanceof NodesUnreachable || isStuck)
-        throw error;
+      const isForAll = isAboutOption(error) || error instanceof NodesUnreachable || isStuck;
+      if (exitReason === "interrupted" || exitReason === "refused" || isForAll) throw error;
       this.fail(error, subject);
     }
   }
@@ -163,6 +188,20 @@ export class Session {
     this.#failed += 1;
     if (this.#failures.length < maxRepeatedFailures) this.#failures.push(failure);
     this.output.failure(failure.slug === "unauthenticated" ? { ...failure, hint: this.#hintForRefusal() } : failure);
+  }
+
+  /** After a failure to reach a node, names the servers on this machine that the command did not try. */
+  async suggestLocalServers(error: unknown): Promise<void> {
+    const tried =
+      error instanceof NodesUnreachable
+        ? error.attempts.map(({ endpoint }) => endpoint)
+        : error instanceof DepositoProblem && error.slug === "unexpected-answer"
+          ? [error.endpoint]
+          : [];
+    if (!tried.some((endpoint) => endpoint !== undefined && isOnThisMachine(endpoint))) return;
+    const { labels, local } = this.output.texts;
+    for (const url of (await this.findLocalServers()).urls)
+      if (!tried.includes(url)) this.output.note(`${labels.hint} ${local.runsAt(url)}`);
   }
 
   /** Prints the failures again at the end, if later output has scrolled them off the screen. */
@@ -211,7 +250,10 @@ export class Session {
 
   #resolveProfile(): Profile {
     if (this.#profile === undefined) {
-      this.#profile = resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts);
+      const selected = resolveProfile(this.#options, this.#environment, this.profiles, this.output.texts);
+      const local = selected.endpoints.length === 0 ? this.#localServers?.connect(selected) : undefined;
+      this.#profile = local?.profile ?? selected;
+      this.#fetch = local?.fetch;
       trustCaCertificates(this.#profile.ca);
     }
     return this.#profile;
@@ -224,16 +266,19 @@ export class Session {
     const timeoutMs = retryTimeout === undefined ? undefined : 1000 * retryTimeout;
     return {
       endpoints: this.#unreachableNodes.reachableFirst(endpoints),
+      fetch: this.#fetch,
       retry: { timeoutMs, onRetry: (retry) => this.#reportRetry(retry) },
     };
   }
 
   /** The error to throw if no cluster or no client is configured. */
   notLoggedIn(): CommandError {
-    const { notLoggedIn, notLoggedInHint, noCurrentProfile, noCurrentProfileHint } = this.output.texts;
+    const { notLoggedIn, notLoggedInHint, noCurrentProfile, noCurrentProfileHint, local } = this.output.texts;
     const { current, names } = this.profiles;
     if (current === undefined && names.length > 0)
       return new CommandError("usage", noCurrentProfile, noCurrentProfileHint(names));
+    const [url] = this.#localServers?.urls ?? [];
+    if (url !== undefined) return new CommandError("usage", local.notLoggedIn(url), local.notLoggedInHint);
     return new CommandError("usage", notLoggedIn, notLoggedInHint);
   }
 
@@ -243,10 +288,8 @@ export class Session {
    */
   async refreshNodes(): Promise<void> {
     const client = this.#client ?? this.#operator;
-    const hasExplicitEndpoints =
-      this.#options.endpoint !== undefined || Boolean(this.#environment["DEPOSITO_ENDPOINTS"]?.trim());
     const shouldSkip = this.#exitReason === "unavailable" || this.#exitReason === "refused" || this.signal.aborted;
-    if (client === undefined || hasExplicitEndpoints || shouldSkip) return;
+    if (client === undefined || this.#hasExplicitEndpoints || shouldSkip) return;
     try {
       const { profile = this.profiles.current } = this.#options;
       // During a long command, the user may have switched to a profile of another cluster.
@@ -300,10 +343,12 @@ export async function inSession(
   const stopListening = isInterruptible ? onExitSignal(interrupt) : () => undefined;
   const session = new Session(options, process.env, interruption.signal);
   try {
+    await session.fallBackToLocalServer();
     await action(session);
   } catch (error) {
     session.output.closeProgress();
     session.fail(error);
+    await session.suggestLocalServers(error);
   }
   session.output.closeProgress();
   session.repeatFailures();

@@ -48,6 +48,15 @@ export function toFailure(error: unknown, texts: Texts, subject?: string): Failu
   return localFailure(error, texts, withSubject);
 }
 
+/** Whether a node refused the value of an option, which is the same for every file of a command. */
+export function isAboutOption(error: unknown): boolean {
+  if (!(error instanceof DepositoProblem)) return false;
+  const isInvalid = error.slug === "invalid-header" || error.slug === "invalid-body";
+  return (
+    error.slug === "replicas-out-of-range" || (isInvalid && /content-?type|description|if-match/i.test(error.detail))
+  );
+}
+
 /** Lock and quota errors have no slugs of their own, so they are recognized by their detail text. */
 function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undefined {
   // The usual hint is about credentials, but no credentials override a lock.

@@ -58,11 +58,14 @@ async function connect(outer: Session): Promise<Session> {
 }
 
 /** Logs in and saves the client in a profile, so that its id alone is enough to reconnect. */
-async function promptLogin({ output, profiles, signal }: Session): Promise<Session> {
+async function promptLogin(session: Session): Promise<Session> {
+  const { output, profiles, signal } = session;
   const { menu, joining, prompts, questions } = output.texts;
   const { input, password } = await prompts();
   const currentProfile = profiles.current === undefined ? undefined : profiles.find(profiles.current);
-  const defaultUrl = new URL(currentProfile?.endpoints[0] ?? "http://127.0.0.1:4001");
+  const defaultUrl = new URL(
+    currentProfile?.endpoints[0] ?? (await session.findLocalServers()).urls[0] ?? "http://127.0.0.1:4001",
+  );
   const isSecure = defaultUrl.protocol === "https:";
   const host = await input({ message: menu.host, default: `${isSecure ? "https://" : ""}${defaultUrl.hostname}` });
   const port = await input({ message: menu.port, default: defaultUrl.port || (isSecure ? "443" : "80") });

@@ -121,7 +121,7 @@ function advertisedUrls(nodes: readonly ClusterNodeJson[], endpoints: readonly s
   return advertised.filter((url) => (!isSecure || url.startsWith("https:")) && (isLocal || !isOnThisMachine(url)));
 }
 
-function isOnThisMachine(url: string): boolean {
+export function isOnThisMachine(url: string): boolean {
   return /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
 }
 

@@ -2,6 +2,8 @@
 
 import { CommandError } from "../errors/command-error.ts";
 
+const addressForm = "write it as http://HOST:PORT, with the console's port";
+
 /**
  * Returns the URLs for input such as `127.0.0.1:4001` or `http://a:4001,http://b:4001`.
  * @throws {CommandError} `usage`
@@ -12,7 +14,7 @@ export function parseEndpoints(text: string): string[] {
     .filter((part) => part !== "")
     .map(parseEndpoint);
   if (endpoints.length > 0) return endpoints;
-  throw new CommandError("usage", "no node address was given", "give one or more, such as http://127.0.0.1:4001");
+  throw new CommandError("usage", "no node address was given", addressForm);
 }
 
 function parseEndpoint(text: string): string {
@@ -22,6 +24,6 @@ function parseEndpoint(text: string): string {
   if (number !== undefined) throw refuse(`give a host with the port: http://127.0.0.1:${number}`);
   const url = URL.parse(/^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text}`);
   const isPlain = url?.hostname && url.search === "" && url.hash === "" && url.username === "";
-  if (!isPlain || !/^https?:$/.test(url.protocol)) throw refuse("write it as http://127.0.0.1:4001");
+  if (!isPlain || !/^https?:$/.test(url.protocol)) throw refuse(addressForm);
   return url.href.replace(/(?<!\/)\/+$/, "");
 }

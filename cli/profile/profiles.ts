@@ -60,6 +60,16 @@ export class Profiles {
     return Object.keys(this.#read().profiles).sort();
   }
 
+  /** Whether no profile is saved or named. A damaged file is not empty; the command that needs it reports the damage. */
+  get isEmpty(): boolean {
+    try {
+      return this.current === undefined && this.names.length === 0;
+    } catch (error) {
+      if (error instanceof CommandError) return false;
+      throw error;
+    }
+  }
+
   find(name: string): Profile | undefined {
     const { profiles } = this.#read();
     return Object.hasOwn(profiles, name) ? profiles[name] : undefined;

@@ -6,6 +6,7 @@
 import { stateLabels } from "../../client/display/state-labels.ts";
 import { englishJoining } from "./joining.ts";
 import { englishLending } from "./lending.ts";
+import { englishLocal } from "./local.ts";
 import { englishRemotes } from "./remotes.ts";
 
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
@@ -284,6 +285,12 @@ export const english = {
         ? "1 file was not reverted, because it changed during the revert"
         : `${count} files were not reverted, because they changed during the revert`,
   },
+  publishing: {
+    example: (name: string, link: string) => `${name}, such as ${link}`,
+    noFrontPage: (folder: string) =>
+      `Each file in ${folder} has a link, but the folder has none. To get one, add --list, or --index with a page that exists.`,
+    noS3: "No node has S3 enabled, so the folder is not reachable yet.",
+  },
   publicAccess: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
   notVerifiedYet: "at creation",
   roles: { leader: "leader", voter: "voter", storage: "storage", learner: "learner" },
@@ -346,7 +353,7 @@ export const english = {
     `deposito profile recovery ${profile} prints a command that restores access; --force removes the profile without asking`,
   registrationClosed: "only operators can register clients in this cluster",
   registrationClosedHint:
-    "add --client-id with the root user, or with a client from an operator; deposito login URL --operator prompts for the admin token",
+    "add --user with your name or the root user, or --client-id with a client from an operator; deposito login URL --operator prompts for the admin token",
   wrongToken: "the cluster rejected this admin token; the saved profile is unchanged",
   wrongTokenHint: "the token is adminToken in each node's configuration, or DEPOSITO_ADMIN_TOKEN in its secrets",
   renewTokenHint: "run deposito login --operator to save the new admin token",
@@ -359,7 +366,8 @@ export const english = {
   questions: {
     secret: "Client secret",
     adminToken: "Admin token",
-    keyId: "Root user, or client or key id",
+    keyId: "User",
+    password: "Password",
     keySecret: "Secret of the new key",
   },
   benchStarted: (parallel: number, size: string, seconds: number) =>
@@ -432,7 +440,7 @@ export const english = {
   hints: {
     unreachable: "check the address and that a node is running there; deposito profile show lists the addresses",
     unauthenticated:
-      "run deposito login again, with --client-id if you know the secret; an operator can issue a new secret",
+      "run deposito login again, with --user or --client-id; an operator can issue a new password or secret",
     forbidden:
       "use the client's own secret if the key lacks permission; operator commands require DEPOSITO_ADMIN_TOKEN or the root key",
     "file-not-found": "deposito ls lists your files",
@@ -489,6 +497,7 @@ export const english = {
 
   joining: englishJoining,
   lending: englishLending,
+  local: englishLocal,
   remotes: englishRemotes,
   menu: {
     role: "Run as",

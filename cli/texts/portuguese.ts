@@ -4,6 +4,7 @@ import { stateLabels } from "../../client/display/state-labels.ts";
 import type { Texts } from "./english.ts";
 import { portugueseJoining } from "./joining.ts";
 import { portugueseLending } from "./lending.ts";
+import { portugueseLocal } from "./local.ts";
 import { portugueseRemotes } from "./remotes.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
@@ -281,6 +282,12 @@ export const portuguese: Texts = {
         ? "1 arquivo não foi restaurado, porque foi alterado durante a restauração"
         : `${count} arquivos não foram restaurados, porque foram alterados durante a restauração`,
   },
+  publishing: {
+    example: (name, link) => `${name}, por exemplo ${link}`,
+    noFrontPage: (folder) =>
+      `Cada arquivo em ${folder} tem um link, mas a pasta não. Para ter um, acrescente --list, ou --index com uma página que exista.`,
+    noS3: "Nenhum nó tem S3 ativado, então a pasta ainda não está acessível.",
+  },
   publicAccess: {
     title: "público",
     all: "todos os arquivos",
@@ -348,7 +355,7 @@ export const portuguese: Texts = {
     `deposito profile recovery ${profile} mostra um comando que restaura o acesso; --force remove o perfil sem pedir confirmação`,
   registrationClosed: "só operadores podem registrar clientes neste cluster",
   registrationClosedHint:
-    "use --client-id com o usuário root, ou com um cliente criado por um operador; deposito login URL --operator solicita o token de administração",
+    "use --user com seu nome ou o usuário root, ou --client-id com um cliente criado por um operador; deposito login URL --operator solicita o token de administração",
   wrongToken: "o cluster rejeitou este token de administração; o perfil salvo não foi alterado",
   wrongTokenHint:
     "o token é o valor de adminToken na configuração de cada nó, ou de DEPOSITO_ADMIN_TOKEN nos segredos do nó",
@@ -362,7 +369,8 @@ export const portuguese: Texts = {
   questions: {
     secret: "Segredo do cliente",
     adminToken: "Token de administração",
-    keyId: "Usuário root, ou id do cliente ou da chave",
+    keyId: "Usuário",
+    password: "Senha",
     keySecret: "Segredo da nova chave",
   },
   benchStarted: (parallel, size, seconds) =>
@@ -429,7 +437,7 @@ export const portuguese: Texts = {
   hints: {
     unreachable: "verifique o endereço e se há um nó em execução nele; deposito profile show lista os endereços",
     unauthenticated:
-      "execute deposito login novamente, com --client-id se você souber o segredo; um operador pode gerar um novo segredo",
+      "execute deposito login novamente, com --user ou --client-id; um operador pode gerar uma nova senha ou um novo segredo",
     forbidden:
       "use o segredo do próprio cliente se a chave não tiver permissão; comandos de operador exigem DEPOSITO_ADMIN_TOKEN ou a chave root",
     "file-not-found": "deposito ls lista seus arquivos",
@@ -487,6 +495,7 @@ export const portuguese: Texts = {
 
   joining: portugueseJoining,
   lending: portugueseLending,
+  local: portugueseLocal,
   remotes: portugueseRemotes,
   menu: {
     role: "Executar como",

@@ -15,9 +15,26 @@ export type RunningNode =
   | { readonly type: "file"; readonly config: string; readonly node: string; readonly secrets: string | undefined };
 
 /** Returns the nodes among the processes that this user may inspect; none on a system without /proc. */
-export function findRunningNodes(): readonly RunningNode[] {
+export function findRunningNodes(): readonly (RunningNode & { readonly uid: number })[] {
   const pids = ifReadable(() => readdirSync("/proc"))?.filter((name) => /^\d+$/.test(name)) ?? [];
-  return pids.flatMap((pid) => ifReadable(() => nodesOf(`/proc/${pid}`)) ?? []);
+  const withUid = (folder: string) => nodesOf(folder).map((node) => ({ ...node, uid: realUidOf(folder) }));
+  return pids.flatMap((pid) => ifReadable(() => withUid(`/proc/${pid}`)) ?? []);
+}
+
+/** Not the owner of the folder, which a process can turn into root (proc(5), `PR_SET_DUMPABLE`). */
+function realUidOf(folder: string): number {
+  return Number(/^Uid:\s+(\d+)/m.exec(readFileSync(`${folder}/status`, "utf8"))?.[1]);
+}
+
+/** Returns the user of each socket that listens on the TCP port, at any address. */
+export function findListenerUids(port: number): readonly number[] {
+  const listening = "0A";
+  return ["tcp", "tcp6"]
+    .flatMap((table) => ifReadable(() => readFileSync(`/proc/net/${table}`, "utf8").split("\n")) ?? [])
+    .flatMap((line) => {
+      const [, address = "", , state, , , , uid] = line.trim().split(/\s+/);
+      return state === listening && Number.parseInt(address.split(":")[1] ?? "", 16) === port ? [Number(uid)] : [];
+    });
 }
 
 function nodesOf(folder: string): readonly RunningNode[] {

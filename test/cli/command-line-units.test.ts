@@ -97,7 +97,11 @@ describe("Command line: unit tests", () => {
       "http://4001/",
       "ftp://host",
     ])
-      assert.throws(() => parseEndpoints(text), { exitReason: "usage", hint: /http:\/\/127\.0\.0\.1:4001/ }, text);
+      assert.throws(
+        () => parseEndpoints(text),
+        { exitReason: "usage", hint: /http:\/\/(127\.0\.0\.1:4001|HOST:PORT)/ },
+        text,
+      );
     const nothing = new Profiles({ DEPOSITO_PROFILES: "/nowhere" });
     assert.throws(
       () => resolveProfile({ endpoint: "" }, {}, nothing, english),

@@ -20,6 +20,7 @@ import { inSession, type Session } from "../../session.ts";
 interface LoginOptions {
   readonly name?: string;
   readonly clientId?: string | undefined;
+  readonly user?: string;
   readonly label?: string;
   readonly operator?: boolean;
   readonly only?: boolean;
@@ -41,11 +42,13 @@ export function addLogin(program: Command): void {
       .description(
         "Registers a new client, or logs in as an existing one, and saves the secret in a profile that only you can read. That profile becomes " +
           "the current one. If registration is closed, asks for an id or reads DEPOSITO_CLIENT_ID. The root key also logs in as operator. " +
-          "Without a URL, keeps the client of the current profile; --operator adds the admin token to it. Secrets are read from " +
+          "Without a URL, uses the current profile and keeps its client; --operator adds the admin token to it. Without a profile, " +
+          "uses the server on this machine. Passwords and secrets are read from " +
           "DEPOSITO_CLIENT_SECRET and DEPOSITO_ADMIN_TOKEN or from a prompt, never from the command line.",
       )
       .option("--name <profile>", "the profile name (default: DEPOSITO_PROFILE if set, otherwise default)")
-      .option("--client-id <id>", "log in as this existing client or key, such as the root key")
+      .option("-u, --user <name>", "log in as this user, such as the root user")
+      .option("--client-id <id>", "log in as this existing client or key")
       .option("--label <text>", "a label that identifies the new client in the cluster")
       .option("--operator", "also save the admin token")
       .option("--only", "use only the given URLs; do not discover the other nodes")
@@ -54,8 +57,9 @@ export function addLogin(program: Command): void {
       .option("-q, --quiet", "hide progress and notes"),
     {
       "--name": "always",
+      "--user": { conflicts: ["--client-id"] },
       "--client-id": "always",
-      "--label": { conflicts: ["--client-id"], only: newClient },
+      "--label": { conflicts: ["--client-id", "--user"], only: newClient },
       "--operator": "always",
       "--only": "always",
       "--ca": "always",
@@ -70,10 +74,11 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
   const { texts } = output;
   const currentName = urls.length === 0 ? profiles.current : undefined;
   const currentProfile = currentName === undefined ? undefined : profiles.get(currentName, texts);
-  if (urls.length === 0 && currentProfile === undefined) throw session.notLoggedIn();
+  const local = urls.length === 0 && currentProfile === undefined ? await findLocalLogin(session) : undefined;
   const ca = loadCaCertificates(options.ca, process.env, texts) ?? currentProfile?.ca;
   trustCaCertificates(ca);
-  const connection = { endpoints: currentProfile?.endpoints ?? parseEndpoints(urls.join(",")), retry: shortRetry };
+  const endpoints = (currentProfile ?? local)?.endpoints ?? parseEndpoints(urls.join(","));
+  const connection = { endpoints, retry: shortRetry };
   const needsToken = options.operator === true || Boolean(process.env["DEPOSITO_ADMIN_TOKEN"]?.trim());
   const adminToken = needsToken
     ? await readSecret(session, "DEPOSITO_ADMIN_TOKEN", texts.questions.adminToken)
@@ -82,8 +87,8 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
   const { clientId, secret, isNew } = await obtainCredentials(
     session,
     connection,
-    { clientId: currentProfile?.clientId, ...options },
-    adminToken,
+    { clientId: (currentProfile ?? local)?.clientId, ...options },
+    { adminToken, rootKey: local?.rootKey },
   );
   const clientOptions = { ...connection, clientId, secret };
   const members = currentProfile === undefined ? [] : membersOf(currentProfile);
@@ -118,6 +123,27 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
   if (isNew) output.note(texts.saveRecoveryHint(shellQuote(name)));
 }
 
+interface Credentials {
+  readonly clientId: string;
+  readonly secret: string;
+}
+
+/**
+ * Returns the address of the server on this machine, and whom the environment names for it.
+ * @throws {CommandError} `usage` if there is no such server
+ */
+async function findLocalLogin(session: Session): Promise<Profile & { readonly rootKey: Credentials | undefined }> {
+  const servers = await session.findLocalServers();
+  const server = servers.own();
+  if (server === undefined) throw session.notLoggedIn();
+  const { needsName, needsNameHint } = session.output.texts.local;
+  const { certificate, api } = server.lastStart;
+  if (certificate !== undefined) throw new CommandError("usage", needsName, needsNameHint(api.port));
+  const rootKey = servers.rootKey();
+  const clientId = process.env["DEPOSITO_CLIENT_ID"]?.trim() || rootKey?.clientId;
+  return { endpoints: [server.apiUrl], clientId, rootKey };
+}
+
 /**
  * Keeps a wrong admin token from overwriting the saved one.
  * @throws {CommandError} `refused` if the cluster rejects the token
@@ -142,9 +168,12 @@ async function checkToken(
 async function obtainCredentials(
   session: Session,
   connection: ConnectionOptions,
-  { clientId, label }: LoginOptions,
-  adminToken: string | undefined,
-): Promise<{ readonly clientId: string; readonly secret: string; readonly isNew: boolean }> {
+  options: LoginOptions,
+  { adminToken, rootKey }: { readonly adminToken?: string | undefined; readonly rootKey?: Credentials | undefined },
+): Promise<Credentials & { readonly isNew: boolean }> {
+  const { user, label } = options;
+  const clientId = user ?? options.clientId;
+  const { questions } = session.output.texts;
   if (clientId === undefined) {
     try {
       return { ...(await register({ ...connection, label, adminToken }, session.output.texts)), isNew: true };
@@ -153,15 +182,16 @@ async function obtainCredentials(
       const isClosed = error instanceof CommandError && label === undefined && adminToken === undefined;
       const existing = isClosed ? await readClientId(session) : undefined;
       if (existing === undefined) throw error;
-      return await obtainCredentials(session, connection, { clientId: existing }, undefined);
+      return await obtainCredentials(session, connection, { user: existing }, {});
     }
   }
+  if (clientId === rootKey?.clientId) return { ...rootKey, isNew: false };
   return {
     clientId,
     isNew: false,
     secret:
       (await findSavedSecret(session, connection, clientId)) ??
-      (await readSecret(session, "DEPOSITO_CLIENT_SECRET", session.output.texts.questions.secret)),
+      (await readSecret(session, "DEPOSITO_CLIENT_SECRET", user === undefined ? questions.secret : questions.password)),
   };
 }
 

@@ -65,7 +65,7 @@ export function addInvite(program: Command): void {
 function printMoved({ output }: Session, inviter: Inviter): void {
   const { joining } = output.texts;
   const token = inviter.movedToken?.();
-  if (token === undefined) throw new CommandError("usage", joining.movedNeedsServer, joining.severalServersHint);
+  if (token === undefined) throw new CommandError("usage", joining.movedNeedsServer, joining.movedNeedsServerHint);
   const command = joinCommand({ token, needsTls: inviter.certsDir !== undefined }, inviter);
   output.note(joining.moved);
   output.result({ token, command }, command);

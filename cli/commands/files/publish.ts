@@ -1,13 +1,13 @@
 /** `deposito publish` and `deposito unpublish`: turn anonymous read access to a folder on and off. */
 
 import type { Command } from "commander";
+import { encodeName } from "../../../client/base/names.ts";
 import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
 import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import type { OptionScope } from "../../options/option-rules.ts";
-import type { Output } from "../../output/output.ts";
 import { isForbidden } from "../../remote/resolve-name.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
@@ -26,7 +26,8 @@ export function addPublish(program: Command): void {
       .command("publish [folder]")
       .summary("make a folder public, or list the public folders")
       .description(
-        "Lets anyone read the files in a folder, and prints its URL. Requires a node with S3 enabled.\n" +
+        "Lets anyone read the files in a folder, and prints a link: the folder's if it has a list or an index page, " +
+          "otherwise one file's. --json always has the folder's URL. Requires a node with S3 enabled.\n" +
           "  deposito publish site/ --index index.html --error 404.html\n" +
           "Without a folder, lists the public folders.",
       )
@@ -47,7 +48,7 @@ export function addPublish(program: Command): void {
       if (folder === undefined) {
         const folders = await client.publicFolders({ signal });
         if (output.isJson) for (const entry of folders) output.result(entry, "");
-        else output.result(folders, await tableOf(folders.filter(isAnyPartPublic), output));
+        else output.result(folders, await tableOf(session, folders.filter(isAnyPartPublic)));
         return;
       }
       const { as: name, list, index: indexPage, error: errorPage } = options;
@@ -56,8 +57,11 @@ export function addPublish(program: Command): void {
         if (name !== undefined || !isBadName(error)) throw error;
         throw new CommandError("failed", output.texts.invalidPublicName(folder), output.texts.invalidPublicNameHint);
       });
-      output.result(publication, publication.url ?? publication.name);
-      if (publication.url === null) output.note("No node has S3 enabled, so the folder is not reachable yet.");
+      const { publishing } = output.texts;
+      const address = output.isJson ? "" : await describeAddress(session, publication);
+      output.result(publication, address);
+      if (publication.url === null) output.note(publishing.noS3);
+      else if (!hasFrontPage(publication)) output.note(publishing.noFrontPage(publication.folder));
     }),
   );
 }
@@ -118,10 +122,29 @@ function requireFolder(text: string): string {
   throw new CommandError("usage", "the root folder cannot be published", "name a folder: deposito publish photos/");
 }
 
-function tableOf(folders: readonly PublicFolderJson[], output: Output): Promise<readonly string[]> {
-  const { columns, publicAccess: reads } = output.texts;
-  return output.table(
-    [columns.folder, columns.address, reads.title],
-    folders.map((entry) => [entry.folder, entry.url ?? entry.name, describePublicParts(entry, reads)]),
-  );
+/** Whether the folder's own URL shows anything. A node of an earlier release does not say. */
+function hasFrontPage({ frontPage, list, indexPage }: PublicFolderJson): boolean {
+  return frontPage === undefined ? list || indexPage !== null : frontPage !== "none";
+}
+
+/** Returns a link that works, or else the public name. */
+async function describeAddress(session: Session, publication: PublicFolderJson): Promise<string> {
+  const { folder, name, url, files } = publication;
+  if (url !== null && hasFrontPage(publication)) return url;
+  if (url === null || files !== "all") return name;
+  const { records } = await session.client().page({ prefix: folder, limit: maxExamples, signal: session.signal });
+  const example = records.find((record) => !record.name.endsWith("/"));
+  if (example === undefined) return name;
+  return session.output.texts.publishing.example(name, url + encodeName(example.name.slice(folder.length)));
+}
+
+/** Enough to get past the markers of a few empty folders. */
+const maxExamples = 20;
+
+async function tableOf(session: Session, folders: readonly PublicFolderJson[]): Promise<readonly string[]> {
+  const { columns, publicAccess: reads } = session.output.texts;
+  const rows: string[][] = [];
+  for (const entry of folders)
+    rows.push([entry.folder, await describeAddress(session, entry), describePublicParts(entry, reads)]);
+  return await session.output.table([columns.folder, columns.address, reads.title], rows);
 }

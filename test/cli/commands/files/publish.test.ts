@@ -59,3 +59,18 @@ test("Command line: publish suggests --as if the folder's name is not a valid pu
   assert.match(stderr, /hint: add --as NAME/);
   assert.doesNotMatch((await run(["publish", "site/a/", "--as", "A"])).stderr, /add --as/);
 });
+
+test("Command line: publish prints the folder's own link only if it shows a page, and otherwise a file's", async () => {
+  const { client, run } = await startCliUser({ s3: { url: "https://s3.example.org" } });
+  const url = "https://s3.example.org/photos/";
+  assert.equal((await run(["publish", "photos"])).stdout, "photos\n");
+  for (const name of ["photos/2026/", "photos/a cat.jpg"]) await client.put(name, "");
+  for (const options of [[], ["--index", "missing.html"]]) {
+    const { stdout, stderr } = await run(["publish", "photos", ...options]);
+    assert.equal(stdout, `photos, such as ${url}a%20cat.jpg\n`);
+    assert.match(stderr, /add --list/);
+  }
+  assert.deepEqual((await run(["publish"])).stdout.match(/https:\S+/g), [`${url}a%20cat.jpg`]);
+  assert.equal(JSON.parse((await run(["publish", "photos", "--json"])).stdout).url, url);
+  assert.deepEqual(await run(["publish", "photos", "--list"]), { code: 0, stdout: `${url}\n`, stderr: "" });
+});

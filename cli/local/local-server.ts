@@ -1,0 +1,84 @@
+/**
+ * Chooses the `deposito server` on this machine that a command uses if nothing else selects a cluster, and the
+ * credentials for it. Load it on demand: reading a server's directory needs zod.
+ */
+
+import { shellQuote } from "../../client/display/shell-quote.ts";
+import { DepositoError } from "../../node/base/errors.ts";
+import { type FoundServer, findLocalServers, readRootKey, readVariables } from "../../node/server/server.ts";
+import { CommandError } from "../errors/command-error.ts";
+import type { Profile } from "../profile/profiles.ts";
+import type { Texts } from "../texts/texts.ts";
+import { localFetch } from "./local-operator.ts";
+
+/** The servers that ran on this machine when it was created. */
+export class LocalServers {
+  readonly #environment: NodeJS.ProcessEnv;
+  readonly #texts: Texts;
+  readonly #servers: readonly FoundServer[];
+
+  constructor(environment: NodeJS.ProcessEnv, texts: Texts) {
+    this.#environment = environment;
+    this.#texts = texts;
+    this.#servers = findLocalServers(environment["DEPOSITO_SERVER_DIR"] || undefined);
+  }
+
+  /** The API addresses of this user's servers, for messages. */
+  get urls(): readonly string[] {
+    return [...new Set(this.#servers.filter(({ isOwn }) => isOwn).map(({ apiUrl }) => apiUrl))];
+  }
+
+  /**
+   * Returns this user's server, or else another user's.
+   * @throws {CommandError} `usage` if they belong to several clusters
+   */
+  any(): FoundServer | undefined {
+    const own = this.#servers.filter(({ isOwn }) => isOwn);
+    const servers = own.length > 0 ? own : this.#servers;
+    if (new Set(servers.map(({ manifest }) => manifest.cluster)).size <= 1) return servers[0];
+    const { several, severalHint } = this.#texts.local;
+    const places = servers.map(({ layout, apiUrl }) => `${layout.root} (${apiUrl})`);
+    throw new CommandError("usage", several(places.join(", ")), severalHint);
+  }
+
+  /**
+   * Returns the server to which credentials and files may be sent.
+   * @throws {CommandError} `usage` if there are several, or only one of another user
+   */
+  own(): FoundServer | undefined {
+    const server = this.any();
+    if (server === undefined || server.isOwn) return server;
+    const { foreign, foreignHint } = this.#texts.local;
+    throw new CommandError("usage", foreign(server.layout.root), foreignHint(shellQuote(server.apiUrl)));
+  }
+
+  /**
+   * Completes what the environment `gave` with the own server's address. Unless that names a client, the root key comes
+   * from the server's variables, and the admin token from its directory.
+   * @throws {CommandError} `usage`
+   */
+  connect(gave: Profile): { readonly profile: Profile; readonly fetch: typeof fetch | undefined } | undefined {
+    const server = this.own();
+    if (server === undefined) return undefined;
+    const profile = { ...gave, endpoints: [server.apiUrl] };
+    const fetch = localFetch(server);
+    if (gave.clientId !== undefined) return { profile, fetch };
+    const adminToken = gave.adminToken ?? server.secrets["DEPOSITO_ADMIN_TOKEN"];
+    return { profile: { ...profile, ...this.rootKey(), adminToken }, fetch };
+  }
+
+  /** The root key in the variables that `deposito server` reads. @throws {CommandError} `usage` */
+  rootKey(): { readonly clientId: string; readonly secret: string } | undefined {
+    const key = asUsage(() => readRootKey(readVariables(this.#environment)));
+    return key && { clientId: key.id, secret: key.secret };
+  }
+}
+
+/** Reports the server's refusal of a directory or a variable as wrong usage. */
+export function asUsage<T>(work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    throw error instanceof DepositoError ? new CommandError("usage", error.message) : error;
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Finds the servers on this machine for the client commands. Root sees the processes of all users, and any user can
+ * start one that looks like a server and names any address. So each result says whether its address is this user's.
+ */
+
+import { networkInterfaces } from "node:os";
+import { resolve } from "node:path";
+import { isLoopback } from "../base/addresses.ts";
+import { DepositoError } from "../base/errors.ts";
+import { type LocalServer, readServerDirectory } from "./directory/server-directory.ts";
+import { findListenerUids, findRunningNodes } from "./running-nodes.ts";
+
+export interface FoundServer extends LocalServer {
+  /** Whether this user runs it, and alone listens at its API address. Any other server may get only its own secrets. */
+  readonly isOwn: boolean;
+}
+
+/** Returns the running instances of `deposito server`, one for each disk; with `only`, the one on that directory. */
+export function findLocalServers(only?: string): readonly FoundServer[] {
+  return findRunningNodes().flatMap((node) => {
+    if (node.type !== "directory" || (only !== undefined && resolve(only) !== node.directory)) return [];
+    const server = asUser(node.uid, () => readIfPossible(node.directory));
+    if (server === undefined || server.manifest.lent !== undefined) return [];
+    return [{ ...server, isOwn: node.uid === process.geteuid?.() && isOwnAddress(server.lastStart.api) }];
+  });
+}
+
+/** Whether only processes of this user can accept a connection to the address. */
+export function isOwnAddress({ host, port }: LocalServer["lastStart"]["api"]): boolean {
+  const isLocal =
+    isLoopback(host) || Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === host));
+  const uids = findListenerUids(port);
+  return isLocal && uids.length > 0 && uids.every((uid) => uid === process.geteuid?.());
+}
+
+/** The path of a server in a container means nothing outside it. */
+function readIfPossible(directory: string): LocalServer | undefined {
+  try {
+    return readServerDirectory(directory);
+  } catch (error) {
+    if (error instanceof DepositoError) return undefined;
+    throw error;
+  }
+}
+
+/** Root reads with the rights of the server's user, whose `secrets.env` may be a link to that of another server. */
+function asUser<T>(uid: number, read: () => T): T | undefined {
+  const ownUid = process.geteuid?.();
+  if (uid === ownUid) return read();
+  if (ownUid !== 0) return undefined;
+  process.seteuid?.(uid);
+  try {
+    return read();
+  } finally {
+    process.seteuid?.(ownUid);
+  }
+}
