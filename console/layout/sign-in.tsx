@@ -1,10 +1,10 @@
 /**
- * The sign-in page, and its forms: sign in as a client, sign in as an operator, and register a new client. The session
- * menu and the Files page reuse the forms.
+ * The sign-in page, and its forms: sign in with a user and password, sign in with the admin token, and register a new
+ * client. The session menu and the Files page reuse the forms.
  */
 
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useId, useState } from "preact/hooks";
 import { DepositoClient, DepositoProblem, type RegisteredClient } from "../../client/index.ts";
 import { useAction } from "../components/async-hooks.ts";
 import { CopyButton } from "../components/copy-button.tsx";
@@ -36,17 +36,15 @@ export function SignIn() {
         <NewClient client={registered} />
       ) : (
         <div class="sign-in-options">
-          <section>
-            <h2>{strings.client}</h2>
-            <p class="dim">{strings.clientHelp}</p>
-            <ClientForm />
+          <ClientForm />
+          <div>
+            <details>
+              <summary>{strings.withToken}</summary>
+              <p class="dim">{strings.operatorHelp}</p>
+              <OperatorForm />
+            </details>
             <RegisterForm onRegistered={setRegistered} />
-          </section>
-          <section>
-            <h2>{strings.operator}</h2>
-            <p class="dim">{strings.operatorHelp}</p>
-            <OperatorForm />
-          </section>
+          </div>
         </div>
       )}
       <footer>
@@ -137,19 +135,31 @@ function SignInForm({ invalidMessage, signIn, children }: SignInFormProps) {
   );
 }
 
+/** Takes the root user, a user, a client or an access key. Its labels are the words that `deposito server` prints. */
 export function ClientForm() {
   const strings = text.value.signIn;
+  const helpId = useId();
   const signIn = (form: HTMLFormElement) =>
     signInClient({ clientId: fieldValue(form, "id"), secret: fieldValue(form, "secret") });
   return (
-    <SignInForm invalidMessage={strings.wrongClient} signIn={signIn}>
+    <SignInForm invalidMessage={strings.wrongPassword} signIn={signIn}>
       <label>
-        <span>{strings.clientId}</span>
-        <input name="id" class="mono" required autocomplete="username" spellcheck={false} autocapitalize="none" />
+        <span>{strings.user}</span>
+        <input
+          name="id"
+          required
+          autocomplete="username"
+          spellcheck={false}
+          autocapitalize="none"
+          aria-describedby={helpId}
+        />
       </label>
+      <p id={helpId} class="dim field-help">
+        {strings.userHelp}
+      </p>
       <label>
-        <span>{strings.secret}</span>
-        <input name="secret" class="mono" type="password" required autocomplete="current-password" />
+        <span>{strings.password}</span>
+        <input name="secret" type="password" required autocomplete="current-password" />
       </label>
     </SignInForm>
   );

@@ -46,28 +46,29 @@ export const pt: Text = {
 
   signIn: {
     title: "Armazenamento replicado. Escolha quantas réplicas cada arquivo tem e veja onde elas estão.",
-    client: "Cliente",
-    operator: "Operador",
+    user: "Usuário",
+    password: "Senha",
+    userHelp: "O usuário root ou o seu nome. Um ID de cliente ou de chave também serve, com o segredo como senha.",
+    withToken: "Usar o token de administrador",
     clientId: "ID do cliente",
     secret: "Segredo",
     adminToken: "Token de administrador",
     submit: "Entrar",
-    clientHelp: "Gerencie seus arquivos. Com o usuário root e sua senha, você também entra como operador.",
-    operatorHelp: "Gerencie o cluster. Use o adminToken da configuração do cluster.",
+    operatorHelp: "Para operadores de um cluster cuja configuração tem um adminToken. Ele não dá acesso a arquivos.",
     register: "Criar cliente",
-    registerHelp: "Ainda não tem um ID de cliente?",
+    registerHelp: "Ainda não tem uma conta?",
     registered: "Cliente criado",
     registeredHelp:
       "Salve o segredo em um local seguro. Ele não será exibido novamente, e sem ele você não acessa seus arquivos.",
     secretSaved: "Já salvei, continuar",
     label: "Nome",
     labelHelp: "Opcional. Ajuda a identificar este cliente.",
-    wrongClient: "ID do cliente ou segredo incorreto.",
+    wrongPassword: "Usuário ou senha incorretos.",
     wrongToken: "Token de administrador incorreto.",
     closedRegistration:
-      "Somente operadores podem criar clientes neste cluster. Entre como operador ou peça a um deles.",
+      "O cadastro está fechado neste cluster. Peça a um operador que adicione você como usuário ou cliente.",
     storage:
-      "Sua sessão vale em todas as abas deste navegador, por 12 horas ou até você sair. Seu segredo não é armazenado.",
+      "Sua sessão vale em todas as abas deste navegador, por 12 horas ou até você sair. Sua senha não é armazenada.",
   },
   session: {
     anonymous: "Cliente",

@@ -206,8 +206,8 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
   await t.test("signing in at that node reports the same error", async () => {
     const left = cluster.members.find(({ isRunning }) => isRunning);
     const late = await ConsoleUser.open(browser, left?.api ?? "");
-    await late.page.getByLabel("Client ID").fill(credentials.clientId);
-    await late.page.getByLabel("Secret").fill(credentials.secret);
+    await late.page.getByLabel("User").fill(credentials.clientId);
+    await late.page.getByLabel("Password").fill(credentials.secret);
     await late.page.getByRole("button", { name: "Sign in" }).first().click();
     await late.page.getByRole("alert").getByText("The cluster cannot handle the request right now").waitFor();
   });

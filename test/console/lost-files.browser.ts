@@ -46,8 +46,8 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
       const removal = await cluster.adminRequest("n1", "DELETE", "/v1/cluster/nodes/n3?accept-data-loss");
       assert.equal(removal.status, 202, JSON.stringify(removal.body));
       const portuguese = await ConsoleUser.open(browser, origin, { locale: "pt-BR" });
-      await portuguese.page.getByLabel("ID do cliente").fill(client.credentials.clientId);
-      await portuguese.page.getByLabel("Segredo").fill(client.credentials.secret);
+      await portuguese.page.getByLabel("Usuário").fill(client.credentials.clientId);
+      await portuguese.page.getByLabel("Senha").fill(client.credentials.secret);
       await portuguese.page.getByRole("button", { name: "Entrar" }).first().click();
       await portuguese.page.waitForURL(/#\/files\/$/);
       await portuguese.page.getByRole("link", { name: "Cluster", exact: true }).click();

@@ -45,7 +45,7 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
   });
 
   await t.test("an operator can register a client even if registration is closed", async () => {
-    await page.getByText("No client ID yet?").click();
+    await page.getByText("No account yet?").click();
     await page.getByRole("button", { name: "Create client" }).click();
     await page.getByRole("heading", { name: "Client created" }).waitFor();
     await visitor.assertAccessible();
@@ -55,8 +55,8 @@ test("Console: an operator manages nodes and clients; the dark theme, phone layo
     const options = { locale: "pt-BR", viewport: { width: 360, height: 700 } };
     const narrow = await ConsoleUser.open(browser, cluster.node("n2").api, options);
     const { clientId, secret } = client.credentials;
-    await narrow.page.getByLabel("ID do cliente").fill(clientId);
-    await narrow.page.getByLabel("Segredo").fill(secret);
+    await narrow.page.getByLabel("Usuário").fill(clientId);
+    await narrow.page.getByLabel("Senha").fill(secret);
     await narrow.page.getByRole("button", { name: "Entrar" }).first().click();
     await narrow.page.getByRole("link", { name: "photos/" }).waitFor();
     await narrow.page.getByRole("link", { name: "Cluster" }).click();

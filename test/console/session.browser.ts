@@ -28,7 +28,7 @@ test("Console: one sign-in holds for all tabs", async (t) => {
 
   await t.test("signing in reaches a tab that is already open, and stores no secret", async () => {
     const waiting = await openTab();
-    await waiting.getByLabel("Client ID").waitFor();
+    await waiting.getByLabel("User").waitFor();
     await user.signInAsClient({ clientId: root.id, secret: root.secret });
     await waiting.getByRole("link", { name: "probe.html" }).waitFor();
     await waiting.getByRole("button", { name: "root + Operator" }).waitFor();
@@ -61,7 +61,7 @@ test("Console: one sign-in holds for all tabs", async (t) => {
     const tab = await openTab();
     await tab.getByRole("button", { name: "root + Operator" }).press("Enter");
     await tab.getByRole("button", { name: "Sign out" }).press("Enter");
-    await user.page.getByLabel("Client ID").waitFor();
+    await user.page.getByLabel("User").waitFor();
     assert.equal(await user.page.getByRole("alert").count(), 0);
     assert.doesNotMatch(await stored(), /deposito-session\./);
     await tab.close();

@@ -64,14 +64,16 @@ export class ConsoleUser {
     return user;
   }
 
+  /** Also takes a user's name and password, or the id and secret of a key. */
   async signInAsClient({ clientId, secret }: Credentials): Promise<void> {
-    await this.page.getByLabel("Client ID").fill(clientId);
-    await this.page.getByLabel("Secret").fill(secret);
+    await this.page.getByLabel("User").fill(clientId);
+    await this.page.getByLabel("Password").fill(secret);
     await this.page.getByRole("button", { name: "Sign in" }).first().click();
     await this.#landed();
   }
 
   async signInAsOperator(adminToken: string): Promise<void> {
+    await this.page.getByText("Use the admin token").click();
     await this.page.getByLabel("Admin token").fill(adminToken);
     await this.page.getByRole("button", { name: "Sign in" }).last().click();
     await this.#landed();
