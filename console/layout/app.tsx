@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useLayoutEffect, useState } from "preact/hooks";
 import type { RegisteredClient } from "../../client/index.ts";
 import { AccessView } from "../access/access-view.tsx";
+import { NoRights } from "../access/rights-note.tsx";
 import { ClusterView } from "../cluster/cluster-view.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { BatchTray } from "../files/actions/batch-tray.tsx";
@@ -14,6 +15,7 @@ import { FilesView } from "../files/files-view.tsx";
 import { ZipTray } from "../files/zip-tray.tsx";
 import { PastView } from "../past/past-view.tsx";
 import { RulesView } from "../rules/rules-view.tsx";
+import { hasNoRights } from "../state/access/own-key.ts";
 import { cluster, connection, connectionProblem, localNode, originOf } from "../state/cluster.ts";
 import { landingLink } from "../state/pages.ts";
 import { homeLink, replaceRoute, route } from "../state/route.ts";
@@ -103,7 +105,9 @@ export function ConnectionBanner() {
   if (connection.value === "refused") return <ErrorMessage error={connectionProblem.value} />;
   if (connection.value !== "lost") return null;
   const strings = text.value.connection;
-  const others = (cluster.value?.nodes ?? []).filter(({ id, state }) => id !== localNode.value?.id && state === "up");
+  // Behind a proxy, the browser cannot reach the nodes at their own addresses.
+  const reachable = localNode.value === undefined ? [] : (cluster.value?.nodes ?? []);
+  const others = reachable.filter(({ id, state }) => id !== localNode.value?.id && state === "up");
   return (
     <div class="problem" role="alert">
       <p>
@@ -128,7 +132,8 @@ function ClientOnly({ title, children }: { readonly title: string; readonly chil
   useEffect(() => {
     document.title = `${title} · deposito`;
   }, [title]);
-  return client.value === undefined ? <NeedClient /> : <>{children}</>;
+  if (client.value === undefined) return <NeedClient />;
+  return hasNoRights.value ? <NoRights /> : <>{children}</>;
 }
 
 /** An operator can register a client here even if registration is closed. */

@@ -1,5 +1,6 @@
 /** The console's top bar: logo, cluster name, navigation, connection status and session menu. */
 
+import { baseUrl } from "../state/base-url.ts";
 import { cluster, connection, respondingNode } from "../state/cluster.ts";
 import { landingLink, pages } from "../state/pages.ts";
 import { route } from "../state/route.ts";
@@ -32,7 +33,7 @@ export function Header() {
             {nav[page.view]}
           </a>
         ))}
-        <a class="api" href="/docs">
+        <a class="api" href={`${baseUrl}/docs`}>
           {nav.api}
         </a>
       </nav>

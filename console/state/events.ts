@@ -5,7 +5,7 @@
 
 import { signal } from "@preact/signals";
 import type { ClusterEvent } from "../../client/index.ts";
-import { client, operator, session, signOutIfUnauthenticated } from "./session.ts";
+import { client, operator, refreshAccount, session, signOutIfUnauthenticated } from "./session.ts";
 
 /** An event with its arrival time. */
 export interface EventLogEntry {
@@ -57,7 +57,11 @@ export function followEvents(onChange: () => void): () => void {
   const controller = new AbortController();
   const onEvent = (event: ClusterEvent) => {
     if (event.type === "file") for (const listener of fileListeners) listener(event);
-    if (event.type === "connected") connectedTo.value = event.endpoint;
+    if (event.type === "connected") {
+      connectedTo.value = event.endpoint;
+      // A node closes the stream when the user's rights change.
+      void refreshAccount().catch(() => undefined); // the header reports connection errors
+    }
     if (!isChange(event)) return;
     eventLog.value = prependEvent(event).slice(0, maxLogEntries);
     onChange();

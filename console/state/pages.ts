@@ -1,8 +1,9 @@
 /** The pages in the header, in their order there, with the key that leads to each. */
 
 import { computed } from "@preact/signals";
+import { hasNoRights, mayAnywhere } from "./access/own-key.ts";
 import { accessLink, clusterLink, filesLink, rulesLink, trashLink } from "./route.ts";
-import { owner } from "./session.ts";
+import { account, owner } from "./session.ts";
 
 interface Page {
   readonly view: "files" | "trash" | "rules" | "access" | "cluster";
@@ -18,10 +19,15 @@ const all: readonly Page[] = [
   { view: "cluster", link: clusterLink, key: "1" },
 ];
 
-/** An operator keeps Files, where it can sign in as a client or create one. */
-export const pages = computed(() =>
-  owner.value === undefined ? all.filter(({ view }) => view !== "trash" && view !== "rules") : all,
-);
+export const pages = computed(() => all.filter(({ view }) => isOffered(view)));
+
+/** Files is always there: an operator can sign in as a client there, and a user without rights is told so. */
+function isOffered(view: Page["view"]): boolean {
+  if (view !== "trash" && view !== "rules") return true;
+  if (owner.value === undefined || hasNoRights.value) return false;
+  if (view === "trash") return mayAnywhere("list");
+  return account.value?.user === undefined || mayAnywhere("configure");
+}
 
 /** A client starts in its files, and an operator, who has none, on the cluster. */
 export const landingLink = computed(() => (owner.value === undefined ? clusterLink : filesLink("")));

@@ -12,6 +12,7 @@ import {
   OperatorClient,
   type RetryOptions,
 } from "../../client/index.ts";
+import { baseUrl } from "./base-url.ts";
 
 export interface ClientCredentials {
   readonly clientId: string;
@@ -34,9 +35,10 @@ interface StoredSession {
   readonly hasExpired?: boolean;
 }
 
-const storageKey = "deposito.session";
+/** A proxy may serve several clusters under the paths of one origin. */
+const storageKey = `deposito.session${baseUrl.slice(location.origin.length)}`;
 /** The node that served the page, followed by the other nodes of the cluster as fallbacks. */
-export const endpoints = signal<readonly string[]>([location.origin]);
+export const endpoints = signal<readonly string[]>([baseUrl]);
 
 /** Whether a node that supports this level can be a fallback. An older one would refuse the token, and so sign out. */
 export function acceptsSessions(level: number): boolean {

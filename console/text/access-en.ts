@@ -1,10 +1,13 @@
-/** English UI strings for access keys, clients and the "what if" panel. Part of `en.ts`. */
+/** English UI strings for users, access keys, clients and the "what if" panel. Part of `en.ts`. */
 
 import { bytes, count, percent } from "../format.ts";
 import { publishingEn } from "./publish-en.ts";
+import { usersEn } from "./users-en.ts";
 
 export const accessEn = {
   publishing: publishingEn,
+  users: usersEn,
+  consoleAddress: "Console",
   whatIf: {
     title: "What if nodes go offline?",
     choose: "Select nodes to see which files would become unreachable.",
@@ -25,6 +28,7 @@ export const accessEn = {
   signedInWith: (rights: string, scope: string) => `Your key is limited to: ${rights} (${scope}).`,
   none: "No access keys yet.",
   name: "Key",
+  ofUser: (user: string) => `Service account of ${user}`,
   can: "Permissions",
   rights: {
     read: "read only",
@@ -62,6 +66,10 @@ export const accessEn = {
     "The key stops working immediately. Its requests in progress are aborted, and its shared links stop working.",
 
   clients: "Clients",
+  clientsHelp:
+    "A user shares your folders. A client is for somebody who needs their own file names and quota: you do not see each other's files.",
+  addClient: "Add client",
+  clientAdded: "Pass these on now: the secret will not be shown again. They sign in with them as user and password.",
   client: "Client",
   files: "Files",
   size: "Size",

@@ -3,9 +3,12 @@
 import { bytes, count, percent } from "../format.ts";
 import type { AccessText } from "./access-en.ts";
 import { publishingPt } from "./publish-pt.ts";
+import { usersPt } from "./users-pt.ts";
 
 export const accessPt: AccessText = {
   publishing: publishingPt,
+  users: usersPt,
+  consoleAddress: "Console",
   whatIf: {
     title: "E se alguns nós ficarem fora do ar?",
     choose: "Selecione nós para ver quais arquivos ficariam inacessíveis.",
@@ -27,6 +30,7 @@ export const accessPt: AccessText = {
   signedInWith: (rights, scope) => `Sua chave está limitada a: ${rights} (${scope}).`,
   none: "Ainda não há chaves de acesso.",
   name: "Chave",
+  ofUser: (user) => `Conta de serviço de ${user}`,
   can: "Permissões",
   rights: {
     read: "somente leitura",
@@ -64,6 +68,10 @@ export const accessPt: AccessText = {
     "A chave deixa de funcionar imediatamente. As requisições em andamento são interrompidas, e os links compartilhados com ela deixam de funcionar.",
 
   clients: "Clientes",
+  clientsHelp:
+    "Um usuário compartilha as suas pastas. Um cliente é para quem precisa de nomes de arquivo e cota próprios: um não vê os arquivos do outro.",
+  addClient: "Adicionar cliente",
+  clientAdded: "Repasse estes dados agora: o segredo não será exibido novamente. Eles servem como usuário e senha.",
   client: "Cliente",
   files: "Arquivos",
   size: "Tamanho",

@@ -1,8 +1,29 @@
-/** The access key with which the user is signed in, so that the console offers only what that key may do. */
+/** What the signed-in user or key may do, so that the console offers only that. The node enforces it in any case. */
 
 import { computed, effect, signal } from "@preact/signals";
+import { type Action, allows, presetActions } from "../../../client/base/rights.ts";
 import type { ClientKey } from "../../../client/index.ts";
-import { client, owner } from "../session.ts";
+import { account, client, owner } from "../session.ts";
+
+/** Undefined until the account is read. */
+export const ownRights = computed(() => account.value?.rights);
+
+/** Whether the caller may manage keys and users. False until the account is read. */
+export const hasFullAccess = computed(() => account.value?.fullAccess === true);
+
+export const hasNoRights = computed(() => ownRights.value?.length === 0);
+export const mayEverything = computed(() => presetActions.write.every((action) => may(action, "")));
+
+/** True until the account is read. */
+export function may(action: Action, name: string): boolean {
+  const rights = ownRights.value;
+  return rights === undefined || allows(rights, action, name);
+}
+
+/** Whether `may` is true for any name. */
+export function mayAnywhere(action: Action): boolean {
+  return ownRights.value?.some(({ prefix }) => may(action, prefix)) ?? true;
+}
 
 /** Undefined for a client's own secret, and until the key is read. The node enforces its limits in any case. */
 export const ownKey = signal<ClientKey | undefined>(undefined);

@@ -1,0 +1,33 @@
+/** Tells a user or a restricted key why files or actions are missing. */
+
+import { useQuery } from "../components/async-hooks.ts";
+import { mayEverything, ownRights } from "../state/access/own-key.ts";
+import { account, client } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { actionsText, scopeText } from "./rights-list.tsx";
+
+/** The note has one line or two. The Access page lists all rights. */
+const maxNamed = 3;
+
+export function RightsNote() {
+  const rights = ownRights.value;
+  if (rights === undefined || mayEverything.value) return null;
+  const { users: strings } = text.value.access;
+  const named = rights
+    .slice(0, maxNamed)
+    .map(({ prefix, actions }) => `${scopeText(prefix)} (${actionsText(actions)})`);
+  return <p class="key-note dim">{strings.limitedTo(named.join("; "), rights.length - named.length)}</p>;
+}
+
+/** Takes the place of the pages that show files. */
+export function NoRights() {
+  const { users: strings } = text.value.access;
+  const name = account.value?.user;
+  const { data: user } = useQuery(name ?? "", async () => (name ? await client.peek()?.user(name) : undefined));
+  return (
+    <section class="need-client">
+      <h1>{strings.noRightsTitle}</h1>
+      <p>{user?.hasPublishedPassword ? strings.ownPublishedPassword : strings.noRightsDetail}</p>
+    </section>
+  );
+}

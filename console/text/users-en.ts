@@ -1,0 +1,58 @@
+/** English UI strings for users and their rights. Part of `access-en.ts`. */
+
+import { count } from "../format.ts";
+
+export const usersEn = {
+  title: "Users",
+  help: "A user signs in with a name and a password, here and in S3 programs, and works in the folders that you choose.",
+  none: "No users yet.",
+  add: "Add user",
+  addDetail: "You can change the password and the rights later.",
+  generate: "Generate",
+  passwordHelp: "At least 8 characters.",
+  handOver: (name: string) => `Pass this on to ${name}`,
+  handOverDetail:
+    "The password will not be shown again. In S3 programs, the user is the access key and the password is the secret key.",
+  actionsFor: (name: string) => `Actions for ${name}`,
+  save: "Save",
+
+  rights: "Rights",
+  rightsHelp: "A folder includes its subfolders. Enter / for all files.",
+  addFolder: "Add folder",
+  removeRow: (position: number) => `Remove row ${position}`,
+  editRights: "Edit rights",
+  rightsOf: (name: string) => `Rights of ${name}`,
+  editDetail: "Changes apply at once, also where the user is signed in.",
+  noRights: "no rights",
+  full: "everything, also rules and publishing",
+  actions: {
+    list: "list",
+    get: "download",
+    add: "add",
+    put: "add and replace",
+    delete: "delete",
+    lock: "lock",
+    bucket: "manage buckets",
+    configure: "set rules and publish",
+  },
+  policies: "Attached policies",
+  policiesHelp: "Their rights add to those above. Untick a policy to detach it.",
+  withPolicies: (names: string) => `Attached policies: ${names}`,
+
+  newPassword: "New password",
+  newPasswordOf: (name: string) => `New password for ${name}`,
+  newPasswordDetail: "The old password stops working at once, and the user is signed out everywhere.",
+  publishedPassword: "This user has a published default password, and so has no rights. Set a new password.",
+  remove: (name: string) => `Remove user ${name}?`,
+  removeDetail:
+    "The user is signed out everywhere, and their service accounts and shared links stop working. Their files stay.",
+
+  yours: "Your rights",
+  yoursHelp: "The owner of these files can change your rights.",
+  limitedTo: (rights: string, more: number) =>
+    `You have access to ${rights}${more === 0 ? "" : `, and ${count(more)} more on the Access page`}.`,
+  noRightsTitle: "You have no rights yet",
+  noRightsDetail: "Ask the person who added you to give you a folder. It will then appear here.",
+  ownPublishedPassword:
+    "Your password is a published default, so it gives no rights. Ask the owner of these files to set a new one.",
+};

@@ -1,0 +1,59 @@
+/** Brazilian Portuguese UI strings for users and their rights. Translates `users-en.ts`. */
+
+import { count } from "../format.ts";
+import type { usersEn } from "./users-en.ts";
+
+export const usersPt: typeof usersEn = {
+  title: "Usuários",
+  help: "Um usuário entra com nome e senha, aqui e em programas S3, e trabalha nas pastas que você escolher.",
+  none: "Ainda não há usuários.",
+  add: "Adicionar usuário",
+  addDetail: "Você pode alterar a senha e os direitos depois.",
+  generate: "Gerar",
+  passwordHelp: "Pelo menos 8 caracteres.",
+  handOver: (name) => `Repasse isto a ${name}`,
+  handOverDetail:
+    "A senha não será exibida novamente. Em programas S3, o usuário é a chave de acesso e a senha é a chave secreta.",
+  actionsFor: (name) => `Ações para ${name}`,
+  save: "Salvar",
+
+  rights: "Direitos",
+  rightsHelp: "Uma pasta inclui suas subpastas. Digite / para todos os arquivos.",
+  addFolder: "Adicionar pasta",
+  removeRow: (position) => `Remover a linha ${position}`,
+  editRights: "Editar direitos",
+  rightsOf: (name) => `Direitos de ${name}`,
+  editDetail: "As alterações valem imediatamente, inclusive nas sessões abertas do usuário.",
+  noRights: "sem direitos",
+  full: "tudo, inclusive regras e publicação",
+  actions: {
+    list: "listar",
+    get: "baixar",
+    add: "adicionar",
+    put: "adicionar e substituir",
+    delete: "excluir",
+    lock: "bloquear",
+    bucket: "gerenciar buckets",
+    configure: "definir regras e publicar",
+  },
+  policies: "Políticas anexadas",
+  policiesHelp: "Os direitos delas se somam aos de cima. Desmarque uma política para desanexá-la.",
+  withPolicies: (names) => `Políticas anexadas: ${names}`,
+
+  newPassword: "Nova senha",
+  newPasswordOf: (name) => `Nova senha para ${name}`,
+  newPasswordDetail: "A senha antiga deixa de funcionar imediatamente, e todas as sessões do usuário são encerradas.",
+  publishedPassword: "Este usuário tem uma senha padrão pública e, por isso, não tem direitos. Defina uma nova senha.",
+  remove: (name) => `Remover o usuário ${name}?`,
+  removeDetail:
+    "As sessões do usuário são encerradas, e suas contas de serviço e links compartilhados deixam de funcionar. Os arquivos permanecem.",
+
+  yours: "Seus direitos",
+  yoursHelp: "O dono destes arquivos pode alterar seus direitos.",
+  limitedTo: (rights, more) =>
+    `Você tem acesso a ${rights}${more === 0 ? "" : ` e mais ${count(more)} na página Acesso`}.`,
+  noRightsTitle: "Você ainda não tem direitos",
+  noRightsDetail: "Peça uma pasta à pessoa que adicionou você. Ela aparecerá aqui.",
+  ownPublishedPassword:
+    "Sua senha é uma senha padrão pública e, por isso, não dá direitos. Peça ao dono destes arquivos que defina outra.",
+};
