@@ -3,6 +3,7 @@
  * in a folder. Lists, changes and previews rules, and resolves the rules that apply to a file.
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { DepositoError, hasCode } from "../../base/errors.ts";
 import { refusalError } from "../../catalog/commands/refusal-error.ts";
 import { bucketOf } from "../../catalog/folders/folder.ts";
@@ -16,6 +17,7 @@ import {
 } from "../../catalog/folders/periods.ts";
 import { allFolders, foldersIn, readFolder, rulesIn, rulesOf } from "../../catalog/folders/read-folders.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
+import { compareNames } from "../../catalog/model/names.ts";
 import type { FileRecord } from "../../catalog/model/types.ts";
 import { maxDefaultCount, maxReplicaCount } from "../../catalog/placement/replica-count.ts";
 import { remoteByRule } from "../../catalog/remotes/read-remotes.ts";
@@ -31,6 +33,7 @@ import {
 } from "../../catalog/tables/rules.ts";
 import { isS3Version } from "../../catalog/versions/history-entries.ts";
 import { parseCount } from "../placement/replica-count.ts";
+import { reserveRefusal, roomFor } from "../placement/undo-reserve.ts";
 import type { Grant } from "../request/grant.ts";
 import { missingRight } from "../request/missing-right.ts";
 import { requireConfigure } from "../request/permissions.ts";
@@ -291,6 +294,39 @@ export async function checkBucketRemoval(options: FolderOptions, grant: Grant, b
   await buildRulesCommand(options, grant, bucket, () => [], requestOfReplacement({ acceptsEarlierExpiry: true }));
 }
 
+/**
+ * A higher replica count fills the disks, and the leader then evicts the undo history of other folders. A restricted
+ * key must not cause that. `change` gets the rules of the folder's bucket.
+ * @throws {DepositoError} `not-enough-space`
+ */
+async function requireRoom(
+  options: FolderOptions,
+  grant: Grant,
+  folder: string,
+  change: BucketRulesChange,
+  { isAborted }: SettingContext,
+): Promise<void> {
+  const roomBytes = roomFor(options, grant);
+  if (roomBytes === undefined) return;
+  const [bucket, { clientId }] = [bucketOf(folder), grant];
+  const inBucket = bucketRules(options, grant, bucket);
+  const changed = change(inBucket);
+  const countsIn = (rows: readonly FolderRules[]) =>
+    rows.flatMap((row) => ((row.replicas ?? row.later) ? [[row.folder, row.replicas, row.later]] : []));
+  if (isDeepStrictEqual(countsIn(inBucket), countsIn(changed))) return;
+  const rules = await allRules(options, grant);
+  const after = [...rules.filter((row) => bucketOf(row.folder) !== bucket), ...changed];
+  const kept = readKeptPeriods(options.replication.catalog, clientId);
+  const { recounted } = await planRules(options, {
+    clientId,
+    folder,
+    before: { rules, kept },
+    after: { rules: after.sort((one, other) => compareNames(one.folder, other.folder)), kept },
+    isAborted,
+  });
+  if (recounted.bytesToCopy > roomBytes) throw reserveRefusal();
+}
+
 async function replaceRules(
   options: FolderOptions,
   grant: Grant,
@@ -299,6 +335,7 @@ async function replaceRules(
   context: ReplacementContext,
 ): Promise<void> {
   requireConfigure(grant, bucket, rulesAction);
+  await requireRoom(options, grant, bucket, change, context);
   const { isLifecycle, acceptsEarlierExpiry } = context;
   for (;;) {
     const built = await buildRulesCommand(options, grant, bucket, change, requestOfReplacement(context));
@@ -327,6 +364,7 @@ export async function setRules(
   const { replication } = options;
   const { clientId } = grant;
   await checkChange(options, grant, folder, change, context);
+  await requireRoom(options, grant, folder, (rules) => withChange(options, rules, folder, change), context);
   if (change.hasLocks === true) await tryLegacyWrite(options, () => ensureBucketMarker(options, grant, folder));
   const time = isLegacyLevel(options) ? {} : { at: options.clock.wallMs() };
   // Below level 4 no folder has a remote to remove, and the log cannot carry the field.

@@ -3,10 +3,12 @@
  * undo history (noncurrent versions) of any folder and any client (`maintenance/leader/eviction.ts`). A restricted key
  * must not be able to trigger that, so for such a key a disk counts as full slightly earlier.
  */
+
 import { DepositoError } from "../../base/errors.ts";
 import type { NodeId } from "../../base/ids.ts";
+import { storingMembers } from "../../catalog/placement/members.ts";
 import { readClient } from "../../catalog/tables/read-rows.ts";
-import { type DiskSpace, headroomBytes } from "../../maintenance/disk/capacity.ts";
+import { type DiskSpace, headroomBytes, usableBytesOf } from "../../maintenance/disk/capacity.ts";
 import type { ServiceOptions } from "../options.ts";
 import type { Grant } from "../request/grant.ts";
 
@@ -20,6 +22,20 @@ export function reserveFor(options: ReserveOptions, grant: Grant): ((node: NodeI
   const { versionBytes = 0 } = readClient(replication.catalog, grant.clientId) ?? {};
   if ((replication.totals().noncurrent?.bytes ?? 0) <= versionBytes) return undefined;
   return (node) => headroomBytes(diskOf(options, node));
+}
+
+/** The bytes that the key may still cause on the fullest node that is heard from; undefined if it may use all the space. */
+export function roomFor(options: ReserveOptions & Pick<ServiceOptions, "limits">, grant: Grant): number | undefined {
+  const reserveOf = reserveFor(options, grant);
+  if (reserveOf === undefined) return undefined;
+  const { self, replication, gossip, limits } = options;
+  const rooms = storingMembers(replication.members())
+    .filter(({ id }) => id === self || gossip.of(id) !== undefined)
+    .map(({ id }) => {
+      const { missingBytes = 0 } = replication.totals().nodes.get(id) ?? {};
+      return usableBytesOf(diskOf(options, id).freeBytes, limits) - missingBytes - reserveOf(id);
+    });
+  return Math.max(0, Math.min(...rooms));
 }
 
 export function reserveRefusal(): DepositoError {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseReplicaCount } from "../../../node/base/ids.ts";
 import { parseFileName } from "../../../node/catalog/model/names.ts";
 import { grantOf } from "../../support/grants.ts";
 import { InProcessCluster, minFreeBytes, noPreconditions, someBytes } from "../../support/in-process-cluster.ts";
@@ -50,4 +51,22 @@ test("Undo reserve: a restricted key's files avoid a nearly full node, and the k
   await assert.rejects(cluster.deposit(0, "in/b", bytes, { grant, replicas: 3 }), refusal);
   const raise = { grant, name: parseFileName("in/a"), metadata: { replicas: 3 }, preconditions: noPreconditions };
   await assert.rejects(service.edit(raise), refusal);
+});
+
+test("Undo reserve: a user cannot fill the disks with a rule that raises replica counts", async () => {
+  const { cluster, service, addUndo } = await start([0, 1, 2]);
+  const rights = [{ prefix: "in/", actions: ["configure"] }] as const;
+  await service.users.add(cluster.grant, { name: "alice", password: "the password of alice", rights });
+  const grant = await service.authenticate({ clientId: "alice", secret: "the password of alice" });
+  const [one, three] = [parseReplicaCount(1), parseReplicaCount(3)];
+  await service.rules.set(grant, "in/", { replicas: one });
+  await cluster.deposit(0, "in/large/a", someBytes(200_000), { replicas: undefined });
+  await cluster.deposit(0, "in/small/a", someBytes(1000), { replicas: undefined });
+  await addUndo();
+  await service.rules.set(grant, "in/small/", { replicas: three });
+  await assert.rejects(service.rules.set(grant, "in/large/", { replicas: three }), refusal);
+  await assert.rejects(
+    service.rules.replace(grant, "in/", () => [{ folder: "in/", replicas: three }]),
+    refusal,
+  );
 });
