@@ -57,7 +57,11 @@ const requests: readonly (readonly [needs: readonly Action[], line: string, opti
   [["put"], "DELETE /BUCKET/a?tagging&versionId=OLD_ID"],
   [["put", "get"], "PUT /BUCKET/a", { headers: { ...from("/BUCKET/a"), "x-amz-metadata-directive": "REPLACE" } }],
   [["put", "get"], "PATCH /v1/records/BUCKET/a", { body: { description: "edited" } }],
-  [["put", "get"], "POST /v1/versions/BUCKET/a", { body: '{"version":OLD_NUMBER}', headers: { "content-type": "application/json" } }],
+  [
+    ["put", "get"],
+    "POST /v1/versions/BUCKET/a",
+    { body: '{"version":OLD_NUMBER}', headers: { "content-type": "application/json" } },
+  ],
   [["put", "get", "list", "delete"], "POST /v1/reverts", { body: { prefix: "BUCKET/", to: "PAST" } }],
   [["delete"], "DELETE /BUCKET/a"],
   [["delete"], "DELETE /BUCKET/a?versionId=OLD_ID"],
@@ -100,7 +104,10 @@ for (const [at, [needs, ...template]] of requests.entries())
   test(`A user needs ${needs.join(", ")} for ${template[0]}`, async () => {
     const bucket = `bucket-${at}`;
     const values = await fillBucket(bucket);
-    const filled = JSON.stringify(template).replaceAll(/BUCKET|OLD_\w+|LOCKED_ID|PAST/g, (name) => values[name] ?? name);
+    const filled = JSON.stringify(template).replaceAll(
+      /BUCKET|OLD_\w+|LOCKED_ID|PAST/g,
+      (name) => values[name] ?? name,
+    );
     const [line, options] = JSON.parse(filled) as typeof template;
     const versions = async () => (await owner(`GET /${bucket}?versions&metadata=true`)).text;
     const before = await versions();

@@ -64,7 +64,8 @@ test("A repeated batch does not show a user what others have since put where it 
   await owner("PUT /v1/files/own/a", { body: "mine" });
   await allow({ "own/": presetActions.write, "box/": ["add"] });
   const move = { body: { changes: [{ name: "own/a", edit: { name: "box/a" } }] }, headers: { "idempotency-key": "k" } };
-  for (const attempt of ["first", "retry"]) assert.match((await user("POST /v1/changes", move)).text, /edited/, attempt);
+  for (const attempt of ["first", "retry"])
+    assert.match((await user("POST /v1/changes", move)).text, /edited/, attempt);
   await owner("PUT /v1/files/box/a", { body: secretBytes });
   assert.equal((await user("POST /v1/changes", move)).text.includes(sha256), false);
 });
@@ -112,7 +113,11 @@ test("A listing has metadata and tags only for the files that the user may read"
   const { owner, user, allow } = await openWithUser();
   await owner("PUT /box");
   for (const name of ["hidden", "shown"]) {
-    const headers = { "x-amz-meta-a": `${name}-1`, "x-amz-tagging": `a=${name}-2`, "deposito-description": `${name}-3` };
+    const headers = {
+      "x-amz-meta-a": `${name}-1`,
+      "x-amz-tagging": `a=${name}-2`,
+      "deposito-description": `${name}-3`,
+    };
     await owner(`PUT /box/${name}`, { headers });
   }
   await allow({ "box/": ["list"], "box/sh": ["get"] });
