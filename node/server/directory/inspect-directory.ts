@@ -3,9 +3,9 @@
 import type { Dirent } from "node:fs";
 import { opendir } from "node:fs/promises";
 import { join, sep } from "node:path";
+import { bucketNameRule } from "../../../client/base/bucket-names.ts";
 import { parsePublicName } from "../../catalog/tables/publications.ts";
 import { refusal } from "../refusal.ts";
-import { bucketNameRule } from "../settings/bucket-list.ts";
 import type { ServerSettings } from "../settings/server-settings.ts";
 import {
   explainAccessError,

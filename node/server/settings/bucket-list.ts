@@ -1,5 +1,6 @@
 /** Parses the list of buckets to create at the start: `photos,site:download`. */
 
+import { bucketNameRule } from "../../../client/base/bucket-names.ts";
 import { parsePublicName } from "../../catalog/tables/publications.ts";
 import { refusal } from "../refusal.ts";
 import { unquote } from "./addresses.ts";
@@ -10,8 +11,6 @@ export interface WantedBucket {
   /** Whether everyone may list and read it. Undefined if the list does not say. */
   readonly isPublic: boolean | undefined;
 }
-
-export const bucketNameRule = "3 to 63 characters from a-z, 0-9, . and -, with a letter or digit at each end";
 
 /** @throws {DepositoError} `config-invalid` */
 export function readBucketList(variables: Variables): readonly WantedBucket[] {
