@@ -130,7 +130,7 @@ export function createService(node: ServiceOptions): RunningService {
     signer: (accessKey) => signers.signer(accessKey),
     rotateSecret: async (grant, context) => {
       if (grant.isRoot) throw forbidden("not replace its secret: start the server with another root password");
-      if (grant.key?.isUser) throw forbidden("not replace a secret: change the password with `deposito user set`");
+      if (grant.key?.isUser) throw forbidden("not replace a secret: change the password with `deposito user password`");
       if (grant.key !== undefined) throw forbidden("not replace a secret: remove the key and create a new one");
       return await replaceSecret({ ...options, signers }, { clientId: grant.clientId, grant }, context);
     },

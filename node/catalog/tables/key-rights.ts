@@ -15,15 +15,16 @@ const cache = new WeakMap<AccessKey, { readonly sources: readonly Rights[]; read
  */
 export function readRights(view: CatalogView, key: AccessKey): Rights | undefined {
   if (key.isDisabled) return undefined;
-  if (key.hasPublishedPassword) return noRights;
   const { clientId, parent, rights: own } = key;
   if (parent !== undefined) {
     const user = readAccessKey(view, parent);
     const inherited = parent === clientId ? allRights : user && readRights(view, user);
+    if (inherited !== undefined && key.hasPublishedPassword) return noRights;
     if (inherited === undefined || own === undefined) return inherited;
     return cached(key, [inherited], () => intersectRights(inherited, own));
   }
   if (key.isUser) {
+    if (key.hasPublishedPassword) return noRights;
     const attached = (key.policies ?? []).map((name) => readPolicyRights(view, clientId, name) ?? noRights);
     return cached(key, attached, () => normalizeRights([own ?? noRights, ...attached].flat()));
   }

@@ -48,7 +48,10 @@ const maxKeys = 1000;
 
 const keyFields = ["label", "can", "folder", "otherFolders", "endsAt", "name"] as const;
 export type NewKey = Pick<AccessKey, "label" | "can" | "folder" | "otherFolders" | "endsAt"> & ChosenCredentials;
-type ServiceAccountFields = Pick<AccessKey, "parent" | "rights" | "description" | "policyDocument">;
+type ServiceAccountFields = Pick<
+  AccessKey,
+  "parent" | "rights" | "description" | "policyDocument" | "hasPublishedPassword"
+>;
 
 /** What the row of a user or a service account has in the fields of a plain key. `readRights` ignores them. */
 export const usesRightsOnly = { can: "read", folder: "" } as const;
@@ -226,6 +229,7 @@ async function account(
 ): Promise<ClientRecord> {
   const { client } = grant;
   if (grant.coversAll) return client;
+  if (!grant.mayAnywhere("list")) return { ...client, files: 0, bytes: 0, replicaBytes: 0, quotaBytes: undefined };
   const request = {
     grant,
     prefix: "",

@@ -21,7 +21,7 @@ import { requireFullAccess } from "../request/permissions.ts";
 import { addKey, readKeys, usesRightsOnly } from "./access-keys.ts";
 import type { ChosenCredentials, KeySecretOptions } from "./new-key.ts";
 import { type CompiledPolicy, checkPolicy } from "./policies.ts";
-import { requireUserLevel } from "./user-input.ts";
+import { markIfPublished, requireUserLevel } from "./user-input.ts";
 
 export interface NewServiceAccount extends ChosenCredentials {
   /** A user's name, or the id that the caller signed in with. */
@@ -59,7 +59,16 @@ export function serviceAccountOperations(options: ServiceOptions & KeySecretOpti
       if (endsAt !== undefined && !(Number.isSafeInteger(endsAt) && endsAt > options.clock.wallMs()))
         throw new DepositoError("invalid-body", "the expiry is in the past: give a later time");
       const { document: policyDocument, rights } = policy === undefined ? {} : checkPolicy(policy);
-      const fields = { id, secret, label, description, endsAt, policyDocument, rights };
+      const fields = {
+        id,
+        secret,
+        label,
+        description,
+        endsAt,
+        policyDocument,
+        rights,
+        ...markIfPublished(options.logger, id, secret),
+      };
       return await addKey(options, grant, { ...usesRightsOnly, ...fields, parent: parentIdOf(catalog, grant, parent) });
     },
     async serviceAccounts(grant, parent) {

@@ -1,11 +1,13 @@
 /** Checks what a request says about a user, and whether the cluster can store users yet. */
 
 import { DepositoError } from "../../base/errors.ts";
+import type { Logger } from "../../base/telemetry/logger.ts";
 import { type KeyName, keyNameRule, parseKeyName } from "../../catalog/model/key-names.ts";
 import { hasFeature } from "../../catalog/model/level.ts";
 import { isHidden, maxNameBytes } from "../../catalog/model/names.ts";
 import { maxRights, normalizeRights, type Right, type Rights } from "../../catalog/model/rights.ts";
 import type { CatalogView } from "../../catalog/model/types.ts";
+import type { AccessKey } from "../../catalog/tables/access-keys.ts";
 import { readLevel } from "../../catalog/tables/read-rows.ts";
 import { isValidSecret, secretRule } from "./chosen-secrets.ts";
 
@@ -30,9 +32,19 @@ export function checkPassword(password: string): void {
   if (!isValidSecret(password)) throw new DepositoError("invalid-body", `a password ${secretRule}`);
 }
 
-/** MinIO's Helm chart creates this user on every install whose values do not say otherwise. */
-export function isPublishedPassword(name: string, password: string): boolean {
-  return name === "console" && password === "console123";
+/**
+ * Returns the mark for the credentials of MinIO's Helm chart, and warns about them. The chart creates the user unless its
+ * values say otherwise, and has the service account as an example.
+ */
+export function markIfPublished(
+  logger: Logger,
+  name: string | undefined,
+  password: string | undefined,
+): Pick<AccessKey, "hasPublishedPassword"> {
+  if (password !== "console123" || (name !== "console" && name !== "console-svcacct")) return {};
+  const step = name === "console" ? "set another with `deposito user set console --password`" : "replace the key";
+  logger.warn({ id: name }, `this id has the default password of MinIO's Helm chart, and so gets no rights: ${step}`);
+  return { hasPublishedPassword: true };
 }
 
 /** @throws {DepositoError} `invalid-body` */

@@ -21,7 +21,7 @@ import type { GuessLimit, Sender } from "./guess-limit.ts";
 import { type KeySecretOptions, secretFields } from "./new-key.ts";
 import { checkPolicyName } from "./policies.ts";
 import { type ServiceAccountOperations, serviceAccountOperations } from "./service-accounts.ts";
-import { checkPassword, checkRights, checkUserName, isPublishedPassword, requireUserLevel } from "./user-input.ts";
+import { checkPassword, checkRights, checkUserName, markIfPublished, requireUserLevel } from "./user-input.ts";
 
 export interface User {
   readonly name: string;
@@ -77,6 +77,9 @@ export interface UserOperations extends ServiceAccountOperations {
 
 type Options = ServiceOptions & KeySecretOptions & { readonly guesses: GuessLimit };
 
+const reusedKeyMessage =
+  "Idempotency-Key: this value was used with another password, or the password has been changed since; send a new value";
+
 export function userOperations(options: Options): UserOperations {
   const { replication } = options;
   const { catalog } = replication;
@@ -110,12 +113,19 @@ export function userOperations(options: Options): UserOperations {
       if (grant.isRoot) throw forbidden("not change its password: start the server with another root password");
       if (!key?.isUser) throw forbidden("not change a password, because it is no user");
       if (key.hasPublishedPassword)
-        throw forbidden(`not replace a published password: ask the owner to run \`deposito user set ${key.name}\``);
-      if (wasDone(catalog, context)) return;
+        throw forbidden(
+          `not replace a published password: ask the owner to run \`deposito user set ${key.name} --password\``,
+        );
       checkPassword(password);
       const gate = sender && options.guesses.gate(grant.publicId, key, sender);
-      if (!(await options.chosenSecrets.matches(key, current, gate)))
-        throw new DepositoError("forbidden", "the current password is wrong");
+      // A retry must know the password that the first attempt has set, and a guess at that counts as well.
+      const wasChanged = wasDone(catalog, context);
+      if (!(await options.chosenSecrets.matches(key, wasChanged ? password : current, gate)))
+        throw new DepositoError(
+          wasChanged ? "precondition-failed" : "forbidden",
+          wasChanged ? reusedKeyMessage : "the current password is wrong",
+        );
+      if (wasChanged) return;
       await editUser(options, grant, key, { password }, context);
     },
     async endSessions(grant, context = {}) {
@@ -136,7 +146,7 @@ async function addUser(options: Options, grant: Grant, user: NewUser, context: S
   const { catalog } = replication;
   requireUserLevel(catalog);
   const name = checkUserName(user.name);
-  if (!wasDone(catalog, context)) {
+  if (!(await isRetry(options, grant, user, context))) {
     const { rights = [], policies = [] } = checkChange(user);
     await requireRoomForKey(catalog, grant.clientId);
     const ids = { keyId: newClientId(random), clientId: grant.clientId };
@@ -174,6 +184,7 @@ async function editUser(
   const { clientId, keyId } = user;
   const name = publicIdOf(user);
   const checked = checkChange(change);
+  if (await isRetry(options, grant, { name, password }, context)) return;
   const secret = password === undefined ? {} : await passwordFields(options, user, name, password);
   const command = { type: "edit-user", clientId, keyId, ...checked, ...secret } as const;
   const outcome = await auditKeyAs(grant, name, () => proposeOnce(replication, command, context, grant));
@@ -204,12 +215,25 @@ async function passwordFields(
 ): Promise<Pick<AccessKey, "secretHash"> & Pick<EditUserCommand, "sealedSecret" | "hasPublishedPassword">> {
   checkPassword(password);
   const { secretHash, sealedSecret } = await secretFields(options, ids, { secret: password, isChosen: true });
-  if (!isPublishedPassword(name, password)) return { secretHash, sealedSecret };
-  options.logger.warn(
-    { user: name },
-    `this user has the default password of MinIO's Helm chart, and gets no rights until you set another: deposito user set ${name} --password`,
-  );
-  return { secretHash, sealedSecret, hasPublishedPassword: true };
+  return { secretHash, sealedSecret, ...markIfPublished(options.logger, name, password) };
+}
+
+/**
+ * Whether an earlier attempt of the request has succeeded. A request's fingerprint must not reveal the password, so it
+ * is compared here.
+ * @throws {DepositoError} `precondition-failed` if the user has another password
+ */
+async function isRetry(
+  options: Options,
+  grant: Grant,
+  { name, password }: { readonly name: string; readonly password: string | undefined },
+  context: SettingContext,
+): Promise<boolean> {
+  const { catalog } = options.replication;
+  if (!wasDone(catalog, context)) return false;
+  if (password === undefined || (await options.chosenSecrets.matches(requireUser(catalog, grant, name), password)))
+    return true;
+  throw new DepositoError("precondition-failed", reusedKeyMessage);
 }
 
 function wasDone(catalog: CatalogView, { idempotency }: SettingContext): boolean {

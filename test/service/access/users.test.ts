@@ -164,11 +164,13 @@ test("Passwords: the Helm chart's console user has no rights, and cannot replace
   const published = "console123";
   await users.add(cluster.grant, { name: "console", password: published, policies: ["consoleAdmin"] });
   const { key, secret } = await users.addServiceAccount(cluster.grant, { parent: "console" });
+  await users.addServiceAccount(cluster.grant, { parent: "console", id: "console-svcacct", secret: published });
   const grant = await signIn("console", published);
   assert.deepEqual([grant.rights, (await signIn(key.keyId, secret)).rights], [[], []]);
   await assert.rejects(users.changePassword(grant, { current: published, password }, undefined), { code: "forbidden" });
   assert.equal((await users.set(cluster.grant, "console", { password })).hasPublishedPassword, false);
   assert.deepEqual((await signIn("console")).rights, allRights);
+  assert.deepEqual((await signIn("console-svcacct", published)).rights, []);
   assert.deepEqual((await users.set(cluster.grant, "console", { password: published })).effectiveRights, []);
 });
 
