@@ -30,6 +30,8 @@ export type ProblemCode =
   | "node-not-found"
   | "client-not-found"
   | "key-not-found"
+  | "bucket-not-found"
+  | "bucket-not-empty"
   | "remote-unknown"
   | "remote-unusable"
   | "name-taken"

@@ -32,6 +32,7 @@ import { clusterStatusRoute, clusterTrafficRoute } from "./routes/cluster/status
 import { heldFilesRoute, unsafeFilesRoute } from "./routes/cluster/unsafe-files.ts";
 import { whatIfRoute } from "./routes/cluster/what-if.ts";
 import { batchChangesRoute } from "./routes/files/batch-changes.ts";
+import { bucketRoutes } from "./routes/files/buckets.ts";
 import { copyRoute } from "./routes/files/copy.ts";
 import { depositRoute } from "./routes/files/deposit.ts";
 import { depositArchiveRoute } from "./routes/files/deposit-archive.ts";
@@ -93,6 +94,7 @@ export function apiRoutes(
     linkRoute(options),
     ...publicationRoutes(options),
     resetSecretRoute(options),
+    ...bucketRoutes(options),
     ...rulesRoutes(options),
     ...versionRoutes(options),
     clusterStatusRoute(options),

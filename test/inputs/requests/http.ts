@@ -230,6 +230,13 @@ const remotes = [
 ];
 
 const settings = [
+  route("GET /v1/buckets", () => ({ query: { after: optional("aaa") } })),
+  route("PUT /v1/buckets/{name}", ({ bucket }) => withJson({ trashDays: 30 }, { params: { name: `new-${bucket}` } })),
+  route("DELETE /v1/buckets/{name}", async (account) => {
+    const params = { name: `empty-${account.bucket}` };
+    await account.setUpJson("PUT /v1/buckets/{name}", {}, params);
+    return { params };
+  }),
   route("GET /v1/rules"),
   ...["false", "true"].map((dryRun) =>
     route(

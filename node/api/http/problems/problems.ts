@@ -68,7 +68,17 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
     "There is no such node",
     "deposito status (GET /v1/cluster) lists the nodes and their machines. To add a node, start it and then run deposito node add.",
   ),
-  "key-not-found": permanent(404, "There is no such key", "GET /v1/keys lists the client's keys."),
+  "key-not-found": permanent(
+    404,
+    "There is no such key",
+    "GET /v1/keys lists the client's keys, and GET /v1/users its users.",
+  ),
+  "bucket-not-found": permanent(404, "There is no such bucket", "GET /v1/buckets lists the client's buckets."),
+  "bucket-not-empty": permanent(
+    409,
+    "The bucket is not empty",
+    "Delete its files and S3 versions, and abort its unfinished S3 uploads. Files in the trash do not count.",
+  ),
   "client-not-found": permanent(404, "There is no such client", "Operators can list the clients with GET /v1/clients."),
   "remote-unknown": permanent(404, "There is no such remote", "GET /v1/remotes lists the names of the remotes."),
   // Not 5xx, which clients would retry on every node.
@@ -80,7 +90,7 @@ export const problems: Readonly<Record<ProblemCode, Problem>> = {
   "name-taken": permanent(
     409,
     "The name is taken",
-    "Choose another public name for the folder, another id for the key, or another name for the remote.",
+    "Choose another public name for the folder, another id for the key, or another name for the user or remote.",
   ),
   "limit-reached": permanent(
     409,

@@ -1,0 +1,62 @@
+/** Lists a client's buckets, in the same way for both APIs. A bucket is a top-level folder with a valid bucket name. */
+
+import { isBucketName } from "../../client/base/bucket-names.ts";
+import type { WallMs } from "../catalog/model/types.ts";
+import type { Grant } from "../service/request/grant.ts";
+import type { Service } from "../service/service.ts";
+
+const listPageSize = 1000;
+
+export interface ListedBucket {
+  /** Without the trailing `/`. */
+  readonly name: string;
+  readonly createdAt: WallMs;
+}
+
+interface BucketPageRequest {
+  readonly prefix: string;
+  /** The name of the last bucket of the previous page. */
+  readonly after: string | undefined;
+  readonly limit: number;
+}
+
+type BucketReader = Pick<Service, "list" | "buckets">;
+
+/**
+ * Returns one page of buckets in folder order. Omits the all-files bucket, so that a tool that copies every bucket gets
+ * each file once.
+ */
+export async function listBucketPage(
+  service: BucketReader,
+  grant: Grant,
+  { prefix, after: afterName, limit }: BucketPageRequest,
+): Promise<{ readonly buckets: readonly ListedBucket[]; readonly next: string | undefined }> {
+  const buckets: ListedBucket[] = [];
+  const names = grant.ofBucketNames();
+  let after = afterName && `${afterName}/`;
+  do {
+    const page = await service.list({ grant: names, prefix, delimiter: "/", after, limit: listPageSize });
+    for (const folder of page.prefixes) {
+      const name = folder.slice(0, -1);
+      const createdAt = isBucketName(name) ? await creationTimeOf(service, grant, folder) : undefined;
+      if (createdAt === undefined) continue;
+      if (buckets.length === limit) return { buckets, next: buckets.at(-1)?.name };
+      buckets.push({ name, createdAt });
+    }
+    after = page.next;
+  } while (after !== undefined);
+  return { buckets, next: undefined };
+}
+
+/**
+ * Returns the bucket's creation time, or undefined if the bucket does not exist. A bucket that no request has created
+ * uses the creation time of its first file, or else that of its client. The caller decides whether the key may see it.
+ */
+export async function creationTimeOf(service: BucketReader, grant: Grant, prefix: string): Promise<WallMs | undefined> {
+  const { createdAt } = service.buckets.row(grant, prefix) ?? {};
+  if (createdAt !== undefined) return createdAt;
+  // The time of the first file is not for a user who may not list that file.
+  if (grant.preset === undefined && !grant.may("list", prefix)) return grant.client.createdAt;
+  const { records } = await service.list({ grant, prefix, delimiter: undefined, after: undefined, limit: 1 });
+  return records[0]?.createdAt ?? (service.buckets.isConfigured(grant, prefix) ? grant.client.createdAt : undefined);
+}
