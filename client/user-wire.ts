@@ -7,7 +7,7 @@ import { lastUsedAt, time } from "./wire.ts";
 export type { Right } from "./base/rights.ts";
 
 const maxRights = 200;
-const maxPolicies = 100;
+const maxPolicies = 20;
 
 const name = z.string().meta({
   description:

@@ -395,7 +395,7 @@ export const clientKey = z
     }),
     folders: z.array(z.string()).optional().meta({ description: "The key's folders, if it has more than one" }),
     root: rootFlag,
-    user: z.string().optional().meta({ description: "For a service account: the user or key that it acts for" }),
+    user: z.string().optional().meta({ description: "For the service account of a user: that user" }),
     rights: rights.optional().meta({
       description: "For a service account: what it may do. `can` and `folder` are then only a summary",
     }),

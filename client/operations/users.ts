@@ -3,8 +3,8 @@
 import { basic } from "../base/headers.ts";
 import { encodeName } from "../base/names.ts";
 import type { Abortable, Connection, RequestOptions } from "../connection/connection.ts";
-import { account, user, userList } from "../connection/response-checks.ts";
-import { DepositoProblem } from "../errors.ts";
+import { account, hasNodeHeaders, user, userList } from "../connection/response-checks.ts";
+import { DepositoProblem, unexpectedResponse } from "../errors.ts";
 import type { NewUser, PasswordChange, User, UserEdit } from "../user-wire.ts";
 import { onNewerNode } from "./newer-routes.ts";
 
@@ -49,12 +49,16 @@ export async function changePassword(
 
 export async function endSessions(connection: Connection, { signal }: Abortable): Promise<void> {
   const request = { method: "DELETE", path: "/v1/sessions", isChange: true, signal };
-  await onNewerNode("end sessions", revokeOwnCredentials(connection, request));
+  if (await onNewerNode("end sessions", revokeOwnCredentials(connection, request))) return;
+  // Either answer comes from a node: the account for a secret, and a refusal for a session that has ended.
+  await connection.requestJson({ method: "GET", path: "/v1/clients/me", signal }, account).catch((error: unknown) => {
+    if (!isUnauthenticated(error)) throw error;
+  });
 }
 
 /**
- * Sends a request that may revoke the credentials that it is sent with. Returns false if a response was lost, and the
- * retry found them revoked.
+ * Sends a request that may revoke the credentials that it is sent with. Returns false if the caller must confirm the
+ * result: a response was lost and the retry found them revoked, or a proxy has removed the headers of a node.
  */
 async function revokeOwnCredentials(connection: Connection, request: RequestOptions): Promise<boolean> {
   const earlierAttempt = { mayHaveHappened: false };
@@ -63,13 +67,18 @@ async function revokeOwnCredentials(connection: Connection, request: RequestOpti
     return true;
   };
   try {
-    await connection.requestNoContent({ ...request, mayRetry });
-    return true;
+    return await connection.request({ ...request, mayRetry }, async ({ response, endpoint }) => {
+      if (response.status !== 204) throw unexpectedResponse(response, endpoint, "instead of 204");
+      return hasNodeHeaders(response);
+    });
   } catch (error) {
-    if (earlierAttempt.mayHaveHappened && error instanceof DepositoProblem && error.slug === "unauthenticated")
-      return false;
+    if (earlierAttempt.mayHaveHappened && isUnauthenticated(error)) return false;
     throw error;
   }
+}
+
+function isUnauthenticated(error: unknown): boolean {
+  return error instanceof DepositoProblem && error.slug === "unauthenticated";
 }
 
 function pathOf(name: string): string {

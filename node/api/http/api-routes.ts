@@ -13,7 +13,8 @@ import type { Route } from "./route.ts";
 import { clientAccountRoute, clientsRoutes, registerClientRoute, rotateSecretRoute } from "./routes/clients/clients.ts";
 import { keyRoutes } from "./routes/clients/keys.ts";
 import { resetSecretRoute } from "./routes/clients/reset-secret.ts";
-import { sessionRoute } from "./routes/clients/sessions.ts";
+import { sessionRoute, signOutRoute } from "./routes/clients/sessions.ts";
+import { passwordRoute, userRoutes } from "./routes/clients/users.ts";
 import { backupRoute } from "./routes/cluster/backup.ts";
 import { clusterEventsRoute } from "./routes/cluster/events.ts";
 import { inviteRoute } from "./routes/cluster/invitations.ts";
@@ -90,7 +91,10 @@ export function apiRoutes(
     ...clientsRoutes(options),
     rotateSecretRoute(options),
     ...keyRoutes(options),
+    ...userRoutes(options),
+    passwordRoute(options),
     sessionRoute(options, authenticator),
+    signOutRoute(options),
     linkRoute(options),
     ...publicationRoutes(options),
     resetSecretRoute(options),

@@ -1,6 +1,6 @@
 // A valid request for each operation of the OpenAPI document. Query parameters and headers are added from the document.
 import { gzipSync, zstdCompressSync } from "node:zlib";
-import { type Account, content, digestOfContent } from "../support/account.ts";
+import { type Account, content, digestOfContent, password } from "../support/account.ts";
 import { type Json, json, maxBytes, tar } from "../support/bodies.ts";
 import { allOptional, base64Of, bytesOf, Fields, optional } from "../support/fields.ts";
 import type { Describe, Scenario } from "../support/scenario.ts";
@@ -31,6 +31,14 @@ const clientParams = ({ clientId }: Account) => ({ params: { id: clientId } });
 const nodeParams = () => ({ params: { id: "n1" } });
 const folderParams = ({ bucket }: Account) => ({ params: { name: `${bucket}/` } });
 const page = ({ bucket }: Account) => ({ query: allOptional({ prefix: `${bucket}/`, after: `${bucket}/a` }) });
+const userRights = (bucket: string) => ({
+  rights: [{ prefix: `${bucket}/`, actions: ["list", "get"] }],
+  policies: ["readonly"],
+});
+const userParams = async (account: Account) => {
+  await account.credentials("user");
+  return { params: { name: account.userName } };
+};
 const newName = ({ bucket }: Account) => `${bucket}/folder/uniq.txt`;
 const sha256 = digestOfContent("sha256", "hex");
 
@@ -334,6 +342,15 @@ const clients = [
   route("POST /v1/clients/{id}/secret", clientParams, operator),
   route("GET /v1/clients/me"),
   route("POST /v1/clients/me/secret"),
+  route("GET /v1/users"),
+  route("POST /v1/users", ({ bucket }) => withJson({ name: `new-${bucket}`, password, ...userRights(bucket) })),
+  route("GET /v1/users/{name}", userParams),
+  route("PATCH /v1/users/{name}", async (account) =>
+    withJson({ password, disabled: true, ...userRights(account.bucket) }, await userParams(account)),
+  ),
+  route("DELETE /v1/users/{name}", userParams),
+  route("PUT /v1/password", () => withJson({ current: password, password: "another password" }), { key: "user" }),
+  route("DELETE /v1/sessions"),
   route("POST /v1/sessions", () => withJson({ expiresInSeconds: 60 })),
   route("POST /v1/links/{name}", (account) => withJson({ expiresInSeconds: 60 }, fileParams(account))),
   route("GET /v1/keys"),

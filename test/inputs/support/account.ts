@@ -6,9 +6,10 @@ import { headerIn, headOf, type RawResponse } from "./raw-exchange.ts";
 import type { Observation, WatchedNode } from "./watched-node.ts";
 import { type Credentials, protocolOf, type RequestSpec, writeRequest } from "./write-request.ts";
 
-export const keyKinds = ["owner", "read", "add", "write", "folder", "operator", "anonymous"] as const;
+export const keyKinds = ["owner", "read", "add", "write", "folder", "user", "operator", "anonymous"] as const;
 export type KeyKind = (typeof keyKinds)[number];
 
+export const password = "the password of a user";
 export const content = "the content of a file";
 /** The key of the file in the account's bucket. The `folder` key has access to it. */
 export const objectKey = "folder/file.txt";
@@ -26,6 +27,7 @@ export class Account {
   /** Unique, because all clients share one namespace of public names. */
   readonly bucket = `bucket-${++accountCount}`;
   readonly fileName = `${this.bucket}/${objectKey}`;
+  readonly userName = `user-of-${this.bucket}`;
   readonly node: WatchedNode;
   readonly #credentials = new Map<KeyKind, Credentials>();
   clientId = "";
@@ -53,11 +55,22 @@ export class Account {
   async credentials(kind: KeyKind): Promise<Credentials> {
     const known = this.#credentials.get(kind);
     if (known !== undefined) return known;
-    const rights = kind === "folder" ? { can: "write", folder: `${this.bucket}/folder/` } : { can: kind };
-    const { keyId = "", secret = "" } = await this.setUpJson("POST /v1/keys", rights);
-    const key = { type: "key", id: keyId, secret } as const;
+    const key = kind === "user" ? await this.#addUser() : await this.#addKey(kind);
     this.#credentials.set(kind, key);
     return key;
+  }
+
+  async #addKey(kind: KeyKind): Promise<Credentials> {
+    const rights = kind === "folder" ? { can: "write", folder: `${this.bucket}/folder/` } : { can: kind };
+    const { keyId = "", secret = "" } = await this.setUpJson("POST /v1/keys", rights);
+    return { type: "key", id: keyId, secret };
+  }
+
+  /** The user has rights that no plain key can have: it may change what it may not read. */
+  async #addUser(): Promise<Credentials> {
+    const rights = [{ prefix: `${this.bucket}/`, actions: ["put", "delete", "configure"] }];
+    await this.setUpJson("POST /v1/users", { name: this.userName, password, rights });
+    return { type: "key", id: this.userName, secret: password };
   }
 
   async send(

@@ -47,6 +47,12 @@ const idParameter = z.object({ id: z.string().meta({ description: "The client's 
 
 /** `GET /v1/clients`, and `GET`, `PATCH` and `DELETE /v1/clients/{id}`, for operators. */
 export function clientsRoutes({ service, config }: ApiOptions): readonly Route[] {
+  const entryJson = (client: ClientRecord): ClientEntry => ({
+    ...accountJson(client),
+    ...(client.clientId === service.rootClientId() && { root: true }),
+    lastUsedAt: lastUseJson(client),
+    disabled: client.isDisabled ?? false,
+  });
   return [
     {
       method: "get",
@@ -112,7 +118,7 @@ export function clientsRoutes({ service, config }: ApiOptions): readonly Route[]
         summary: "Change a client's label or quota, or disable it",
         request: { params: idParameter, headers: idempotencyHeader, body: jsonBody(clientEdit) },
         responses: { 200: jsonResponse("The updated client", clientEntry) },
-        problems: ["client-not-found", "invalid-header"],
+        problems: ["client-not-found", "invalid-header", "forbidden"],
       },
       async handle(exchange) {
         const clientId = clientIdOf(exchange);
@@ -136,10 +142,6 @@ function clientIdOf({ target }: Exchange): ClientId {
   const clientId = parseClientId(text);
   if (clientId === undefined) throw new DepositoError("client-not-found", `'${text}' is not a valid client id`);
   return clientId;
-}
-
-function entryJson(client: ClientRecord): ClientEntry {
-  return { ...accountJson(client), lastUsedAt: lastUseJson(client), disabled: client.isDisabled ?? false };
 }
 
 /** `GET /v1/clients/me`: the number and size of the client's files. */

@@ -14,7 +14,9 @@ import {
 } from "../../../../../client/wire.ts";
 import { DepositoError } from "../../../../base/errors.ts";
 import { type FileName, parseFileName } from "../../../../catalog/model/names.ts";
+import { type Action, prefixesOf } from "../../../../catalog/model/rights.ts";
 import { type AccessKey, foldersOf, publicIdOf } from "../../../../catalog/tables/access-keys.ts";
+import type { ListedKey } from "../../../../service/access/access-keys.ts";
 import { deriveKeyCredentials } from "../../../../service/access/derived-credentials.ts";
 import { idempotencyKeyOf } from "../../../headers/idempotency-key.ts";
 import { isoTime } from "../../../iso-time.ts";
@@ -37,11 +39,12 @@ export function keyRoutes({ service, config, clock }: ApiOptions): readonly Rout
       path,
       auth: "client",
       doc: {
-        summary: "List the client's access keys, oldest first. A key without full access sees only itself",
+        summary:
+          "List the client's access keys and service accounts, oldest first. A key without full access sees only itself",
         responses: { 200: jsonResponse("The keys, without their secrets", clientKeys) },
       },
       async handle(exchange, grant) {
-        const json: ClientKeys = { keys: (await service.keys(grant)).map(keyJson) };
+        const json: ClientKeys = { keys: (await service.keys(grant)).map(listedKeyJson) };
         sendCompressedJson(exchange, json);
       },
     },
@@ -110,6 +113,23 @@ function foldersIn(body: z.output<typeof newKey>): Pick<AccessKey, "folder" | "o
   const [folder = body.folder, ...otherFolders] = body.folders ?? [];
   for (const each of [folder, ...otherFolders]) if (each !== "") parseFileName(each);
   return { folder, otherFolders };
+}
+
+/** A service account's row has no `can` or `folder`, so programs that know only those get a summary of its rights. */
+function listedKeyJson(key: ListedKey): ClientKey {
+  if (key.parent === undefined) return keyJson(key);
+  const { user, effectiveRights: rights } = key;
+  const has = (...actions: readonly Action[]) => actions.some((action) => prefixesOf(rights, action).length > 0);
+  const lesser = has("add") ? "add" : "read";
+  const folders = prefixesOf(rights);
+  return {
+    ...keyJson(key),
+    can: has("put", "delete", "lock", "bucket", "configure") ? "write" : lesser,
+    folder: folders.length === 0 ? "(none)" : folders.join(", "),
+    ...(folders.length > 1 && { folders: [...folders] }),
+    user,
+    rights,
+  };
 }
 
 function keyJson(key: AccessKey): ClientKey {
