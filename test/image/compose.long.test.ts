@@ -41,8 +41,8 @@ test("Compose: a new container whose entry point makes the bucket's folder again
 });
 
 async function run(t: TestContext, image: Image, { service, job: original, application, needs }: SetUp): Promise<void> {
-  const { job, isOwnJob } = { job: original, ...needs };
-  if (job !== undefined && isOwnJob !== true && mc === undefined) return t.skip("NOT RUN: there is no mc");
+  const { job } = { job: original, ...needs };
+  if (job !== undefined && mc === undefined) return t.skip("NOT RUN: there is no mc");
   if (needs?.refusal !== undefined) {
     const { code, output } = await (await startContainer(t, image, service)).exited();
     assert.match(output, needs.refusal);
@@ -55,7 +55,7 @@ async function run(t: TestContext, image: Image, { service, job: original, appli
   await container.healthy();
   if (job !== undefined) {
     const withMc = { PATH: `/minio-client:${defaultPath}`, HOME: "/dev", MC_CONFIG_DIR: "/dev/mc" };
-    const { code, output } = await container.job(job, isOwnJob === true ? {} : withMc);
+    const { code, output } = await container.job(job, withMc);
     assert.equal(code, 0, output);
   }
   await useBucket(container, application);

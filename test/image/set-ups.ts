@@ -27,8 +27,6 @@ export interface SetUp {
     readonly service?: Service;
     /** Replaces the job; undefined removes it. */
     readonly job?: string | undefined;
-    /** Whether the job runs in deposito's image. */
-    readonly isOwnJob?: boolean;
   };
 }
 
@@ -352,12 +350,5 @@ export const setUps: readonly SetUp[] = [
     job: `mc alias set store http://minio:9000 minioadmin minioadmin
       mc admin user add store penpot-devenv penpot-devenv && mc admin policy attach store readwrite --user=penpot-devenv`,
     application: { key: ["penpot-devenv", "penpot-devenv"], bucket: "penpot", createsBucket: true },
-    needs: {
-      because: "its job adds a user with mc admin",
-      isOwnJob: true,
-      job: `export DEPOSITO_ENDPOINTS=http://minio:9001 DEPOSITO_CLIENT_ID=minioadmin DEPOSITO_CLIENT_SECRET=minioadmin
-        deposito key ls | grep -q penpot-devenv ||
-        echo penpot-devenv | deposito key add --id penpot-devenv --secret-file - --can write`,
-    },
   },
 ];

@@ -11,7 +11,7 @@ import { majority } from "../../raft/quorum.ts";
 import { availabilityOf } from "../../service/health/availability.ts";
 import type { ClusterStatus } from "../../service/types.ts";
 import type { Exchange } from "../exchange.ts";
-import { S3Error, toS3Error } from "./errors.ts";
+import type { S3Error } from "./errors.ts";
 import type { S3Options } from "./exchange.ts";
 import { unsupportedSubresource } from "./operations/unsupported.ts";
 import { sendEmpty } from "./response/send.ts";
@@ -66,16 +66,6 @@ function serverOf({ member, status }: ClusterStatus["nodes"][number]): string {
  */
 export function refuseWatch({ target }: Exchange): void {
   if (/(?:^|&)events=s3(?::|%3A)/i.test(target.query)) throw unsupportedSubresource("GET ?events", "events");
-}
-
-/** Replaces the error for an `mc admin` request, whose path looks like a bucket named `minio`, with a helpful one. */
-export function mapAdminApiError({ target }: Exchange, error: unknown): unknown {
-  const { code } = toS3Error(error) ?? {};
-  if (!target.path.startsWith("/minio/admin/") || (code !== "NoSuchBucket" && code !== "NotImplemented")) return error;
-  return new S3Error(
-    "NotImplemented",
-    "the MinIO admin API is not supported: use deposito status, deposito client and deposito node instead of mc admin",
-  );
 }
 
 /** The headers from which MinIO clients read an error when the response has no body, as for HEAD. */

@@ -23,6 +23,8 @@ import { sendPlainPage, standalonePage } from "../pages/plain-page.ts";
 import { parseQuery } from "../request-target.ts";
 import { varyBy } from "../response.ts";
 import { createApiServer } from "../server/server.ts";
+import { AdminApi } from "./admin/admin-api.ts";
+import { sendAdminError } from "./admin/errors.ts";
 import { signInFailureOf } from "./auth/signature-mismatch.ts";
 import { parseSignatureV2, verifySignatureV2 } from "./auth/signature-v2.ts";
 import { parseSignatureV4, type SignedRequest, verifySignatureV4 } from "./auth/signature-v4.ts";
@@ -30,7 +32,7 @@ import { verifySigner } from "./auth/verify-signer.ts";
 import { S3Error } from "./errors.ts";
 import { prefixOf, requireOwner, type S3Exchange, type S3Options } from "./exchange.ts";
 import { isFormUpload, postObject } from "./form/post-object.ts";
-import { handleHealthProbe, isHealthProbe, mapAdminApiError, refuseWatch } from "./minio-compat.ts";
+import { handleHealthProbe, isHealthProbe, refuseWatch } from "./minio-compat.ts";
 import { toHeaders } from "./object/attributes.ts";
 import { applyCorsRules } from "./operations/bucket/cors.ts";
 import { PublicHandler } from "./public/public-handler.ts";
@@ -64,6 +66,7 @@ class S3Protocol implements Protocol {
   readonly #admission: AdmissionControl;
   readonly #access: ClientAccess;
   readonly #publicHandler: PublicHandler;
+  readonly #adminApi: AdminApi;
   /**
    * Rate-limits wrong signatures per address. This limit never refuses a correctly signed request; the one for
    * chosen secrets (`verifySigner`) does.
@@ -76,6 +79,7 @@ class S3Protocol implements Protocol {
     this.#admission = admission;
     this.#access = new ClientAccess({ ...options, admission });
     this.#publicHandler = new PublicHandler(options, admission, this.#access);
+    this.#adminApi = new AdminApi(options);
     const perMinute = options.limits.failedAuthenticationsPerMinute;
     this.#authFailures = new AttemptLimit({ description: "wrong signatures", perMinute, clock: options.clock });
     this.#failedSignIns = new FailedSignIns("s3", options);
@@ -104,7 +108,8 @@ class S3Protocol implements Protocol {
   }
 
   refuse(error: unknown, exchange: Exchange): void {
-    sendError(this.#options, exchange, mapAdminApiError(exchange, error));
+    if (this.#adminApi.isCall(exchange) && sendAdminError(exchange, error)) return;
+    sendError(this.#options, exchange, error);
   }
 
   /**
@@ -128,6 +133,7 @@ class S3Protocol implements Protocol {
       response.locals.route = "s3 GET /minio/health";
       return handleHealthProbe(this.#options, exchange);
     }
+    if (this.#adminApi.isCall(exchange)) return await this.#serveAdminCall(exchange);
     refuseWatch(exchange);
     const isRead = /^(?:GET|HEAD)$/.test(request.method);
     const isPublic = isRead && isUnsigned(exchange);
@@ -176,6 +182,17 @@ class S3Protocol implements Protocol {
     await operation.run(this.#options, s3Exchange);
   }
 
+  async #serveAdminCall(exchange: Exchange): Promise<void> {
+    const { request, response, target } = exchange;
+    response.locals.route = "s3 admin";
+    const address = parseAddress(target, request.headers, this.#options.settings.domains);
+    const query = parseQuery(target.query);
+    const signed = await this.#authenticate({ request, target, query, ...address });
+    await this.#access.throttleAfterBarrier();
+    this.#admit(signed.grant, response);
+    await this.#adminApi.serve({ ...exchange, ...signed, query });
+  }
+
   async #handlePreflight(exchange: Exchange): Promise<void> {
     const address = parseUnsignedAddress(exchange, this.#options.settings.domains);
     const ruleHeaders = await this.#publicHandler.preflight(exchange, address);
@@ -196,18 +213,18 @@ class S3Protocol implements Protocol {
    */
   async #authenticate(
     signed: SignedRequest & Pick<Exchange, "request">,
-  ): Promise<Pick<S3Exchange, "grant" | "signing" | "payload">> {
+  ): Promise<Pick<S3Exchange, "grant" | "signing" | "payload"> & { readonly secret: string }> {
     const nowMs = this.#options.clock.wallMs();
     const v2 = parseSignatureV2(signed, nowMs);
     const parsed = v2 ?? parseSignatureV4(signed, nowMs);
     if (parsed === undefined) throw new S3Error("AccessDenied", "Access Denied: the request is not signed");
     const { accessKey, payload } = parsed;
     const { grant, result } = await verifySigner(this.#options.service, signed.request, accessKey, (secret) => {
-      if ("scope" in parsed) return verifySignatureV4(parsed, signed, secret);
+      if ("scope" in parsed) return { secret, signing: verifySignatureV4(parsed, signed, secret) };
       verifySignatureV2(parsed, signed, secret);
-      return undefined;
+      return { secret, signing: undefined };
     });
-    return { grant, signing: result, payload };
+    return { grant, payload, ...result };
   }
 }
 

@@ -50,17 +50,6 @@ test("MinIO compatibility: a bucket named minio works like any other", async () 
   assert.equal((await s3.request("DELETE", "/minio")).status, 204);
 });
 
-test("MinIO compatibility: the error for mc admin names the commands to use instead", async () => {
-  for (const [method, url] of [
-    ["GET", "/minio/admin/v3/info"],
-    ["PUT", "/minio/admin/v3/add-user?accessKey=somebody"],
-  ] as const) {
-    const { status, text } = await s3.request(method, url);
-    assert.equal(status, 501);
-    assert.match(text, /<Code>NotImplemented<.*deposito status/);
-  }
-});
-
 test("MinIO compatibility: mc watch, which sends several event types, gets a not-supported error", async () => {
   const kinds = ["s3:ObjectCreated:*", "s3:ObjectRemoved:*"].map((kind) => `events=${encodeURIComponent(kind)}`);
   const { status, text } = await s3.request("GET", `/photos?${kinds.join("&")}&ping=10`);

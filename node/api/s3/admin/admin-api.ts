@@ -1,0 +1,133 @@
+/**
+ * The part of MinIO's admin API that manages users. Calls are signed like S3 requests, and arrive on the S3 port.
+ *
+ *   signature ─► full access? ─► known call? ─► query ─► body ─► decrypt ─► call ─► encrypt
+ */
+
+import { isUtf8 } from "node:buffer";
+import { hash } from "node:crypto";
+import { requireFullAccess } from "../../../service/request/permissions.ts";
+import type { Exchange } from "../../exchange.ts";
+import { connectionStateOf } from "../../request-context.ts";
+import { send } from "../../response.ts";
+import { hasBody } from "../../transfer/unused-body.ts";
+import { UploadBody } from "../../transfer/upload-body.ts";
+import { extraDigests, ObjectBody } from "../body/object-body.ts";
+import { S3Error } from "../errors.ts";
+import type { S3Exchange, S3Options } from "../exchange.ts";
+import { parseAddress } from "../request/address.ts";
+import { requestIdHeader, sendEmpty } from "../response/send.ts";
+import type { AdminCall } from "./call.ts";
+import { Envelopes } from "./envelope.ts";
+import { AdminError, invalidArgument } from "./errors.ts";
+import { groupsAdvice, policyCalls } from "./policies.ts";
+import { infoCalls } from "./server-info.ts";
+import { serviceAccountCalls } from "./service-accounts.ts";
+import { userCalls } from "./users.ts";
+
+const callPath = /^\/minio\/(admin|kms)\/v(\d+)\/(.*)$/s;
+/** Room for the largest policy, inside an encrypted body. */
+const maxBodyBytes = 32 * 1024;
+
+const calls: ReadonlyMap<string, AdminCall> = new Map(
+  Object.entries({ ...userCalls, ...policyCalls, ...serviceAccountCalls, ...infoCalls }),
+);
+
+const adviceByCall: readonly (readonly [name: RegExp, advice: string])[] = [
+  [/group/, groupsAdvice],
+  [/^list-access-keys/, "use mc admin user svcacct ls"],
+  [/^info-access-key/, "use mc admin user svcacct info"],
+  [/^update-service-account/, "remove the service account, and add it again"],
+  [/policy-entities/, "mc admin user ls shows the policies of each user"],
+  [/quota/, "deposito client set --quota limits all buckets together"],
+  [/^tier/, "use deposito remote"],
+  [/^pools/, "use deposito node"],
+];
+const generalAdvice =
+  "mc admin works for users, policies, service accounts and info. For the rest, use deposito status, deposito client and deposito node";
+
+/** A request whose signature was verified with `secret`. */
+type SignedCall = Exchange & Pick<S3Exchange, "grant" | "query" | "signing" | "payload"> & { readonly secret: string };
+
+export class AdminApi {
+  readonly #options: S3Options;
+  readonly #envelopes: Envelopes;
+
+  constructor(options: S3Options) {
+    this.#options = options;
+    this.#envelopes = new Envelopes(options);
+  }
+
+  /**
+   * Whether the request is an admin call, known or not. It is never taken for an object in a bucket named `minio`,
+   * because storing the body of an unknown call would report success.
+   */
+  isCall({ request, target }: Exchange): boolean {
+    if (!callPath.test(target.path)) return false;
+    return parseAddress({ path: "/" }, request.headers, this.#options.settings.domains).bucketOfHost === undefined;
+  }
+
+  /** @throws {AdminError}, {S3Error}, {DepositoError} */
+  async serve(exchange: SignedCall): Promise<void> {
+    const { grant, secret, signing, response, query } = exchange;
+    // Version 2 does not sign the query, which names the user or the policy.
+    if (signing === undefined) throw new S3Error("AccessDenied", "admin calls need a signature of version 4");
+    requireFullAccess(grant, "make admin calls");
+    const call = findCall(exchange);
+    const run = call.withQuery(query);
+    const context = connectionStateOf(response);
+    const caller = { clientId: grant.clientId, secret, onAbort: context.onAbort };
+    const received = await readBody(this.#options, exchange);
+    if (call.body === undefined && received.length > 0) throw invalidArgument("this call takes no body");
+    const body = decodeText(call.body === "encrypted" ? await this.#envelopes.open(received, caller) : received);
+    // The key may have been removed while the request was queued.
+    await response.locals.access?.confirm();
+    const json = await run({ options: this.#options, grant, context, body });
+    if (json === undefined) return sendEmpty(exchange, call.status ?? 200);
+    const plain = Buffer.from(JSON.stringify(json));
+    const type = call.encryptsResponse ? "application/octet-stream" : "application/json";
+    send(exchange, {
+      status: 200,
+      headers: { "Content-Type": type, "Cache-Control": "no-store", ...requestIdHeader(exchange) },
+      body: call.encryptsResponse ? await this.#envelopes.seal(plain, caller) : plain,
+    });
+  }
+}
+
+function findCall({ request: { method }, target }: Exchange): AdminCall {
+  const [, api, version, name = ""] = callPath.exec(target.path) ?? [];
+  // Clients that ask for a later version first fall back after this error.
+  if (api === "admin" && version !== "3")
+    throw new AdminError("XMinioAdminVersionMismatch", "only version 3 of the admin API is supported");
+  const call = api === "admin" ? calls.get(`${method} ${name}`) : undefined;
+  if (call !== undefined) return call;
+  const [, advice = generalAdvice] = adviceByCall.find(([pattern]) => pattern.test(name)) ?? [];
+  throw new S3Error("NotImplemented", `the ${api} call ${method} ${name} is not supported: ${advice}`);
+}
+
+/** Returns the body, once all of it matches what was signed. */
+async function readBody({ config, clock }: S3Options, exchange: SignedCall): Promise<Buffer> {
+  const { request, response, payload, signing } = exchange;
+  if (!hasBody(request)) return Buffer.alloc(0);
+  const { headers } = request;
+  const tooLarge = () => new S3Error("EntityTooLarge", "the body of an admin call is at most 32 KiB").toServiceError();
+  const bytes = new UploadBody({
+    request,
+    response,
+    clock,
+    access: response.locals.access,
+    idleMs: config.limits.uploadIdleMs,
+    digests: extraDigests(headers),
+    limit: { maxBytes: maxBodyBytes, tooLarge },
+  });
+  const body = new ObjectBody({ headers, payload, signing, bytes });
+  const whole = Buffer.concat(await Array.fromAsync(body));
+  if (body.sha256 !== undefined && body.sha256 !== hash("sha256", whole))
+    throw new S3Error("XAmzContentSHA256Mismatch", "the body does not match the signed x-amz-content-sha256");
+  return whole;
+}
+
+function decodeText(bytes: Buffer): string {
+  if (!isUtf8(bytes)) throw invalidArgument("the body is not UTF-8");
+  return bytes.toString();
+}

@@ -1,0 +1,77 @@
+/** What an admin call receives and returns, and how it declares and checks its fields. */
+
+import { z } from "zod";
+import { missingMessage, settingsErrorMap } from "../../../base/settings-errors.ts";
+import type { Grant } from "../../../service/request/grant.ts";
+import type { RequestContext } from "../../../service/types.ts";
+import type { S3Options } from "../exchange.ts";
+import { parseStrictJson } from "../request/strict-json.ts";
+import { invalidArgument } from "./errors.ts";
+
+/** A request that was signed with a full-access key. */
+export interface AdminRequest {
+  readonly options: S3Options;
+  readonly grant: Grant;
+  readonly context: Pick<RequestContext, "isAborted" | "onAbort">;
+  /** Decrypted if the call says so. Empty if it has no body. */
+  readonly body: string;
+}
+
+export interface CallForm {
+  /** A call without this field refuses a body. */
+  readonly body?: "plain" | "encrypted";
+  readonly encryptsResponse?: true;
+  /** Defaults to 200. */
+  readonly status?: 204;
+}
+
+/** Resolves to the JSON of the response, if it has one. */
+type Run = (request: AdminRequest) => Promise<unknown>;
+
+export interface AdminCall extends CallForm {
+  /** Checks the query, which is cheap, and so comes before the body is read. @throws {AdminError} */
+  readonly withQuery: (query: ReadonlyMap<string, string>) => Run;
+}
+
+/** Calls keyed by `<method> <name>`. */
+export type AdminCalls = Readonly<Record<string, AdminCall>>;
+
+/** Defines a call that refuses every query field that is not in `query`. */
+export function adminCall<Shape extends z.ZodRawShape>(
+  { query, ...form }: CallForm & { readonly query: Shape },
+  run: (request: AdminRequest, query: z.output<z.ZodObject<Shape>>) => Promise<unknown>,
+): AdminCall {
+  const schema = z.strictObject(query);
+  return {
+    ...form,
+    withQuery: (given) => {
+      // zod skips this name.
+      if (given.has("__proto__")) throw invalidArgument('the query must not contain "__proto__"');
+      const fields = parseFields(schema, Object.fromEntries(given), "the query");
+      return (request) => run(request, fields);
+    },
+  };
+}
+
+/** @throws {AdminError} */
+export function parseBody<Value>({ body }: AdminRequest, schema: z.ZodType<Value>): Value {
+  const json = parseStrictJson(body, (reason) => invalidArgument(`the body is not valid: ${reason}`));
+  return parseFields(schema, json, "the body");
+}
+
+function parseFields<Value>(schema: z.ZodType<Value>, input: unknown, where: string): Value {
+  const { data, error } = schema.safeParse(input, { error: settingsErrorMap });
+  if (error === undefined) return data;
+  const { path = [], message = "" } = error.issues[0] ?? {};
+  const subject = path.length === 0 ? where : `${path.join(".")} in ${where}`;
+  throw invalidArgument(`${subject} ${message === missingMessage ? "is missing" : message}`);
+}
+
+/** The name of a user, a policy or a service account. The service knows the rules for each. */
+export const nameField = z.string().min(1).max(256);
+
+/** Clients send a text that is not set as "", as null, or not at all. */
+export const optionalText = z
+  .string()
+  .nullish()
+  .transform((text) => text || undefined);

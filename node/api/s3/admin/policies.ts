@@ -1,0 +1,119 @@
+/** The calls behind `mc admin policy`. */
+
+import { z } from "zod";
+import { hasCode } from "../../../base/errors.ts";
+import type { Rights } from "../../../catalog/model/rights.ts";
+import { compilePolicy } from "../../../service/access/compile-policy.ts";
+import type { CompiledPolicy, Policy } from "../../../service/access/policies.ts";
+import { isoTime } from "../../iso-time.ts";
+import { parseStrictJson } from "../request/strict-json.ts";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
+import { AdminError } from "./errors.ts";
+
+export const groupsAdvice = "there are no groups, so attach the policy to each user";
+
+const maxNames = 100;
+const names = z.array(nameField).max(maxNames);
+const attachment = z.strictObject({
+  group: z.literal("", `is not supported: ${groupsAdvice}`).optional(),
+  policies: names.min(1),
+  user: nameField,
+});
+const query = { name: nameField };
+const replacementQuery = {
+  isGroup: z.literal("false", `must be false: ${groupsAdvice}`),
+  userOrGroup: nameField,
+  policyName: z
+    .string()
+    .transform((list) => list.split(",").flatMap((name) => name.trim() || []))
+    .pipe(names),
+};
+const attachmentForm = { query: {}, body: "encrypted", encryptsResponse: true } as const;
+
+export const policyCalls: AdminCalls = {
+  "PUT add-canned-policy": adminCall({ query, body: "plain" }, async ({ options, grant, body }, { name }) => {
+    await options.service.policies.set(grant, { name, ...readPolicy(body) });
+  }),
+  "GET info-canned-policy": adminCall(
+    { query: { ...query, v: z.literal("2").optional() } },
+    async (request, { name, v }) => {
+      const { document, updatedAt } = await requirePolicy(request, name);
+      const Policy: unknown = JSON.parse(document);
+      if (v === undefined) return Policy;
+      return { PolicyName: name, Policy, ...(updatedAt !== undefined && { UpdateDate: isoTime(updatedAt) }) };
+    },
+  ),
+  "GET list-canned-policies": adminCall({ query: {} }, async ({ options, grant }) => {
+    const policies = await options.service.policies.list(grant);
+    return Object.fromEntries(policies.map(({ name, document }) => [name, JSON.parse(document)]));
+  }),
+  "DELETE remove-canned-policy": adminCall({ query }, (request, { name }) => removePolicy(request, name)),
+  "POST idp/builtin/policy/attach": adminCall(attachmentForm, (request) => changeAttachments(request, "attach")),
+  "POST idp/builtin/policy/detach": adminCall(attachmentForm, (request) => changeAttachments(request, "detach")),
+  "PUT set-user-or-group-policy": adminCall(
+    { query: replacementQuery },
+    async (request, { userOrGroup, policyName }) => {
+      const { options, grant, context } = request;
+      for (const name of policyName) await requirePolicy(request, name);
+      await options.service.users.set(grant, userOrGroup, { policies: policyName }, context);
+    },
+  ),
+};
+
+function readPolicy(document: string): CompiledPolicy {
+  return { document, rights: rightsOf(parseStrictJson(document, malformed)) };
+}
+
+/** Compiles a policy that was parsed as a part of a body. @throws {AdminError} `XMinioMalformedIAMPolicy` */
+export function readEmbeddedPolicy(json: unknown): CompiledPolicy {
+  // Compile first: that refuses JSON which is nested deeply enough to overflow the stack in `stringify`.
+  const rights = rightsOf(json);
+  return { document: JSON.stringify(json), rights };
+}
+
+function rightsOf(json: unknown): Rights {
+  try {
+    return compilePolicy(json);
+  } catch (error) {
+    throw hasCode(error, "invalid-body") ? malformed(error.message) : error;
+  }
+}
+
+function malformed(reason: string): AdminError {
+  return new AdminError("XMinioMalformedIAMPolicy", `the policy was refused: ${reason}`);
+}
+
+async function requirePolicy({ options, grant }: AdminRequest, name: string): Promise<Policy> {
+  const policy = await options.service.policies.get(grant, name);
+  if (policy !== undefined) return policy;
+  throw new AdminError("XMinioAdminNoSuchPolicy", `there is no policy ${name}: mc admin policy ls lists them`);
+}
+
+/** As in MinIO, removing a policy that does not exist succeeds. */
+async function removePolicy({ options, grant }: AdminRequest, name: string): Promise<void> {
+  try {
+    await options.service.policies.remove(grant, name);
+  } catch (error) {
+    throw hasCode(error, "precondition-failed") ? new AdminError("XMinioIAMPolicyInUse", error.message) : error;
+  }
+}
+
+async function changeAttachments(request: AdminRequest, change: "attach" | "detach"): Promise<object> {
+  const { options, grant, context } = request;
+  const { users } = options.service;
+  const { user, policies } = parseBody(request, attachment);
+  const isAttaching = change === "attach";
+  const attached = (await users.get(grant, user)).policies;
+  const given = [...new Set(policies)];
+  for (const name of given) await requirePolicy(request, name);
+  const changed = given.filter((name) => attached.includes(name) !== isAttaching);
+  // mc takes this error for success.
+  if (changed.length === 0)
+    throw new AdminError(
+      "XMinioAdminPolicyChangeAlreadyApplied",
+      `nothing changed: ${given.join(", ")} is ${isAttaching ? "already" : "not"} attached to ${user}`,
+    );
+  await users.set(grant, user, isAttaching ? { attach: given } : { detach: given }, context);
+  const updatedAt = isoTime(options.clock.wallMs());
+  return { [isAttaching ? "policiesAttached" : "policiesDetached"]: changed, updatedAt };
+}

@@ -1,0 +1,93 @@
+/** The calls behind `mc admin user svcacct`. A service account is a key with the rights of its parent, or fewer. */
+
+import { z } from "zod";
+import { publicIdOf } from "../../../catalog/tables/access-keys.ts";
+import type { ServiceAccount } from "../../../service/access/service-accounts.ts";
+import { isoTime } from "../../iso-time.ts";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, optionalText, parseBody } from "./call.ts";
+import { AdminError, invalidArgument } from "./errors.ts";
+import { readEmbeddedPolicy } from "./policies.ts";
+
+/** The protocol's expiry of an account that does not expire. */
+const never = 0;
+
+const newAccount = z.strictObject({
+  targetUser: optionalText,
+  accessKey: optionalText,
+  secretKey: optionalText,
+  name: optionalText,
+  description: optionalText,
+  // The earlier name of `description`.
+  comment: optionalText,
+  policy: z.unknown().optional(),
+  expiration: z.iso.datetime({ offset: true, error: "must be a time such as 2030-01-31T00:00:00Z" }).nullish(),
+  status: z.enum(["enabled", "on"], "must be enabled: a service account can be removed, but not disabled").optional(),
+});
+const query = { accessKey: nameField };
+
+export const serviceAccountCalls: AdminCalls = {
+  "PUT add-service-account": adminCall({ query: {}, body: "encrypted", encryptsResponse: true }, addAccount),
+  "GET info-service-account": adminCall({ query, encryptsResponse: true }, async (request, { accessKey }) => {
+    const account = await requireAccount(request, accessKey);
+    return { ...accountJson(account), policy: account.key.policyDocument ?? "" };
+  }),
+  "GET list-service-accounts": adminCall(
+    { query: { user: optionalText }, encryptsResponse: true },
+    async ({ options, grant }, { user = grant.publicId }) => {
+      const accounts = await options.service.users.serviceAccounts(grant, user);
+      return { accounts: accounts.map(accountJson) };
+    },
+  ),
+  "DELETE delete-service-account": adminCall({ query, status: 204 }, async (request, { accessKey }) => {
+    // Otherwise this call would remove any key.
+    await requireAccount(request, accessKey);
+    await request.options.service.removeKey(request.grant, accessKey, request.context);
+  }),
+};
+
+async function addAccount(request: AdminRequest): Promise<object> {
+  const { options, grant } = request;
+  const {
+    targetUser,
+    accessKey,
+    secretKey,
+    name,
+    comment,
+    description = comment,
+    policy,
+    expiration,
+  } = parseBody(request, newAccount);
+  if (comment !== undefined && comment !== description)
+    throw invalidArgument("comment and description are the same field: give only one of them");
+  const endsAt = Date.parse(expiration ?? isoTime(never));
+  const { key, secret } = await options.service.users.addServiceAccount(grant, {
+    parent: targetUser ?? grant.publicId,
+    id: accessKey,
+    secret: secretKey,
+    label: name,
+    description,
+    endsAt: endsAt === never ? undefined : endsAt,
+    policy: policy === undefined || policy === null ? undefined : readEmbeddedPolicy(policy),
+  });
+  return { credentials: { accessKey: publicIdOf(key), secretKey: secret, expiration: isoTime(key.endsAt ?? never) } };
+}
+
+async function requireAccount({ options, grant }: AdminRequest, id: string): Promise<ServiceAccount> {
+  const accounts = await options.service.users.serviceAccounts(grant);
+  const account = accounts.find(({ key }) => publicIdOf(key) === id);
+  if (account !== undefined) return account;
+  const message = `there is no service account ${id}: mc admin user svcacct ls lists those of a user`;
+  throw new AdminError("XMinioInvalidIAMCredentials", message);
+}
+
+function accountJson({ key, parent }: ServiceAccount): object {
+  return {
+    accessKey: publicIdOf(key),
+    parentUser: parent,
+    accountStatus: "on",
+    impliedPolicy: key.policyDocument === undefined,
+    name: key.label,
+    description: key.description,
+    expiration: isoTime(key.endsAt ?? never),
+  };
+}

@@ -1,0 +1,58 @@
+/** The calls behind `mc admin user`. */
+
+import { z } from "zod";
+import { hasCode } from "../../../base/errors.ts";
+import type { User } from "../../../service/access/users.ts";
+import { type AdminCalls, type AdminRequest, adminCall, nameField, parseBody } from "./call.ts";
+
+const statusField = z.enum(["enabled", "disabled"]);
+const newUser = z.strictObject({
+  secretKey: z.string(),
+  status: statusField.default("enabled"),
+  policy: z.literal("", "is not supported: add the user, and then run mc admin policy attach").optional(),
+});
+const query = { accessKey: nameField };
+
+export const userCalls: AdminCalls = {
+  "PUT add-user": adminCall({ query, body: "encrypted" }, (request, { accessKey }) => addUser(request, accessKey)),
+  "GET user-info": adminCall({ query }, async ({ options, grant }, { accessKey }) =>
+    userJson(await options.service.users.get(grant, accessKey)),
+  ),
+  "GET list-users": adminCall({ query: {}, encryptsResponse: true }, async ({ options, grant }) => {
+    const users = await options.service.users.list(grant);
+    return Object.fromEntries(users.map((user) => [user.name, userJson(user)]));
+  }),
+  "PUT set-user-status": adminCall(
+    { query: { ...query, status: statusField } },
+    async ({ options, grant, context }, { accessKey, status }) => {
+      await options.service.users.set(grant, accessKey, { isDisabled: status === "disabled" }, context);
+    },
+  ),
+  "DELETE remove-user": adminCall({ query }, async ({ options, grant, context }, { accessKey }) => {
+    await options.service.users.remove(grant, accessKey, context);
+  }),
+};
+
+/** As in MinIO, adding a user that exists sets its password and status, and keeps its policies. */
+async function addUser(request: AdminRequest, name: string): Promise<void> {
+  const { options, grant, context } = request;
+  const { users } = options.service;
+  const { secretKey: password, status } = parseBody(request, newUser);
+  const isDisabled = status === "disabled";
+  try {
+    await users.add(grant, { name, password, isDisabled }, context);
+  } catch (error) {
+    if (!hasCode(error, "name-taken")) throw error;
+    await users.set(grant, name, { password, isDisabled }, context).catch((failure: unknown) => {
+      // The name is that of a key, or of another client's user.
+      throw hasCode(failure, "key-not-found") ? error : failure;
+    });
+  }
+}
+
+function userJson({ policies, isDisabled }: User): object {
+  return {
+    ...(policies.length > 0 && { policyName: policies.join(",") }),
+    status: isDisabled ? "disabled" : "enabled",
+  };
+}

@@ -1,0 +1,193 @@
+import assert from "node:assert/strict";
+import crypto from "node:crypto";
+import { test } from "node:test";
+import { Envelopes } from "../../../../node/api/s3/admin/envelope.ts";
+import { systemRandom } from "../../../../node/base/random-source.ts";
+import { startS3Server } from "../support/start-server.ts";
+
+const { cluster, s3 } = await startS3Server(2);
+const envelopes = new Envelopes({ clock: cluster.clock, random: systemRandom });
+const owner = { clientId: cluster.client, secret: cluster.secret };
+const base = "/minio/admin/v3/";
+await s3.request("PUT", "/photos");
+await s3.request("PUT", "/photos/cat", { body: "a cat" });
+
+interface Key {
+  readonly clientId: string;
+  readonly secret: string;
+}
+
+interface Answer {
+  readonly status: number;
+  readonly json: Readonly<Record<string, unknown>>;
+}
+
+/** `line` is `<method> <call>`. An object is sent encrypted, and a text as it is. */
+async function admin(line: string, content?: object | string, as: Key = owner): Promise<Answer> {
+  const [method = "", call] = line.split(" ");
+  const body = typeof content === "object" ? await sealed(JSON.stringify(content), as) : content;
+  const headers = s3.sign(method, base + call, { as, body: body ?? "" });
+  const response = await fetch(`http://127.0.0.1:${s3.port}${base}${call}`, { method, headers, body: body ?? null });
+  const bytes = Buffer.from(await response.arrayBuffer());
+  const isSealed = response.headers.get("content-type") === "application/octet-stream";
+  const text = String(isSealed ? await envelopes.open(bytes, as) : bytes);
+  return { status: response.status, json: JSON.parse(text || "{}") as Answer["json"] };
+}
+
+function sealed(text: string, as: Key = owner): Promise<Buffer<ArrayBuffer>> {
+  return envelopes.seal(Buffer.from(text), as).then((bytes) => Buffer.from(bytes));
+}
+
+async function ok(...call: Parameters<typeof admin>): Promise<Answer["json"]> {
+  const { status, json } = await admin(...call);
+  assert.ok(status < 300, `${call[0]}: ${JSON.stringify(json)}`);
+  return json;
+}
+
+/** Matches `<status> <code> <message>`. */
+async function refused(expected: RegExp, ...call: Parameters<typeof admin>): Promise<void> {
+  const { status, json } = await admin(...call);
+  assert.match([status, json["Code"], json["Message"]].join(" "), expected);
+}
+
+async function addUser(clientId: string, policies?: string): Promise<Key> {
+  await ok(`PUT add-user?accessKey=${clientId}`, { secretKey: "a password", status: "enabled" });
+  if (policies) await ok(`PUT set-user-or-group-policy?isGroup=false&policyName=${policies}&userOrGroup=${clientId}`);
+  return { clientId, secret: "a password" };
+}
+
+const policy = (Action: string, path = "photos/*") => ({
+  Version: "2012-10-17",
+  Statement: [{ Effect: "Allow", Action, Resource: `arn:aws:s3:::${path}` }],
+});
+const read = async (as: Key) => (await s3.request("GET", "/photos/cat", { as })).status;
+const write = async (as: Key) => (await s3.request("PUT", "/photos/cat", { as, body: "a cat" })).status;
+
+test("mc admin: a user is added, listed, disabled, given a new password and removed", async () => {
+  const ana = await addUser("ana", "readonly");
+  const info = { policyName: "readonly", status: "enabled" };
+  assert.deepEqual([await ok("GET user-info?accessKey=ana"), (await ok("GET list-users"))["ana"]], [info, info]);
+  assert.deepEqual([await read(ana), await write(ana)], [200, 403]);
+  await ok("PUT set-user-status?accessKey=ana&status=disabled");
+  assert.deepEqual([await read(ana), (await ok("GET user-info?accessKey=ana"))["status"]], [403, "disabled"]);
+  await ok("PUT add-user?accessKey=ana", { secretKey: "another password", status: "enabled" });
+  assert.deepEqual([await read(ana), await read({ ...ana, secret: "another password" })], [403, 200]);
+  await ok("DELETE remove-user?accessKey=ana");
+  await refused(/^404 XMinioAdminNoSuchUser/, "GET user-info?accessKey=ana");
+});
+
+test("mc admin: a policy gives its rights while it is attached, and is not removed meanwhile", async () => {
+  const rui = await addUser("rui", "readonly");
+  const attachment = { user: "rui", policies: ["photos"] };
+  await refused(/^404 XMinioAdminNoSuchPolicy/, "POST idp/builtin/policy/attach", attachment);
+  await ok("PUT add-canned-policy?name=photos", JSON.stringify(policy("s3:PutObject")));
+  assert.deepEqual(await ok("GET info-canned-policy?name=photos"), policy("s3:PutObject"));
+  assert.deepEqual((await ok("GET list-canned-policies"))["photos"], policy("s3:PutObject"));
+  assert.deepEqual((await ok("POST idp/builtin/policy/attach", attachment))["policiesAttached"], ["photos"]);
+  await refused(/^400 XMinioAdminPolicyChangeAlreadyApplied/, "POST idp/builtin/policy/attach", attachment);
+  assert.equal(await write(rui), 200);
+  await refused(/^400 XMinioIAMPolicyInUse/, "DELETE remove-canned-policy?name=photos");
+  await ok("POST idp/builtin/policy/detach", attachment);
+  assert.equal(await write(rui), 403);
+  await ok("DELETE remove-canned-policy?name=photos");
+  await refused(/^404 XMinioAdminNoSuchPolicy/, "GET info-canned-policy?name=photos&v=2");
+});
+
+test("mc admin: a user who may read a bucket sees the settings that its policy allows it to get", async () => {
+  await s3.request("PUT", "/settings", { headers: { "x-amz-bucket-object-lock-enabled": "true" } });
+  const anyone = policy("s3:GetObject", "settings/*").Statement.map((each) => ({ ...each, Principal: "*" }));
+  const cors = "<CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod></CORSRule>";
+  const documents = {
+    policy: JSON.stringify({ Statement: anyone }),
+    cors: `<CORSConfiguration>${cors}</CORSConfiguration>`,
+    tagging: "<Tagging><TagSet><Tag><Key>a</Key><Value>b</Value></Tag></TagSet></Tagging>",
+  };
+  for (const [name, body] of Object.entries(documents))
+    assert.ok((await s3.request("PUT", `/settings?${name}`, { body })).status < 300, name);
+  await ok("PUT add-canned-policy?name=reader", JSON.stringify(policy("s3:Get*", "settings/*")));
+  const reader = await addUser("reader", "reader");
+  const names = [...Object.keys(documents), "location", "versioning", "object-lock", "policyStatus", "uploads"];
+  const readAll = (as: Key) =>
+    Promise.all(names.map(async (name) => (await s3.request("GET", `/settings?${name}`, { as })).text));
+  assert.deepEqual(await readAll(reader), await readAll(owner));
+  assert.equal((await s3.request("DELETE", "/settings")).status, 204);
+});
+
+test("mc admin: a service account has its parent's rights, narrowed by its policy", async () => {
+  await addUser("eva", "readwrite");
+  const expiration = new Date(cluster.clock.wallMs() + 60_000).toISOString();
+  const fields = { name: "backup", description: "at night", expiration };
+  const created = { ...fields, targetUser: "eva", policy: policy("s3:GetObject") };
+  const { credentials } = await ok("PUT add-service-account", created);
+  const { accessKey, secretKey } = credentials as { accessKey: string; secretKey: string };
+  const key = { clientId: accessKey, secret: secretKey };
+  assert.deepEqual([await read(key), await write(key)], [200, 403]);
+  const listed = { ...fields, accessKey, parentUser: "eva", accountStatus: "on", impliedPolicy: false };
+  assert.deepEqual(await ok("GET list-service-accounts?user=eva"), { accounts: [listed] });
+  const info = await ok(`GET info-service-account?accessKey=${accessKey}`);
+  assert.deepEqual(info, { ...listed, policy: JSON.stringify(created.policy) });
+  await refused(/^404 XMinioInvalidIAMCredentials/, "DELETE delete-service-account?accessKey=eva");
+  await ok(`DELETE delete-service-account?accessKey=${accessKey}`);
+  assert.equal(await read(key), 403);
+});
+
+test("mc admin: info reports the nodes and the caller's files", async () => {
+  cluster.takeDown(1);
+  const { buckets, objects, usage, servers } = await ok("GET info?metrics=false").finally(() => cluster.bringUp(1));
+  assert.deepEqual([buckets, objects, usage], [{ count: 1 }, { count: 1 }, { size: 5 }]);
+  assert.deepEqual(
+    (servers as { state: string }[]).map(({ state }) => state),
+    ["online", "offline"],
+  );
+});
+
+test("mc admin: no key is derived for a caller without full access, or for a call that is refused anyway", async (t) => {
+  const user = await addUser("boss", "consoleAdmin");
+  const derivations = t.mock.method(crypto, "argon2");
+  const [call, body] = ["PUT add-user?accessKey=new", "\0".repeat(100)];
+  await refused(/^403 AccessDenied/, call, body, user);
+  await refused(/^403 AccessDenied/, "GET list-users", undefined, user);
+  await refused(/^403 SignatureDoesNotMatch/, call, body, { ...owner, secret: "a guess" });
+  await refused(/^400 .*must not contain "policy"/, `${call}&policy=readwrite`, body);
+  await refused(/^400 EntityTooLarge/, call, "\0".repeat(33 * 1024));
+  assert.equal((await s3.send("GET", `${base}list-users`)).status, 403);
+  const date = new Date(cluster.clock.wallMs()).toUTCString();
+  const signature = crypto.createHmac("sha1", owner.secret).update(`GET\n\n\n${date}\n${base}list-users`);
+  const headers = { date, authorization: `AWS ${owner.clientId}:${signature.digest("base64")}` };
+  assert.match((await s3.send("GET", `${base}list-users`, { headers })).text, /signature of version 4/);
+  assert.equal(derivations.mock.callCount(), 0);
+});
+
+test("mc admin: a body that differs from the signed one changes nothing", async () => {
+  const url = `${base}add-canned-policy?name=swapped`;
+  const headers = s3.sign("PUT", url, { body: JSON.stringify(policy("s3:GetObject")) });
+  const { text } = await s3.send("PUT", url, { headers, body: JSON.stringify(policy("s3:PutObject")) });
+  assert.match(text, /XAmzContentSHA256Mismatch/);
+  await refused(/^404/, "GET info-canned-policy?name=swapped");
+});
+
+test("mc admin: every call and field that is not honoured is refused by name", async () => {
+  const denial = JSON.stringify(policy("s3:*")).replace("Allow", "Deny");
+  const create = "PUT add-canned-policy?name=bad";
+  await refused(/^400 XMinioMalformedIAMPolicy .*statement 1: the Effect Deny/, create, denial);
+  await refused(/has the field Effect twice/, create, denial.replace('"Deny"', '"Deny","Effect":"Allow"'));
+  await refused(/^400 .*takes no body/, "PUT set-user-status?accessKey=eva&status=enabled", "text");
+  await refused(/^400 .*accessKey in the query is missing/, "GET user-info");
+  await refused(/^400 .*must be encrypted/, "PUT add-user?accessKey=new", "{}");
+  await refused(/^400 .*policy attach/, "PUT add-user?accessKey=new", { secretKey: "a password", policy: "readonly" });
+  await refused(/^400 .*must not contain "quota"/, "PUT add-service-account", { quota: 1 });
+  await refused(/^400 .*not disabled/, "PUT add-service-account", { status: "off" });
+  await refused(/^400 .*in the past/, "PUT add-service-account", { expiration: "1971-01-01T00:00:00Z" });
+  await refused(/^400 .*no groups/, "POST idp/builtin/policy/attach", { group: "staff", policies: ["readonly"] });
+  await refused(/^400 .*no groups/, "PUT set-user-or-group-policy?isGroup=true&policyName=readonly&userOrGroup=eva");
+  await refused(/^501 .*PUT update-group-members is not supported: there are no groups/, "PUT update-group-members");
+  assert.equal((await s3.request("GET", "/minio/admin/v4/info")).status, 426);
+  const nested = await sealed(`{"policy":${"[".repeat(15_000)}${"]".repeat(15_000)}}`);
+  assert.equal((await s3.request("PUT", `${base}add-service-account`, { body: nested })).status, 400);
+});
+
+test("mc admin: an unknown call is not stored as an object in a bucket named minio", async () => {
+  await s3.request("PUT", "/minio");
+  await refused(/^501 .*set-config-kv is not supported.*deposito status/, "PUT set-config-kv", "text");
+  assert.equal((await s3.request("DELETE", "/minio")).status, 204);
+});

@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { execFile, spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { InProcessServer, root } from "../../../server/in-process-server.ts";
+
+const run = promisify(execFile);
+const lacks = (program: string, ...args: string[]) =>
+  spawnSync(program, args).status !== 0 && `NOT RUN: there is no ${program}`;
+
+const policy = JSON.stringify({
+  Version: "2012-10-17",
+  Statement: [
+    { Effect: "Allow", Action: ["s3:GetObject", "s3:PutObject"], Resource: ["arn:aws:s3:::example*/*"] },
+    {
+      Effect: "Allow",
+      Action: ["s3:CreateBucket", "s3:DeleteBucket", "s3:GetBucketLocation", "s3:ListBucket"],
+      Resource: ["arn:aws:s3:::example*"],
+    },
+  ],
+});
+
+/** The calls that MinIO's Helm chart makes after each install and upgrade. */
+const helmHooks = `
+mc admin policy info store example >/dev/null 2>&1 || echo "no policy"
+mc admin policy create store example policy.json
+mc admin user info store console >/dev/null 2>&1 || printf 'console\\nconsole123\\n' | mc admin user add store
+mc admin policy attach store consoleAdmin --user=console
+mc admin user svcacct info store console-svcacct >/dev/null 2>&1 ||
+  mc admin user svcacct add --access-key console-svcacct --secret-key console123 --policy policy.json store console`;
+
+test("mc admin: the real mc manages users, policies and service accounts", {
+  skip: lacks("mc", "--json", "--version"),
+}, async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  writeFileSync(join(server.folder, "policy.json"), policy);
+  const env = { PATH: process.env["PATH"], MC_CONFIG_DIR: join(server.folder, "mc"), HOME: server.folder };
+  const sh = async (script: string) => (await run("sh", ["-ec", script], { env, cwd: server.folder })).stdout;
+  const alias = (name: string, id: string, secret: string) =>
+    sh(`mc alias set --api S3v4 ${name} ${server.s3Url} ${id} '${secret}'`);
+  await alias("store", root.id, root.secret);
+
+  assert.match(await sh(helmHooks), /no policy.*Added user `console`.*Access Key: console-svcacct/s);
+  assert.doesNotMatch(await sh(helmHooks), /no policy|Added user|Access Key/);
+  for (const id of ["console", "console-svcacct"]) {
+    await alias("published", id, "console123");
+    await assert.rejects(sh("mc mb published/example-1"), /this key may|Access Denied/);
+  }
+
+  await sh("mc admin user add store ana 'a password'; mc admin policy attach store example readonly --user ana");
+  await alias("ana", "ana", "a password");
+  assert.match(await sh("mc mb ana/example-1; mc cp policy.json ana/example-1; mc ls ana/example-1"), /policy\.json/);
+  await assert.rejects(sh("mc rm ana/example-1/policy.json"), /this key may|Access Denied/);
+  await assert.rejects(sh("mc admin user ls ana"), /may not make admin calls/);
+  assert.match(await sh("mc admin user disable store ana; mc admin user ls store"), /disabled +ana +example,readonly/);
+  assert.match(await sh("mc admin user enable store ana; mc admin user info store ana"), /Status: enabled/);
+  assert.match(await sh("mc admin policy ls store"), /^example$/m);
+  assert.deepEqual(JSON.parse(await sh("mc admin policy info store example")).Policy, JSON.parse(policy));
+
+  const { accessKey } = JSON.parse(await sh("mc --json admin user svcacct add store ana --name backup"));
+  assert.match(await sh("mc admin user svcacct ls store ana"), new RegExp(`${accessKey} +\\| no-expiry`));
+  assert.match(await sh(`mc admin user svcacct info store ${accessKey}`), /ParentUser: ana.*Policy: implied/s);
+  await sh(`mc admin user svcacct rm store ${accessKey}`);
+  assert.match(await sh("mc admin accesskey create store"), /Secret Key/);
+
+  const info = await sh("mc admin info store");
+  assert.match(info, /Version: deposito.*1 Bucket, 1 Object/s);
+  await assert.rejects(sh("mc admin group add store staff ana"), /there are no groups/);
+  await assert.rejects(sh("mc admin policy rm store example"), /Unable to remove policy/);
+  await sh("mc admin policy detach store example --user ana; mc admin policy rm store example");
+  assert.doesNotMatch(await sh("mc admin user remove store ana >/dev/null; mc admin user ls store"), /ana/);
+});
+
+const pythonScript = `
+import json, sys
+from minio import MinioAdmin
+from minio.credentials import StaticProvider
+from minio.error import MinioAdminException
+
+endpoint, key, secret, policy = sys.argv[1:]
+policy = json.loads(policy)
+admin = MinioAdmin(endpoint=endpoint, credentials=StaticProvider(key, secret), secure=False)
+admin.user_add("ana", "a password")
+admin.policy_add("example", policy=policy)
+assert json.loads(admin.policy_info("example")) == json.loads(admin.policy_list())["example"] == policy
+admin.policy_set("readonly", user="ana")
+assert json.loads(admin.attach_policy(["example"], user="ana"))["policiesAttached"] == ["example"]
+admin.detach_policy(["readonly"], user="ana")
+admin.user_disable("ana")
+assert json.loads(admin.user_list()) == {"ana": {"policyName": "example", "status": "disabled"}}
+admin.user_enable("ana")
+assert json.loads(admin.user_info("ana"))["status"] == "enabled"
+
+# Both the request and the response take two chunks.
+large = {**policy, "Id": "x" * 17000}
+account = json.loads(admin.add_service_account(policy=large, name="backup"))["credentials"]["accessKey"]
+assert json.loads(json.loads(admin.get_service_account(account))["policy"]) == large
+assert [each["accessKey"] for each in json.loads(admin.list_service_account(key))["accounts"]] == [account]
+admin.delete_service_account(account)
+
+admin.user_remove("ana")
+admin.policy_remove("example")
+try:
+    admin.user_info("ana")
+except MinioAdminException as error:
+    print(json.loads(admin.info())["mode"], error)`;
+
+test("mc admin: MinIO's Python library makes the same calls", {
+  skip: lacks("python3-minio", "-c", "import minio"),
+}, async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  const args = [`127.0.0.1:${server.ports.s3}`, root.id, root.secret, policy];
+  const { stdout } = await run("python3-minio", ["-c", pythonScript, ...args]);
+  assert.match(stdout, /^online .*404.*XMinioAdminNoSuchUser/);
+});
