@@ -3,6 +3,7 @@
  * bucket and key to a file name, and checking that a bucket exists.
  */
 
+import { allFilesBucket } from "../../../client/base/bucket-names.ts";
 import { hasCode } from "../../base/errors.ts";
 import type { RandomSource } from "../../base/random-source.ts";
 import type { S3Settings } from "../../base/settings.ts";
@@ -44,9 +45,6 @@ export interface S3Exchange extends Exchange {
 }
 
 export type Operation = (options: S3Options, exchange: S3Exchange) => Promise<void>;
-
-/** A virtual bucket that contains all of a client's files, keyed by their full names. */
-export const allFilesBucket = "all-files";
 
 /**
  * Builds the context for a write. The write is cancelled if the client disconnects, or if the secret that signed the

@@ -25,6 +25,7 @@ import { type SecretFingerprint, secretFingerprint } from "../../catalog/model/s
 import type { Actor, CatalogView, ClientRecord, FileRecord } from "../../catalog/model/types.ts";
 import {
   type AccessKey,
+  hasChangingRights,
   isFullAccess,
   type KeyId,
   publicIdOf,
@@ -191,7 +192,7 @@ export class Grant {
   /** The fixed permission of a plain key. Undefined for a user or a service account, whose rights are a list. */
   get preset(): Permission | undefined {
     if (this.key === undefined) return this.anonymous === undefined ? "write" : "read";
-    return this.key.isUser === true || this.key.parent !== undefined ? undefined : this.key.can;
+    return hasChangingRights(this.key) ? undefined : this.key.can;
   }
 
   /** The prefixes under which the key has any action, in UTF-8 order; `[""]` if there is no limit. May be empty. */

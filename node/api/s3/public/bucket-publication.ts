@@ -3,6 +3,7 @@
  * website operations share these functions.
  */
 
+import { allFilesBucket } from "../../../../client/base/bucket-names.ts";
 import type { PublicBlock } from "../../../catalog/folders/folder.ts";
 import {
   type PublicationChange,
@@ -12,7 +13,7 @@ import {
 import type { SettingContext } from "../../../service/request/propose-once.ts";
 import { connectionStateOf } from "../../request-context.ts";
 import { invalidBucketName, S3Error } from "../errors.ts";
-import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
+import { prefixOf, type S3Exchange, type S3Options } from "../exchange.ts";
 import { bucketSettingsOf } from "../operations/bucket/settings.ts";
 import { idempotentBucketContext } from "../request/idempotency.ts";
 

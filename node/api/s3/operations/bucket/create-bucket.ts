@@ -5,6 +5,7 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { isDeepStrictEqual } from "node:util";
+import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { Ownership } from "../../../../catalog/folders/folder.ts";
 import { hasAcls } from "../../../../catalog/folders/public-access.ts";
 import type { PublicName } from "../../../../catalog/model/names.ts";
@@ -13,14 +14,7 @@ import { requireBucketCreate } from "../../../../service/folders/buckets.ts";
 import type { NewBucket } from "../../../../service/folders/options.ts";
 import { hasBody } from "../../../transfer/unused-body.ts";
 import { invalidBucketName, S3Error } from "../../errors.ts";
-import {
-  allFilesBucket,
-  bucketExists,
-  isBucketStored,
-  prefixOf,
-  type S3Exchange,
-  type S3Options,
-} from "../../exchange.ts";
+import { bucketExists, isBucketStored, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { lockRules } from "../../object/lock.ts";
 import { publicationOf } from "../../public/bucket-publication.ts";
 import { idempotentBucketContext, isSdkRetry } from "../../request/idempotency.ts";

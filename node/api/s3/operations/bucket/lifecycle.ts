@@ -4,6 +4,7 @@
  */
 
 import type { OutgoingHttpHeaders } from "node:http";
+import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { dueAt } from "../../../../catalog/folders/rule-actions.ts";
 import { ageStartOf } from "../../../../catalog/model/record-updates.ts";
 import type { FileRecord } from "../../../../catalog/model/types.ts";
@@ -16,7 +17,7 @@ import {
 import { toS3Rules, withConfiguration } from "../../../../service/folders/lifecycle/folder-rules.ts";
 import { requireChangeRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
-import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { lifecycleDocument } from "../../lifecycle/document.ts";
 import { parseLifecycleRules } from "../../lifecycle/parse-rules.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";

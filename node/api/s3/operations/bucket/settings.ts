@@ -2,9 +2,10 @@
  * Reads and changes the settings in a bucket's catalog row, such as tags, CORS rules, ownership and public access
  * blocks. The S3 bucket operations share these helpers.
  */
+import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BucketChange, BucketSettings } from "../../../../catalog/folders/folder.ts";
 import { S3Error } from "../../errors.ts";
-import { allFilesBucket, prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 
 /** Returns the settings to enforce on a request, regardless of which key signed it. The bucket need not exist. */

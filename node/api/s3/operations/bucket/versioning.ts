@@ -3,11 +3,12 @@
  * bucket's folder.
  */
 
+import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import { hasCode } from "../../../../base/errors.ts";
 import type { VersioningChange } from "../../../../service/folders/options.ts";
 import { requireChangeBucketOrRules } from "../../auth/rights.ts";
 import { S3Error } from "../../errors.ts";
-import { allFilesBucket, prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
+import { prefixOf, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { idempotentBucketContext } from "../../request/idempotency.ts";
 import { sendEmpty, sendXml } from "../../response/send.ts";
 import { readDocument } from "../../xml/read-document.ts";

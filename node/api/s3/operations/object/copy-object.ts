@@ -1,6 +1,7 @@
 /** The S3 operation CopyObject. Also exports `openSource`, which UploadPartCopy uses to open its source object. */
 
 import type { IncomingHttpHeaders } from "node:http";
+import { allFilesBucket } from "../../../../../client/base/bucket-names.ts";
 import type { BlobId } from "../../../../base/ids.ts";
 import { freeTransient } from "../../../../base/transient-buffers.ts";
 import type { FileMetadata } from "../../../../catalog/model/file-metadata.ts";
@@ -12,14 +13,7 @@ import { percentDecode } from "../../../request-target.ts";
 import { clearedAttributes, copiedAttributes, copyDepositFields, readSource } from "../../../transfer/copy-source.ts";
 import { checksumElements, createChecksum, fullObjectChecksum, parseAlgorithm } from "../../body/checksums.ts";
 import { S3Error } from "../../errors.ts";
-import {
-  allFilesBucket,
-  fileNameOf,
-  lookupNameOf,
-  requireBucket,
-  type S3Exchange,
-  type S3Options,
-} from "../../exchange.ts";
+import { fileNameOf, lookupNameOf, requireBucket, type S3Exchange, type S3Options } from "../../exchange.ts";
 import { parseObjectMetadata } from "../../object/attributes.ts";
 import { etagOf } from "../../object/info.ts";
 import {
