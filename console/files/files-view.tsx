@@ -1,19 +1,21 @@
 /** The console's Files page: the toolbar, the contents of one folder, and the details panel of the open file. */
 
+import { effect } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import { RightsNote } from "../access/rights-note.tsx";
 import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Icon } from "../components/icon.tsx";
 import { SearchField } from "../components/search-field.tsx";
-import { mayAdd, ownKey, readOwnKey } from "../state/access/own-key.ts";
 import { connection } from "../state/cluster.ts";
 import { layout } from "../state/files/layout.ts";
 import { followListing, listing, listingError } from "../state/files/listing.ts";
+import { homeFolder, mayAddTo } from "../state/files/own-folders.ts";
 import { readPublicFolders } from "../state/files/public-folders.ts";
 import { isViewing } from "../state/files/viewer.ts";
-import { filesLink, route, search, searchFor } from "../state/route.ts";
-import { owner } from "../state/session.ts";
+import { filesLink, replaceRoute, route, search, searchFor } from "../state/route.ts";
+import { owner, type Session, session } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { newFolder } from "./actions/commands.ts";
 import { FileDetails } from "./details/file-details.tsx";
@@ -24,7 +26,17 @@ import { WithContextMenu } from "./list/context-menu.tsx";
 import { FileTable } from "./list/file-table.tsx";
 import { UploadMenu } from "./upload-menu.tsx";
 
+/** The session that has been led to its user's own folder. After that, *All files* stays open. */
+let landed: Session | undefined;
+
+function land(): void {
+  if (homeFolder.value === "" || landed === session.value) return;
+  landed = session.value;
+  if (location.hash === filesLink("")) replaceRoute(filesLink(homeFolder.value));
+}
+
 export function FilesView() {
+  useEffect(() => effect(land), []);
   useEffect(followListing, []);
   const current = route.value;
   const folder = current.view === "files" ? current.folder : "";
@@ -32,29 +44,17 @@ export function FilesView() {
   useEffect(() => {
     void readPublicFolders().catch(() => undefined); // optional here; the publish dialog reports errors
   }, [owner.value, folder]);
-  useEffect(() => {
-    void readOwnKey().catch(() => undefined); // without it, the node's refusal names the limit
-  }, [owner.value]);
   return (
     <div class={file === undefined ? "files" : "files with-details"}>
       <div class="files-main">
         <Toolbar folder={folder} />
-        <KeyNote />
+        <RightsNote />
         <FileList folder={folder} selected={file} />
       </div>
       {file !== undefined && <FileDetails key={file} name={file} />}
       {file !== undefined && isViewing.value && <Viewer name={file} />}
     </div>
   );
-}
-
-/** Tells a user who is signed in with a restricted key why files or actions are missing from the Files page. */
-function KeyNote() {
-  const key = ownKey.value;
-  if (key === undefined || (key.can === "write" && key.folder === "")) return null;
-  const { access } = text.value;
-  const scope = key.folder === "" ? access.allFiles : escapeUnprintable(key.folder);
-  return <p class="key-note dim">{access.signedInWith(access.rights[key.can], scope)}</p>;
 }
 
 interface FileListProps {
@@ -80,7 +80,7 @@ function FileList({ folder, selected }: FileListProps) {
       <WithContextMenu key={folder}>
         <div class="empty">
           <p>{shown.search === "" ? strings.empty : strings.noMatch(escapeUnprintable(shown.search))}</p>
-          {shown.search === "" && mayAdd.value && <p class="dim">{strings.drop}</p>}
+          {shown.search === "" && mayAddTo(folder) && <p class="dim">{strings.drop}</p>}
         </div>
       </WithContextMenu>
     );
@@ -105,7 +105,7 @@ function Toolbar({ folder }: { readonly folder: string }) {
       <PublicBadge key={`badge ${folder}`} folder={folder} />
       <SearchField label={strings.search} value={search.value} onInput={searchFor} />
       <LayoutSwitch />
-      {mayAdd.value && (
+      {mayAddTo(folder) && (
         <button
           type="button"
           class="button new-folder"
@@ -119,7 +119,7 @@ function Toolbar({ folder }: { readonly folder: string }) {
         </button>
       )}
       <FolderMenu key={`menu ${folder}`} folder={folder} />
-      {mayAdd.value && <UploadMenu folder={folder} />}
+      {mayAddTo(folder) && <UploadMenu folder={folder} />}
     </div>
   );
 }

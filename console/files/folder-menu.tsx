@@ -5,7 +5,9 @@ import { Icon } from "../components/icon.tsx";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
 import { startTimeTravel } from "../past/time-picker.tsx";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
+import { may } from "../state/access/own-key.ts";
 import { downloadFolder, isZipRunning } from "../state/files/folder-download.ts";
+import { mayWithin } from "../state/files/own-folders.ts";
 import { publicCoverage } from "../state/files/public-folders.ts";
 import { navigate, trashLink } from "../state/route.ts";
 import { text } from "../text/text.ts";
@@ -22,7 +24,12 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
     commandsFor([]).map(({ label, icon, key, run }) => ({ label: label(text.value), icon, key, run: () => run([]) })),
     [
       { label: text.value.rules.settings, icon: "settings", run: () => setDialog("settings") },
-      { label: publish.open, icon: "globe", isDisabled: folder === "", run: () => setDialog("publish") },
+      {
+        label: publish.open,
+        icon: "globe",
+        isDisabled: folder === "" || !may("configure", folder),
+        run: () => setDialog("publish"),
+      },
     ],
     [
       { label: strings.trash, icon: "trash", run: () => navigate(trashLink(folder)) },
@@ -32,7 +39,7 @@ export function FolderMenu({ folder }: { readonly folder: string }) {
       {
         label: strings.download,
         icon: "download",
-        isDisabled: isZipRunning.value,
+        isDisabled: isZipRunning.value || !mayWithin("get", folder),
         run: () => void downloadFolder(folder),
       },
     ],

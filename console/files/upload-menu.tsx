@@ -4,8 +4,9 @@ import { signal } from "@preact/signals";
 import type { Ref } from "preact";
 import { useRef } from "preact/hooks";
 import { MenuButton, type MenuGroups } from "../components/menu.tsx";
-import { depositFiles, newFileReplicas } from "../state/transfers/deposits.ts";
+import { newFileReplicas } from "../state/transfers/deposits.ts";
 import { pickedFiles } from "../state/transfers/dropped-files.ts";
+import { startUpload } from "../state/transfers/start-upload.ts";
 import { text } from "../text/text.ts";
 import { ConfirmCold } from "./actions/confirm-cold.tsx";
 import { useReplicaChoices } from "./use-replica-choices.ts";
@@ -81,7 +82,7 @@ function Picker({ input, label, folder, isFolder = false }: PickerProps) {
       aria-label={label}
       {...(isFolder ? { webkitdirectory: true } : { "data-key": "u" })}
       onChange={({ currentTarget }) => {
-        depositFiles(pickedFiles(currentTarget.files ?? new DataTransfer().files), folder);
+        void startUpload(pickedFiles(currentTarget.files ?? new DataTransfer().files), folder);
         currentTarget.value = ""; // so that the same files can be picked again
       }}
     />

@@ -6,6 +6,7 @@ import { Breadcrumbs } from "../components/breadcrumbs.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { VersionViewer } from "../files/details/version-viewer.tsx";
 import { dateTime } from "../format.ts";
+import { mayWithin } from "../state/files/own-folders.ts";
 import {
   changeRows,
   folderRows,
@@ -85,6 +86,7 @@ function PastFolder(props: PastFolderProps) {
   const hasGap = entries !== undefined && timeMs < entries.completeSinceMs;
   const isTruncated = entries?.isTruncated === true || changes?.isTruncated === true;
   const canRestore = tally !== undefined && isRestorable({ type: "folder", name: folder, existed: true, tally });
+  const mayRestore = mayWithin("put", folder);
   const viewed = (onlyChanges ? changes : entries)?.files.find(({ name }) => name === (opened ?? file));
   const closeViewer = () => {
     setOpened(undefined);
@@ -108,14 +110,16 @@ function PastFolder(props: PastFolderProps) {
             <input type="checkbox" checked={onlyChanges} onChange={() => setOnlyChanges(!onlyChanges)} />
             {strings.onlyChanges}
           </label>
-          <button
-            type="button"
-            class="button primary"
-            disabled={!canRestore && !isTruncated}
-            onClick={() => setTargets(chosen.length > 0 ? chosen : [{ type: "folder", name: folder }])}
-          >
-            {chosen.length > 0 ? strings.restoreSome(chosen.length) : strings.restoreAll}
-          </button>
+          {mayRestore && (
+            <button
+              type="button"
+              class="button primary"
+              disabled={!canRestore && !isTruncated}
+              onClick={() => setTargets(chosen.length > 0 ? chosen : [{ type: "folder", name: folder }])}
+            >
+              {chosen.length > 0 ? strings.restoreSome(chosen.length) : strings.restoreAll}
+            </button>
+          )}
         </div>
       )}
       {rows?.length === 0 && !onlyChanges && <p class="history-empty">{hasGap ? strings.noTrace : strings.empty}</p>}
@@ -128,7 +132,7 @@ function PastFolder(props: PastFolderProps) {
           entry={{ name: viewed.name, ...viewed.past }}
           content={viewed.past}
           onClose={closeViewer}
-          onRestore={viewed.change === "unchanged" ? undefined : restoreViewed}
+          onRestore={viewed.change === "unchanged" || !mayRestore ? undefined : restoreViewed}
         />
       )}
       {targets !== undefined && (

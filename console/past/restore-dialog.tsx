@@ -6,6 +6,7 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { dateTime } from "../format.ts";
+import { restoreTrash } from "../state/files/top-folders.ts";
 import { type RestoreOutcome, type RestoreTarget, restorePast } from "../state/history/past.ts";
 import { transferClient } from "../state/session.ts";
 import { text } from "../text/text.ts";
@@ -36,6 +37,7 @@ export function RestoreDialog({ timeMs, folder, targets, notes, onRestored, onCl
   const total = plan === undefined ? 0 : plan.revertedNames.length + plan.deletedNames.length;
   const restore = async () => {
     if (api === undefined) return;
+    await restoreTrash(api, plan?.revertedNames ?? []);
     onRestored({ ...(await restorePast(api, targets, { to, onProgress: setDone })), plannedAt: plan?.plannedAt });
   };
   return (

@@ -11,6 +11,7 @@ import { Dialog } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { PublishForm } from "../files/actions/publish-dialog.tsx";
 import { list } from "../format.ts";
+import { may } from "../state/access/own-key.ts";
 import { publicFolders } from "../state/files/public-folders.ts";
 import { readSettings, rules } from "../state/rules/rules.ts";
 import {
@@ -69,7 +70,9 @@ interface PanelProps {
   readonly initial: SettingKind | undefined;
 }
 
-function Settings({ all: { folders, canChange }, folder, remotes, initial }: PanelProps) {
+function Settings({ all, folder, remotes, initial }: PanelProps) {
+  const { folders } = all;
+  const canChange = all.canChange && may("configure", folder);
   const [open, setOpen] = useState<string | undefined>(canChange === false ? undefined : initial);
   const strings = text.value.rules;
   const effective = effectiveRules(folders, folder);

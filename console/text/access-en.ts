@@ -25,7 +25,6 @@ export const accessEn = {
   title: "Access keys",
   help: "Use an access key instead of your client ID and secret in any app, including S3 tools. Keys can have limited permissions. Create one for each device.",
   limited: "You are signed in with this key, which cannot create other keys.",
-  signedInWith: (rights: string, scope: string) => `Your key is limited to: ${rights} (${scope}).`,
   none: "No access keys yet.",
   name: "Key",
   ofUser: (user: string) => `Service account of ${user}`,

@@ -27,7 +27,6 @@ export const accessPt: AccessText = {
   title: "Chaves de acesso",
   help: "Use uma chave de acesso no lugar do ID e do segredo do cliente em qualquer aplicativo, inclusive ferramentas S3. As chaves podem ter permissões limitadas. Crie uma para cada dispositivo.",
   limited: "Você entrou com esta chave, que não pode criar outras chaves.",
-  signedInWith: (rights, scope) => `Sua chave está limitada a: ${rights} (${scope}).`,
   none: "Ainda não há chaves de acesso.",
   name: "Chave",
   ofUser: (user) => `Conta de serviço de ${user}`,

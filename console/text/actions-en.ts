@@ -18,8 +18,35 @@ export const actionsEn = {
     held: "Locked by a legal hold",
     refused: "Not changed, because they are locked:",
   },
-  bucketsStay:
-    "These folders are empty, but stay because they have settings or are S3 buckets. Reset their settings, or remove them with an S3 tool, such as aws s3 rb:",
+  bucketsStay: {
+    remove: "These buckets stay, because they have S3 versions or new files, or because you may not delete them:",
+    move: "These buckets are empty, but stay with their S3 settings. Delete them if no program needs them:",
+  },
+  buckets: {
+    create: "New bucket",
+    detail: "A bucket is a top-level folder, which S3 programs can use too.",
+    name: "Bucket name",
+    unlisted: "Not in S3",
+    nameRule:
+      "S3 programs list a top-level folder only if its name has 3 to 63 lower-case letters, digits, dots or hyphens, with a letter or digit at each end.",
+    use: (name: string) => `Use ${name}`,
+    renameDetail:
+      "The folder keeps its rules, its trash period and its files' history. Files that are in the trash stay there under the old name.",
+    merge: "Merge into the existing folder, without replacing its files",
+    keep: (period: string) => `Keep deleted and replaced files for ${period}`,
+    noTrash: "It will have no trash, because you may not change rules.",
+    uploadTitle: (number: number) => (number === 1 ? "Upload a new folder" : `Upload ${count(number)} new folders`),
+    uploadDetail: "This upload creates at the top level:",
+    turnOn: (where: string, period: string) =>
+      `First turn on the trash for ${where}, to keep deleted and replaced files for ${period}`,
+    everywhere: "all files and all buckets",
+    willBeKept: "You will be able to restore these:",
+    replaceTitle: (files: number) => (files === 1 ? "Replace 1 file?" : `Replace ${count(files)} files?`),
+    replaceDetail: "There is no trash for these files, so their present content will be lost. This cannot be undone.",
+    nothingLost: "No files will be lost.",
+    deleted:
+      "A top-level folder is deleted with its rules, its S3 settings and its public links. Restoring its files does not bring those back.",
+  },
   invalidName: "A name cannot be “.” or “..”, or contain “/”.",
   moveWarnings: {
     becomesPublic: "The destination is public, so anyone will be able to read these files.",

@@ -19,8 +19,36 @@ export const actionsPt: ActionsText = {
     held: "Bloqueado por retenção legal",
     refused: "Não alterados, porque estão bloqueados:",
   },
-  bucketsStay:
-    "Estas pastas estão vazias, mas ficam porque têm configurações ou são buckets S3. Redefina as configurações ou remova-as com uma ferramenta S3, como aws s3 rb:",
+  bucketsStay: {
+    remove: "Estes buckets ficam, porque têm versões S3 ou arquivos novos, ou porque você não pode excluí-los:",
+    move: "Estes buckets estão vazios, mas ficam com suas configurações S3. Exclua-os se nenhum programa precisar deles:",
+  },
+  buckets: {
+    create: "Novo bucket",
+    detail: "Um bucket é uma pasta de primeiro nível, que os programas S3 também podem usar.",
+    name: "Nome do bucket",
+    unlisted: "Fora do S3",
+    nameRule:
+      "Os programas S3 só listam uma pasta de primeiro nível se o nome tiver de 3 a 63 letras minúsculas sem acento, dígitos, pontos ou hifens, com uma letra ou um dígito em cada ponta.",
+    use: (name) => `Usar ${name}`,
+    renameDetail:
+      "A pasta mantém as regras, o prazo da lixeira e o histórico dos arquivos. O que está na lixeira fica lá com o nome antigo.",
+    merge: "Juntar à pasta existente, sem substituir os arquivos dela",
+    keep: (period) => `Manter arquivos excluídos e substituídos por ${period}`,
+    noTrash: "Não haverá lixeira, porque você não pode alterar regras.",
+    uploadTitle: (number) => (number === 1 ? "Enviar uma pasta nova" : `Enviar ${count(number)} pastas novas`),
+    uploadDetail: "Este envio cria no primeiro nível:",
+    turnOn: (where, period) =>
+      `Antes, ativar a lixeira para ${where}, que mantém arquivos excluídos e substituídos por ${period}`,
+    everywhere: "todos os arquivos e todos os buckets",
+    willBeKept: "Você poderá restaurar estes itens:",
+    replaceTitle: (files) => (files === 1 ? "Substituir 1 arquivo?" : `Substituir ${count(files)} arquivos?`),
+    replaceDetail:
+      "Não há lixeira para estes arquivos, por isso o conteúdo atual será perdido. Esta ação não pode ser desfeita.",
+    nothingLost: "Nenhum arquivo será perdido.",
+    deleted:
+      "Uma pasta de primeiro nível é excluída com suas regras, configurações S3 e links públicos. Restaurar os arquivos não os traz de volta.",
+  },
   invalidName: "Um nome não pode ser “.” ou “..”, nem conter “/”.",
   moveWarnings: {
     becomesPublic: "O destino é público, por isso qualquer pessoa poderá ler estes arquivos.",

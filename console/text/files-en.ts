@@ -133,16 +133,14 @@ export const filesEn = {
     deleteTitle: (files: number, size: string) =>
       files === 1 ? `Delete 1 file (${size})?` : `Delete ${count(files)} files (${size})?`,
     kept: (period: string) => `You can restore deleted files for ${period}.`,
-    notKept: "All replicas will be permanently deleted. This cannot be undone.",
-    partlyKept:
-      "Some of these folders keep no history. Their files will be permanently deleted; the others go to the trash.",
+    notKept: "There is no trash here, so these will be permanently deleted. This cannot be undone.",
+    partlyKept: "Not all of these have a trash. Some or all files in the following will be permanently deleted:",
     maybeKept: "This can be undone only if the folder's rules keep deleted files.",
     tooMany: (max: number) => `A ZIP download is limited to ${count(max)} files, unless you select a single folder.`,
     undo: "Undo",
     rename: "Rename",
     renameTitle: (name: string) => `Rename ${name}`,
-    renameDetail:
-      "An existing file with the new name will not be replaced. The history follows the new name, and so do a folder's rules.",
+    renameDetail: "An existing file with the new name will not be replaced. The history follows the new name.",
     newName: "New name",
     move: "Move",
     moveTitle: (files: number, size: string) =>

@@ -133,9 +133,9 @@ export const filesPt: FilesText = {
     deleteTitle: (files, size) =>
       files === 1 ? `Excluir 1 arquivo (${size})?` : `Excluir ${count(files)} arquivos (${size})?`,
     kept: (period) => `Você pode restaurar os arquivos excluídos por ${period}.`,
-    notKept: "Todas as réplicas serão excluídas permanentemente. Esta ação não pode ser desfeita.",
-    partlyKept:
-      "Algumas destas pastas não mantêm histórico. Seus arquivos serão excluídos permanentemente; os outros vão para a lixeira.",
+    notKept:
+      "Não há lixeira aqui, por isso estes itens serão excluídos permanentemente. Esta ação não pode ser desfeita.",
+    partlyKept: "Nem todos têm lixeira. Alguns ou todos os arquivos destes itens serão excluídos permanentemente:",
     maybeKept: "Esta ação só pode ser desfeita se as regras da pasta mantiverem os arquivos excluídos.",
     tooMany: (max) =>
       `O download em ZIP é limitado a ${count(max)} arquivos, a menos que você selecione uma única pasta.`,
@@ -143,7 +143,7 @@ export const filesPt: FilesText = {
     rename: "Renomear",
     renameTitle: (name) => `Renomear ${name}`,
     renameDetail:
-      "Se já existir um arquivo com o novo nome, ele não será substituído. O histórico acompanha o novo nome, assim como as regras de uma pasta.",
+      "Se já existir um arquivo com o novo nome, ele não será substituído. O histórico acompanha o novo nome.",
     newName: "Novo nome",
     move: "Mover",
     moveTitle: (files, size) =>

@@ -13,7 +13,8 @@ export const historyEn = {
     noDocument: "Download this version to open it.",
     retention: {
       kept: (period: string) => `Deleted and replaced files are kept for ${period}.`,
-      none: "No rule keeps this folder's deleted or replaced files, so they cannot be restored.",
+      none: "No rule keeps this folder's deleted or replaced files. What you delete from now on cannot be restored.",
+      some: "Only some of the folders here keep deleted and replaced files.",
       exceptions: "Some subfolders have their own rule.",
       enable: "Keep deleted files",
       change: "Change",

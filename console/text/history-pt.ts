@@ -15,7 +15,8 @@ export const historyPt: HistoryText = {
     noDocument: "Baixe esta versão para abri-la.",
     retention: {
       kept: (period) => `Arquivos excluídos e substituídos são mantidos por ${period}.`,
-      none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta, por isso eles não podem ser restaurados.",
+      none: "Nenhuma regra mantém os arquivos excluídos ou substituídos desta pasta. O que você excluir de agora em diante não poderá ser restaurado.",
+      some: "Só algumas das pastas daqui mantêm arquivos excluídos e substituídos.",
       exceptions: "Algumas subpastas têm regra própria.",
       enable: "Manter arquivos excluídos",
       change: "Alterar",

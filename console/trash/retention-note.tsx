@@ -5,6 +5,7 @@ import { ruleFor } from "../../client/display/folder-rules.ts";
 import { useQuery } from "../components/async-hooks.ts";
 import { period } from "../format.ts";
 import { SettingsDialog } from "../rules/settings-dialog.tsx";
+import { may } from "../state/access/own-key.ts";
 import { client } from "../state/session.ts";
 import { text } from "../text/text.ts";
 
@@ -22,19 +23,22 @@ export function RetentionNote({ folder, onChange }: RetentionNoteProps) {
   const days = ruleFor(rules, folder, "keepVersionsDays")?.value ?? 0;
   const inside = rules.filter((each) => each.folder.startsWith(folder) && each.keepVersionsDays !== undefined);
   const hasExceptions = inside.some(({ keepVersionsDays }) => keepVersionsDays !== days);
-  const summary = days === 0 ? strings.none : strings.kept(period(days));
+  const isOff = days === 0 && !hasExceptions;
+  const summary = days > 0 ? strings.kept(period(days)) : isOff ? strings.none : strings.some;
   const close = () => {
     setOpen(false);
     onChange();
   };
   return (
-    <div class={days === 0 ? "history-note warning" : "history-note"}>
+    <div class={isOff ? "history-note warning" : "history-note"}>
       <p>
-        {summary} {hasExceptions && strings.exceptions}
+        {summary} {days > 0 && hasExceptions && strings.exceptions}
       </p>
-      <button type="button" class={days === 0 ? "button" : "button quiet"} onClick={() => setOpen(true)}>
-        {days === 0 ? strings.enable : strings.change}
-      </button>
+      {may("configure", folder) && (
+        <button type="button" class={isOff ? "button" : "button quiet"} onClick={() => setOpen(true)}>
+          {days === 0 ? strings.enable : strings.change}
+        </button>
+      )}
       {isOpen && <SettingsDialog folder={folder} initial="keepVersionsDays" onClose={close} />}
     </div>
   );

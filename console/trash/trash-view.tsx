@@ -1,6 +1,7 @@
 /** The Trash page: the deleted files of a folder that are still kept. They can be viewed, restored or deleted for good. */
 
 import { useMemo, useState } from "preact/hooks";
+import type { Action } from "../../client/base/rights.ts";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import type { FileVersion } from "../../client/index.ts";
 import { useQuery } from "../components/async-hooks.ts";
@@ -11,7 +12,9 @@ import { SearchField } from "../components/search-field.tsx";
 import { Time } from "../components/time.tsx";
 import { VersionViewer } from "../files/details/version-viewer.tsx";
 import { bytes, dateTime } from "../format.ts";
+import { may } from "../state/access/own-key.ts";
 import { lockEndMs } from "../state/files/lock-end.ts";
+import { mayWithin } from "../state/files/own-folders.ts";
 import { fileCount, maxTrashFiles, type TrashRow, trashRows } from "../state/history/trash.ts";
 import { finishedJobs, runTrashJob, type Skipped, stopTrashJob, trashJob } from "../state/history/trash-job.ts";
 import { replaceRoute, route, trashLink } from "../state/route.ts";
@@ -46,6 +49,10 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
     setOpened(undefined);
     replaceRoute(trashLink(folder));
   };
+  const restoreViewed = (version: FileVersion) => {
+    closeViewer();
+    void runTrashJob("restore", [version]);
+  };
   const isTruncated = deleted?.length === maxTrashFiles;
   return (
     <div class="history-page">
@@ -63,7 +70,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
       )}
       {rows.length > 0 && (
         <>
-          <TrashActions rows={rows} picked={picked} onStart={() => setPicked(new Set())} />
+          <TrashActions folder={folder} rows={rows} picked={picked} onStart={() => setPicked(new Set())} />
           <PickTable
             label={strings.title}
             folder={folder}
@@ -82,10 +89,7 @@ function TrashFolder({ folder, file }: { readonly folder: string; readonly file:
           entry={viewed}
           content={viewed}
           onClose={closeViewer}
-          onRestore={() => {
-            closeViewer();
-            void runTrashJob("restore", [viewed]);
-          }}
+          onRestore={may("add", viewed.name) ? () => restoreViewed(viewed) : undefined}
         />
       )}
     </div>
@@ -115,18 +119,20 @@ function columns(): readonly Column<TrashRow>[] {
 }
 
 interface TrashActionsProps {
+  readonly folder: string;
   readonly rows: readonly TrashRow[];
   readonly picked: ReadonlySet<string>;
   readonly onStart: () => void;
 }
 
-function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
+function TrashActions({ folder, rows, picked, onStart }: TrashActionsProps) {
   const [toPurge, setToPurge] = useState<readonly FileVersion[]>();
   const { trash: strings, history, selection, actions } = text.value;
   const chosen = rows.filter(({ name }) => picked.has(name)).flatMap(({ files }) => files);
   const all = rows.flatMap(({ files }) => files);
   const sizeOf = (files: readonly FileVersion[]) => bytes(files.reduce((sum, { size }) => sum + size, 0));
-  const isDisabled = chosen.length === 0 || trashJob.value?.isFinished === false;
+  const isDisabled = (action: Action) =>
+    chosen.length === 0 || trashJob.value?.isFinished === false || chosen.some(({ name }) => !may(action, name));
   const start = (...job: Parameters<typeof runTrashJob>) => {
     void runTrashJob(...job);
     onStart();
@@ -138,12 +144,27 @@ function TrashActions({ rows, picked, onStart }: TrashActionsProps) {
         {fileCount(chosen) > 0 && selection.selected(fileCount(chosen), sizeOf(chosen))}
         {chosen.length > 0 && fileCount(chosen) === 0 && actions.onlyFolders.selected(chosen.length)}
       </p>
-      <button type="button" class="button" data-key="Delete" disabled={isDisabled} onClick={() => setToPurge(chosen)}>
-        {strings.purge}
-      </button>
-      <button type="button" class="button primary" disabled={isDisabled} onClick={() => start("restore", chosen)}>
-        {history.restore}
-      </button>
+      {mayWithin("delete", folder) && (
+        <button
+          type="button"
+          class="button"
+          data-key="Delete"
+          disabled={isDisabled("delete")}
+          onClick={() => setToPurge(chosen)}
+        >
+          {strings.purge}
+        </button>
+      )}
+      {mayWithin("add", folder) && (
+        <button
+          type="button"
+          class="button primary"
+          disabled={isDisabled("add")}
+          onClick={() => start("restore", chosen)}
+        >
+          {history.restore}
+        </button>
+      )}
       {toPurge !== undefined && (
         <Confirm
           title={

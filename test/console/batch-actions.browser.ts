@@ -62,11 +62,10 @@ test("Console: batch actions on files and folders", async (t) => {
     await page.getByLabel("Select old/").check();
     await page.keyboard.press("m");
     await dialog.getByRole("button", { name: "All files" }).click();
-    await dialog.getByRole("button", { name: "New folder" }).click();
-    await dialog.getByLabel("Folder name").fill("archive");
+    await dialog.getByRole("button", { name: "New bucket" }).click();
+    await dialog.getByLabel("Bucket name").fill("archive");
     await page.keyboard.press("Enter");
     await dialog.getByRole("group", { name: "Folders in archive" }).waitFor();
-    await client.remove("archive/");
     await dialog.getByRole("button", { name: "Move here" }).click();
     await page.getByText("2 of 2 moved").waitFor();
     assert.deepEqual(await left(), ["archive/old/b.txt", "archive/old/c.txt", "docs/a.txt", "keep.txt"]);

@@ -53,6 +53,7 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
     const before = visitor.errors.length;
     await visitor.drop([{ name: "words.txt", type: "text/plain", bytes: Buffer.from("in other words") }]);
     await page.getByRole("button", { name: "Replace: words.txt" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Replace" }).click();
     await page.getByText("1 file uploaded").waitFor();
     await page.getByRole("link", { name: "words.txt" }).click();
     await page.getByText("in other words").waitFor();
@@ -98,6 +99,7 @@ test("Console: files are uploaded, changed, downloaded and deleted, and a node f
     writeFileSync(join(folder, "year", "may", "huge.bin"), huge);
     writeFileSync(join(folder, "year", "empty"), "");
     await page.getByLabel("Upload folder").last().setInputFiles(join(folder, "year"));
+    await page.getByRole("dialog").getByRole("button", { name: "Upload" }).click();
     await page.getByText("2 files uploaded").waitFor();
     await page.getByRole("link", { name: "year/" }).click();
     await page.getByRole("link", { name: "empty" }).waitFor();

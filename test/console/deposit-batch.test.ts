@@ -8,7 +8,7 @@ import type { Deposit } from "../../console/state/transfers/deposit-stage.ts";
 const large = 64 * 1024 + 1;
 
 function waiting(sizes: readonly number[], aloneIds: readonly number[] = []): readonly Deposit[] {
-  return sizes.map((size, id) => ({ id, file: { size }, isAlone: aloneIds.includes(id) }) as Deposit);
+  return sizes.map((size, id) => ({ id, name: `${id}`, file: { size }, isAlone: aloneIds.includes(id) }) as Deposit);
 }
 
 const idsOf = (deposits: readonly Deposit[]) => nextRequest(deposits).map(({ id }) => id);
@@ -27,4 +27,9 @@ test("Console: a batch passes over large files, and files that failed in a batch
 test("Console: the first batch is small, because the connection may be slow", () => {
   assert.equal(idsOf(waiting(times(1000, large - 1))).length, 8);
   assert.ok(idsOf(waiting(times(1000, 0))).length < 300);
+});
+
+test("Console: the marker of an empty folder is not put into a batch", () => {
+  const deposits = waiting(times(9, 0)).map((each) => (each.id === 1 ? { ...each, name: "empty/" } : each));
+  assert.deepEqual(idsOf(deposits), [0, 2, 3, 4, 5, 6, 7, 8]);
 });

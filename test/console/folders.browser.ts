@@ -17,10 +17,10 @@ test("Console: folders and search", async (t) => {
   const dialog = page.getByRole("dialog");
   const search = page.getByRole("searchbox", { name: "Search by name" });
 
-  await t.test("New folder refuses a name that is taken or invalid, and its folder survives a reload", async () => {
+  await t.test("New bucket refuses a name that is taken or invalid, and its folder survives a reload", async () => {
     await page.getByRole("link", { name: "bills" }).waitFor();
     await keyboard.press("n");
-    const name = dialog.getByLabel("Folder name");
+    const name = dialog.getByLabel("Bucket name");
     await name.fill("a/b");
     await dialog.getByText("A name cannot").waitFor();
     await name.fill("bills");
@@ -55,6 +55,7 @@ test("Console: folders and search", async (t) => {
     await search.fill("2026  invoice ");
     await page.getByRole("link", { name: "Invoice 1 2026.pdf" }).waitFor();
     assert.equal(await page.getByRole("link", { name: "Invoice 1" }).count(), 1);
+    assert.equal((await client.page({ search: "*.pdf" })).records.length, 2);
     assert.deepEqual((await client.page({ search: "invoice 2026" })).records, []);
     assert.equal((await client.page({ search: "1 2025", words: "pdf bills" })).records.length, 1);
     for (const words of [" ", "a ".repeat(17)]) await assert.rejects(client.page({ words }), { slug: "invalid-query" });
@@ -133,12 +134,14 @@ test("Console: folders and search", async (t) => {
     await page.getByRole("dialog", { name: "Settings of bills/" }).getByText("Not kept").waitFor();
   });
 
-  await t.test("a deleted folder that stays because of its settings is named", async () => {
+  await t.test("a published folder is deleted with its publication", async () => {
     await keyboard.press("Escape");
     await page.getByRole("link", { name: "bills" }).press("Delete");
+    await dialog.getByText("and its public links").waitFor();
     await dialog.getByRole("button", { name: "Delete" }).press("Enter");
-    await page.getByRole("list", { name: "stay because they have settings" }).getByText("bills/").waitFor();
-    assert.deepEqual(await names("bills/"), []);
+    await page.getByRole("link", { name: "bills" }).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Dismiss" }).waitFor();
+    assert.deepEqual([await names("bills/"), await client.publicFolders()], [[], []]);
   });
 
   await t.test("the keyboard keeps its place after the viewer and after a deletion", async () => {

@@ -45,6 +45,8 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     await put("plain/a.txt");
     await open("files/plain/");
     await user.choose("Folder", "Time travel");
+    const { updatedAt } = await client.stat("plain/a.txt");
+    await page.waitForURL(`**/past/${new Date(Date.parse(updatedAt) - 1).toISOString()}/plain/`);
     await page.getByText("The history does not reach back that far").waitFor();
     await row("a.txt").getByText("Earlier state unknown").waitFor();
     assert.ok(await button("Restore all").isDisabled());
@@ -225,25 +227,20 @@ test("Console: trash, earlier versions and time travel", async (t) => {
     assert.ok((await contents("safe/")).includes("safe/later=vault/later"));
   });
 
-  await t.test(
-    "a read-only key is offered no changes to files, and is told why it cannot empty the trash",
-    async () => {
-      const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
-      const reader = await ConsoleUser.open(browser, api);
-      await reader.signInAsClient({ clientId: keyId, secret });
-      await reader.page.getByText("Your key is limited to: read only (p/).").waitFor();
-      assert.equal(await reader.page.getByRole("button", { name: /Upload|New folder/ }).count(), 0);
-      await reader.page.getByRole("link", { name: "p/" }).press("Shift+F10");
-      await reader.page.getByRole("menu").waitFor();
-      assert.deepEqual(await reader.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);
-      await reader.assertAccessible();
-      await reader.page.goto(`${api}/console#/trash/p/`);
-      await reader.page.getByLabel("Select added").check();
-      await reader.page.getByRole("button", { name: "Delete permanently" }).click();
-      await reader.page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
-      await reader.page.getByRole("alert").getByText("this key may only read").waitFor();
-    },
-  );
+  await t.test("a read-only key is offered no changes to files or to the trash", async () => {
+    const { keyId, secret } = await client.addKey({ can: "read", folder: "p/" });
+    const reader = await ConsoleUser.open(browser, api);
+    await reader.signInAsClient({ clientId: keyId, secret });
+    await reader.page.getByText("You have access to p/").waitFor();
+    await reader.page.getByRole("link", { name: "gone/" }).press("Shift+F10");
+    await reader.page.getByRole("menu").waitFor();
+    assert.deepEqual(await reader.page.getByRole("menuitem").allTextContents(), ["Open", "Download", "Settings"]);
+    assert.equal(await reader.page.getByRole("button", { name: /Upload|New folder/ }).count(), 0);
+    await reader.assertAccessible();
+    await reader.page.goto(`${api}/console#/trash/p/`);
+    await reader.page.getByLabel("Select added").check();
+    assert.equal(await reader.page.getByRole("button", { name: /Delete|Restore/ }).count(), 0);
+  });
 
   for (const error of user.errors.splice(0)) assert.match(error, /status of 403/);
   await t.test("a renamed file shows its earlier versions, which can be read and restored", async () => {

@@ -36,6 +36,7 @@ test("Trash: a search finds all words in any order and at any depth, ignoring ca
   const found = (folder: string) => trashRows(files, folder, " RELATORIO  2026").map(({ name }) => name);
   assert.deepEqual(found(""), ["2026/Relatório 1.pdf", "2026/old/2026 relatorio.pdf"]);
   assert.deepEqual(found("2026/"), ["2026/old/2026 relatorio.pdf"]);
+  assert.equal(trashRows(files, "", "*.pdf").length, 2);
 });
 
 test("Trash: a lock postpones the expiry, and a legal hold has none", () => {

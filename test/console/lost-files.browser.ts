@@ -83,6 +83,7 @@ test("Console: drain blockers and lost files are shown with their remedy, and an
   await t.test("uploading the file again restores it", async () => {
     await visitor.drop([{ name: "only.txt", type: "text/plain", bytes: only }]);
     await page.getByRole("button", { name: "Replace: only.txt" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Replace" }).click();
     await page.getByText("1 file uploaded").waitFor();
     await page
       .getByRole("row", { name: /only\.txt/ })

@@ -70,6 +70,10 @@ test("Console: small files upload in batches", async (t) => {
     assert.equal((await stored("ask-0"))[0]?.size, "other".length);
     await client.put("ask-0.txt", "changed meanwhile");
     await page.getByRole("button", { name: "Replace all 9" }).press("Enter");
+    await page
+      .getByRole("dialog", { name: "Replace 9 files?" })
+      .getByRole("button", { name: "Replace" })
+      .press("Enter");
     await page.getByText("the existing file has changed").waitFor();
     await page.getByRole("button", { name: "Skip: ask-0.txt" }).press("Enter");
     await page.getByText("11 files uploaded, 1 skipped").waitFor();

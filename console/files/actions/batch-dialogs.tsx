@@ -8,13 +8,17 @@ import { useQuery } from "../../components/async-hooks.ts";
 import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { bytes, list, period } from "../../format.ts";
+import { may } from "../../state/access/own-key.ts";
 import { runBatch, type Target } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
+import { areEmptyFolders } from "../../state/files/folders.ts";
+import { isTopFolder } from "../../state/files/names.ts";
 import type { SelectionTotals } from "../../state/files/totals.ts";
 import { keepsSome, undoDays } from "../../state/files/undo-days.ts";
 import { client } from "../../state/session.ts";
 import { text } from "../../text/text.ts";
 import { useReplicaChoices } from "../use-replica-choices.ts";
+import { useLossWarning } from "./loss-warning.tsx";
 
 interface BatchDialogProps {
   readonly entries: readonly Entry[];
@@ -35,23 +39,36 @@ export function ConfirmRemove({ entries, sum, title, onRemove, onClose }: Remove
     sum.files === 0
       ? actions.onlyFolders.deleteTitle(entries.length)
       : selection.deleteTitle(sum.files, bytes(sum.size));
+  const names = entries.map(({ name }) => name);
   // This request may fail: an access key may not read folder rules, and older nodes do not support them.
   const { key, data: rules } = useQuery("rules", async (signal) => client.peek()?.rules.list({ signal }));
+  // The sum is also 0 until the sizes of folders have loaded.
+  const { data: isEmpty = false } = useQuery("empty", async () => sum.files === 0 && (await areEmptyFolders(names)));
+  const { warning, isTurningOn, prepare } = useLossWarning(isEmpty ? [] : names, rules);
   const days = undoDays(entries, rules);
-  const notKept = days === 0 && keepsSome(entries, rules ?? []) ? selection.partlyKept : selection.notKept;
-  const detail = days === undefined ? selection.maybeKept : days === 0 ? notKept : selection.kept(period(days));
+  const describe = () => {
+    if (isEmpty) return actions.buckets.nothingLost;
+    if (isTurningOn) return actions.buckets.willBeKept;
+    if (days === undefined) return selection.maybeKept;
+    if (days > 0) return selection.kept(period(days));
+    return keepsSome(entries, rules ?? []) ? selection.partlyKept : selection.notKept;
+  };
   return (
     <Confirm
       title={title ?? summary}
-      detail={key === undefined ? "" : detail}
+      detail={key === undefined ? "" : describe()}
       action={file.delete}
       isDestructive
       onClose={onClose}
       onConfirm={async () => {
-        void runBatch(entries, { type: "remove", canUndo: days !== undefined && days > 0 }, sum.files);
+        await prepare();
+        void runBatch(entries, { type: "remove", canUndo: isTurningOn || (days ?? 0) > 0 }, sum.files);
         onRemove?.();
       }}
-    />
+    >
+      {warning}
+      {names.some((name) => isTopFolder(name) && may("bucket", name)) && <p class="dim">{actions.buckets.deleted}</p>}
+    </Confirm>
   );
 }
 

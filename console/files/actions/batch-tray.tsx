@@ -39,7 +39,7 @@ export function BatchTray() {
       <ErrorMessage error={error} />
       <Skipped reason={selection.refused[task.type]} names={refused} />
       <Skipped reason={actions.locks.refused} names={locked} />
-      <Skipped reason={actions.bucketsStay} names={buckets} />
+      <Skipped reason={actions.bucketsStay[task.type === "move" ? "move" : "remove"]} names={buckets} />
       {Object.entries(actions.rulesStay).map(([reason, sentence]) => (
         <Skipped
           key={reason}

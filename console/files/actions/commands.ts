@@ -4,11 +4,14 @@
  */
 
 import { effect, signal } from "@preact/signals";
+import { suggestBucketName } from "../../../client/base/bucket-names.ts";
 import type { IconName } from "../../components/icon.tsx";
-import { mayAdd, mayChange } from "../../state/access/own-key.ts";
-import { isBatchRunning } from "../../state/files/batch.ts";
+import { may } from "../../state/access/own-key.ts";
+import { isBatchRunning, promotedFolders } from "../../state/files/batch.ts";
 import type { Entry } from "../../state/files/entries.ts";
 import { moveEntries, newNames, reasonsForRulesToStay, warningsOf } from "../../state/files/move.ts";
+import { baseNameOf, parentOf } from "../../state/files/names.ts";
+import { mayAddTo, mayMoveAway, mayWithin } from "../../state/files/own-folders.ts";
 import { totalsOf } from "../../state/files/totals.ts";
 import { folder } from "../../state/route.ts";
 import { readSettings } from "../../state/rules/rules.ts";
@@ -36,6 +39,8 @@ interface PendingCommand {
   readonly entries: readonly Entry[];
   /** The folder that the entries were dropped on. */
   readonly destination?: string;
+  /** The name that a rename starts with. */
+  readonly suggestion?: string;
 }
 
 /** The command whose dialog is open. */
@@ -56,8 +61,15 @@ function withDialog(id: DialogId): Pick<Command, "id" | "run"> {
 }
 
 /** Only one batch runs at a time. */
-function canChange(entries: readonly Entry[]): boolean {
-  return entries.length > 0 && mayChange.value && !isBatchRunning.value;
+function canChange(isAllowed: (name: string) => boolean): Command["appliesTo"] {
+  return (entries) => entries.length > 0 && !isBatchRunning.value && entries.every(({ name }) => isAllowed(name));
+}
+
+export const canRename = canChange((name) => mayMoveAway(name) && mayAddTo(parentOf(name)));
+
+/** Offers to give a top-level folder a name that S3 lists. */
+export function renameForS3(entry: Entry): void {
+  pendingCommand.value = { id: "rename", entries: [entry], suggestion: suggestBucketName(baseNameOf(entry.name)) };
 }
 
 function isOneFile(entries: readonly Entry[]): boolean {
@@ -72,10 +84,10 @@ export function downloadKeyOf(entries: readonly Entry[]): string {
 /** Acts on the open folder, so it applies when nothing is selected. The toolbar's button carries its shortcut. */
 export const newFolder: Command = {
   ...withDialog("new-folder"),
-  label: ({ actions }) => actions.newFolder.title,
+  label: ({ actions }) => (folder.value === "" ? actions.buckets.create : actions.newFolder.title),
   icon: "new-folder",
   key: "n",
-  appliesTo: (entries) => entries.length === 0 && mayAdd.value,
+  appliesTo: (entries) => entries.length === 0 && mayAddTo(folder.value ?? ""),
 };
 
 const commands: readonly Command[] = [
@@ -84,7 +96,7 @@ const commands: readonly Command[] = [
     id: "download",
     label: ({ file }) => file.download,
     icon: "download",
-    appliesTo: (entries) => entries.length > 0,
+    appliesTo: (entries) => entries.length > 0 && entries.every(({ name }) => mayWithin("get", name)),
     run: (entries) => {
       const key = downloadKeyOf(entries);
       const state = downloads.value.get(key);
@@ -92,7 +104,12 @@ const commands: readonly Command[] = [
       void (key === zipKey ? downloadZip(entries, folder.value ?? "", totalsOf(entries).size) : download(key));
     },
   },
-  { ...withDialog("share"), label: ({ file }) => file.share, icon: "link", appliesTo: isOneFile },
+  {
+    ...withDialog("share"),
+    label: ({ file }) => file.share,
+    icon: "link",
+    appliesTo: (entries) => isOneFile(entries) && entries.every(({ name }) => may("get", name)),
+  },
   {
     ...withDialog("settings"),
     label: ({ rules }) => rules.settings,
@@ -104,25 +121,39 @@ const commands: readonly Command[] = [
     label: ({ selection }) => selection.rename,
     icon: "rename",
     key: "F2",
-    appliesTo: (entries) => entries.length === 1 && canChange(entries),
+    appliesTo: (entries) => entries.length === 1 && canRename(entries),
   },
-  { ...withDialog("move"), label: ({ selection }) => selection.move, icon: "move", key: "m", appliesTo: canChange },
-  { ...withDialog("keep"), label: ({ selection }) => selection.keep, icon: "replicas", appliesTo: canChange },
+  {
+    ...withDialog("move"),
+    label: ({ selection }) => selection.move,
+    icon: "move",
+    key: "m",
+    appliesTo: canChange(mayMoveAway),
+  },
+  {
+    ...withDialog("keep"),
+    label: ({ selection }) => selection.keep,
+    icon: "replicas",
+    appliesTo: canChange((name) => may("put", name)),
+  },
   {
     ...withDialog("remove"),
     label: ({ file }) => file.delete,
     icon: "trash",
     key: "Delete",
     isDestructive: true,
-    appliesTo: canChange,
+    appliesTo: canChange((name) => may("delete", name)),
   },
 ];
 
-/** Moves dragged entries at once, unless there is something to warn of: a drop can be a slip of the hand. */
+/** Moves dragged entries at once, unless there is something to warn of or ask: a drop can be a slip of the hand. */
 export async function dropEntries(entries: readonly Entry[], destination: string): Promise<void> {
   await readSettings();
   const names = newNames(entries, destination);
-  if (warningsOf(names).length === 0 && (await reasonsForRulesToStay(names)).length === 0)
+  if (
+    warningsOf(names).length + promotedFolders(names).length === 0 &&
+    (await reasonsForRulesToStay(names)).length === 0
+  )
     return await moveEntries(entries, destination);
   pendingCommand.value = { id: "move", entries, destination };
 }

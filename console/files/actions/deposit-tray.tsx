@@ -9,10 +9,13 @@ import { escapeUnprintable } from "../../../client/display/invisible-characters.
 import { DepositoProblem } from "../../../client/index.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { percent } from "../../format.ts";
+import { may } from "../../state/access/own-key.ts";
 import { canStop, type Deposit, type DepositStage } from "../../state/transfers/deposit-stage.ts";
 import { deposits, dismissFinished, finished, retry, stop } from "../../state/transfers/deposits.ts";
 import type { Text } from "../../text/en.ts";
 import { text } from "../../text/text.ts";
+import { ConfirmReplace, replaceOrAsk } from "./confirm-replace.tsx";
+import { ConfirmUpload } from "./confirm-upload.tsx";
 
 /** There may be thousands of deposits. Those that need a decision are listed first. */
 const maxShown = 50;
@@ -40,11 +43,22 @@ const minExpandedHeightPx = 500;
 const isCollapsedByUser = signal<boolean | undefined>(undefined);
 
 export function DepositTray() {
+  return (
+    <>
+      <DepositList />
+      <ConfirmUpload />
+      <ConfirmReplace />
+    </>
+  );
+}
+
+function DepositList() {
   const all = deposits.value;
   const { deposits: strings } = text.value;
   if (all.length === 0) return null;
   const finishedCount = finished.value.length;
   const conflicts = all.filter(({ stage }) => stage.type === "exists");
+  const replaceable = conflicts.filter(({ name }) => may("put", name));
   const failures = all.filter(({ stage }) => stage.type === "failed");
   const undecided = conflicts.length + failures.length;
   const stoppable = all.filter(canStop);
@@ -61,9 +75,9 @@ export function DepositTray() {
           </span>
           {undecided > 0 && <em> {strings.undecided(undecided)}</em>}
         </h2>
-        {conflicts.length > 1 && (
-          <button type="button" class="button quiet" onClick={() => retry(conflicts)}>
-            {strings.replaceAll(conflicts.length)}
+        {replaceable.length > 1 && (
+          <button type="button" class="button quiet" onClick={() => void replaceOrAsk(replaceable)}>
+            {strings.replaceAll(replaceable.length)}
           </button>
         )}
         {conflicts.length > 1 && (
@@ -165,7 +179,9 @@ function DepositRow({ deposit }: { readonly deposit: Deposit }) {
       {stage.type === "sending" && <progress max={file.size || 1} value={stage.sentBytes} aria-label={displayName} />}
       {stage.type === "exists" && (
         <>
-          <RowButton label={strings.replace} displayName={displayName} onClick={() => retry([deposit])} />
+          {may("put", name) && (
+            <RowButton label={strings.replace} displayName={displayName} onClick={() => void replaceOrAsk([deposit])} />
+          )}
           <RowButton label={strings.skip} displayName={displayName} onClick={() => stop([deposit])} />
         </>
       )}

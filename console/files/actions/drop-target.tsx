@@ -1,17 +1,18 @@
 /**
  * Receives drops. Every element with a `data-folder` attribute stands for that folder: a row, a tile or a breadcrumb.
  * Entries that are dropped on one are moved there, and files from the computer are deposited there. Files dropped
- * anywhere else go to the current folder, or to the root folder if the Files page is not open.
+ * anywhere else go to the current folder, or to the user's own folder if the Files page is not open.
  */
 
 import { useLayoutEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { canMoveTo } from "../../state/files/move.ts";
+import { homeFolder, mayAddTo } from "../../state/files/own-folders.ts";
 import { folder } from "../../state/route.ts";
 import { owner } from "../../state/session.ts";
-import { depositFiles } from "../../state/transfers/deposits.ts";
 import { droppedFiles } from "../../state/transfers/dropped-files.ts";
+import { startUpload } from "../../state/transfers/start-upload.ts";
 import { text } from "../../text/text.ts";
 import { draggedEntries } from "../list/drag-to-move.ts";
 import { dropEntries } from "./commands.ts";
@@ -38,7 +39,10 @@ export function DropTarget() {
     const onOver = (event: DragEvent) => {
       const drop = dropOf(event);
       show(drop);
-      if (drop !== undefined) event.preventDefault();
+      if (drop === undefined && event.dataTransfer?.types.includes("Files") !== true) return;
+      event.preventDefault();
+      // Left to the browser, a refused file would open in place of the console.
+      if (drop === undefined && event.dataTransfer !== null) event.dataTransfer.dropEffect = "none";
     };
     // `dragleave` also fires between elements. `relatedTarget` is null only when the drag leaves the page.
     const onLeave = (event: DragEvent) => {
@@ -81,7 +85,8 @@ function dropOf(event: DragEvent): Drop | undefined {
   if (entries !== undefined)
     return target !== undefined && canMoveTo(entries, target) ? { type: "move", folder: target, element } : undefined;
   if (event.dataTransfer?.types.includes("Files") !== true) return undefined;
-  return { type: "deposit", folder: target ?? folder.value ?? "", element };
+  const destination = target ?? folder.value ?? homeFolder.value;
+  return mayAddTo(destination) ? { type: "deposit", folder: destination, element } : undefined;
 }
 
 async function receive(event: DragEvent, drop: Drop): Promise<void> {
@@ -89,5 +94,5 @@ async function receive(event: DragEvent, drop: Drop): Promise<void> {
   const initialOwner = owner.value;
   const files = await droppedFiles(event.dataTransfer ?? new DataTransfer());
   // Reading a large folder takes time, during which another client may have signed in.
-  if (owner.value === initialOwner) depositFiles(files, drop.folder);
+  if (owner.value === initialOwner) await startUpload(files, drop.folder);
 }

@@ -24,7 +24,7 @@ interface FolderPickerProps {
   /** Folders that are not offered. */
   readonly excluded?: ReadonlySet<string>;
   /** Without it, the picker has no *New folder* button. */
-  readonly onNewFolder?: () => void;
+  readonly onNewFolder?: (() => void) | undefined;
 }
 
 export function FolderPicker({ folder, onChange, excluded, onNewFolder }: FolderPickerProps) {
@@ -49,7 +49,7 @@ export function FolderPicker({ folder, onChange, excluded, onNewFolder }: Folder
         {onNewFolder !== undefined && (
           <button type="button" class="button quiet" onClick={onNewFolder}>
             <Icon name="new-folder" />
-            {actions.newFolder.title}
+            {folder === "" ? actions.buckets.create : actions.newFolder.title}
           </button>
         )}
       </header>

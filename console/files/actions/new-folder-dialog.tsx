@@ -1,4 +1,4 @@
-/** The dialog that asks for a name and creates an empty folder. */
+/** The dialog that asks for a name and creates an empty folder, or at the top level a bucket. */
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
@@ -7,7 +7,10 @@ import { Dialog } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { createFolder } from "../../state/files/folders.ts";
 import { baseNameOf, isBaseName } from "../../state/files/names.ts";
+import type { TrashChoice } from "../../state/files/trash-period.ts";
 import { text } from "../../text/text.ts";
+import { BucketNameNote } from "./bucket-name-note.tsx";
+import { TrashBox, useNewTopFolder } from "./trash-box.tsx";
 
 interface NewFolderProps {
   readonly parent: string;
@@ -18,6 +21,10 @@ interface NewFolderProps {
 export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) {
   const [typed, setTyped] = useState("");
   const [takenName, setTakenName] = useState<string>();
+  const [trash, setTrash] = useState<TrashChoice>();
+  // An address can lead into a folder that does not exist.
+  const missingTop = useNewTopFolder([parent]);
+  const isTop = parent === "";
   const { isBusy, error, submit } = useAction();
   const { actions, cancel } = text.value;
   const strings = actions.newFolder;
@@ -26,26 +33,29 @@ export function NewFolderDialog({ parent, onCreated, onClose }: NewFolderProps) 
   const refusal = isInvalid ? actions.invalidName : name === takenName ? strings.exists : undefined;
   const create = async () => {
     const folder = `${parent}${name}/`;
-    if (!(await createFolder(folder))) return setTakenName(name);
+    if (!(await createFolder(folder, trash))) return setTakenName(name);
     onCreated(folder);
     onClose();
   };
   return (
-    <Dialog title={strings.title} isBusy={isBusy} onClose={onClose}>
+    <Dialog title={isTop ? actions.buckets.create : strings.title} isBusy={isBusy} onClose={onClose}>
       <form class="fields" onSubmit={submit(create)}>
-        <p>{strings.detail(folderLabel(parent))}</p>
+        <p>{isTop ? actions.buckets.detail : strings.detail(folderLabel(parent))}</p>
         <label>
-          <span>{strings.name}</span>
+          <span>{isTop ? actions.buckets.name : strings.name}</span>
           <input
             name="name"
             required
             value={typed}
             autocomplete="off"
             spellcheck={false}
+            autocapitalize={isTop ? "none" : undefined}
             aria-invalid={refusal !== undefined}
             onInput={({ currentTarget }) => setTyped(currentTarget.value)}
           />
         </label>
+        {isTop && <BucketNameNote name={name} onChoose={setTyped} />}
+        <TrashBox folder={isTop ? `${name}/` : missingTop} choice={trash} onChange={setTrash} />
         <ErrorMessage error={refusal ?? error} message={refusal} />
         <div class="dialog-actions">
           <button type="button" class="button" disabled={isBusy} onClick={onClose}>

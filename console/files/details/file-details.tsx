@@ -10,7 +10,7 @@ import { ErrorMessage } from "../../components/error-message.tsx";
 import { placementOf, ReplicaMark, replicaStateLabels } from "../../components/replica-map.tsx";
 import { Time } from "../../components/time.tsx";
 import { ago, bytes, dateTime } from "../../format.ts";
-import { mayChange } from "../../state/access/own-key.ts";
+import { may } from "../../state/access/own-key.ts";
 import { lockEndMs } from "../../state/files/lock-end.ts";
 import { isViewing } from "../../state/files/viewer.ts";
 import { filesLink, listLink, navigate, search } from "../../state/route.ts";
@@ -83,7 +83,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
         </p>
       )}
       <LockNote endMs={lockEndMs(record)} />
-      <Preview key={record.etag} record={record} />
+      {may("get", record.name) && <Preview key={record.etag} record={record} />}
       <section>
         <h3>{strings.placement}</h3>
         {record.remedy !== undefined && (
@@ -91,7 +91,7 @@ function RecordDetails({ record }: { readonly record: FileRecordJson }) {
             <strong>{fileStates[fileLabelKey(record)]}:</strong> {strings.remedies[remedyKey(record) ?? record.remedy]}
           </p>
         )}
-        <ReplicaCountEditor key={record.replicas} record={record} />
+        {may("put", record.name) && <ReplicaCountEditor key={record.replicas} record={record} />}
         <Placement record={record} />
       </section>
       <VersionHistory name={record.name} version={record.version} />
@@ -169,8 +169,8 @@ function FileActions({ record }: { readonly record: FileRecordJson }) {
   const failed = downloads.value.get(name);
   return (
     <div class="details-actions">
-      <DownloadButton name={name} isPrimary />
-      {size > 0 && previewKindOf(contentType) !== undefined && (
+      {may("get", name) && <DownloadButton name={name} isPrimary />}
+      {may("get", name) && size > 0 && previewKindOf(contentType) !== undefined && (
         <button
           type="button"
           class="button"
@@ -182,10 +182,12 @@ function FileActions({ record }: { readonly record: FileRecordJson }) {
           {strings.view}
         </button>
       )}
-      <button type="button" class="button" onClick={() => setSharing(true)}>
-        {strings.share}
-      </button>
-      {mayChange.value && (
+      {may("get", name) && (
+        <button type="button" class="button" onClick={() => setSharing(true)}>
+          {strings.share}
+        </button>
+      )}
+      {may("delete", name) && (
         <button type="button" class="button" onClick={() => setToDelete(record)}>
           {strings.delete}
         </button>

@@ -11,6 +11,7 @@ import { Confirm } from "../../components/dialog.tsx";
 import { ErrorMessage } from "../../components/error-message.tsx";
 import { Time } from "../../components/time.tsx";
 import { bytes, dateTime } from "../../format.ts";
+import { may } from "../../state/access/own-key.ts";
 import { applyChange } from "../../state/files/listing.ts";
 import { warningsOf } from "../../state/files/move.ts";
 import { readSettings } from "../../state/rules/rules.ts";
@@ -47,6 +48,7 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
     .filter((entry) => ("type" in entry ? entry.to !== entry.name : entry.ended !== null));
   const { history: strings, versions: labels, file } = text.value;
   if (versions.length === 0) return null;
+  const mayRestore = may(version === undefined ? "add" : "put", name);
   const restore = async (wanted: Entry) => {
     const record = await client.peek()?.versions.revert(name, wanted.version, { from: wanted.name });
     if (record !== undefined) applyChange(name, record);
@@ -59,6 +61,10 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
       if (warnings.includes("becomesPublic")) setAsked(wanted);
       else await restore(wanted);
     });
+  const restoreViewed = (entry: Entry) => {
+    setViewed(undefined);
+    void restoreOrAsk(entry);
+  };
   return (
     <section>
       <h3>{strings.title}</h3>
@@ -67,7 +73,7 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
         {versions.map((entry) => (
           <li key={`${"type" in entry ? entry.type : ""}${entry.version} ${entry.name}`}>
             <HistoryEntry entry={entry} name={name} />
-            {!("type" in entry && entry.type === "deleted") && (
+            {may("get", name) && !("type" in entry && entry.type === "deleted") && (
               <>
                 <button
                   type="button"
@@ -77,9 +83,11 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
                 >
                   {file.view}
                 </button>
-                <button type="button" class="button quiet" disabled={isBusy} onClick={() => void restoreOrAsk(entry)}>
-                  {strings.restore}
-                </button>
+                {mayRestore && (
+                  <button type="button" class="button quiet" disabled={isBusy} onClick={() => void restoreOrAsk(entry)}>
+                    {strings.restore}
+                  </button>
+                )}
               </>
             )}
           </li>
@@ -95,10 +103,7 @@ export function VersionHistory({ name, version }: VersionHistoryProps) {
           entry={{ name: viewed.name, version: viewed.version, since: sinceOf(viewed) }}
           content={"type" in viewed ? undefined : viewed}
           onClose={() => setViewed(undefined)}
-          onRestore={() => {
-            setViewed(undefined);
-            void restoreOrAsk(viewed);
-          }}
+          onRestore={mayRestore ? () => restoreViewed(viewed) : undefined}
         />
       )}
       {asked !== undefined && (

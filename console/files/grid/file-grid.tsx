@@ -11,7 +11,14 @@ import { rows } from "../../state/files/listing.ts";
 import { baseNameOf, parentOf } from "../../state/files/names.ts";
 import { cursor } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
-import { EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } from "../list/entry-parts.tsx";
+import {
+  EntryLink,
+  EntryTick,
+  type ItemProps,
+  itemAttributes,
+  PublicBadge,
+  UnlistedBadge,
+} from "../list/entry-parts.tsx";
 import { FileIcon } from "../list/file-icon.tsx";
 import { useListKeys } from "../list/keyboard.ts";
 import { directionOf, SelectAll, sortBy, type ViewProps } from "../list/view-parts.tsx";
@@ -113,6 +120,7 @@ function Tile(props: ItemProps) {
       <small class="dim">
         {place === "" ? <Facts entry={entry} /> : <bdi>{place}</bdi>}
         <PublicBadge entry={entry} />
+        <UnlistedBadge entry={entry} />
       </small>
       <EntryTick {...props} />
     </div>

@@ -4,6 +4,7 @@
  */
 
 import { effect } from "@preact/signals";
+import { may } from "../../state/access/own-key.ts";
 import type { Entry, FileEntry } from "../../state/files/entries.ts";
 import { isBitmap } from "../../state/files/file-kind.ts";
 import { tilePx } from "../../state/files/grid-geometry.ts";
@@ -25,7 +26,7 @@ effect(() => {
 export function hasThumbnail(entry: Entry): entry is FileEntry {
   if (entry.type !== "file" || entry.size === 0 || entry.size > maxFileBytes) return false;
   const { name, contentType, health } = entry;
-  return health.state !== "lost" && health.state !== "unreachable" && isBitmap(name, contentType);
+  return may("get", name) && health.state !== "lost" && health.state !== "unreachable" && isBitmap(name, contentType);
 }
 
 /** Pictures are decoded one at a time, because a photo of 12 megapixels takes up to 46 MiB meanwhile. */

@@ -1,12 +1,15 @@
 /** What a row of the list and a tile of the grid have in common: link, checkbox, and selection with the mouse. */
 
 import type { ComponentChildren } from "preact";
+import { isBucketName } from "../../../client/base/bucket-names.ts";
 import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
 import type { Entry } from "../../state/files/entries.ts";
+import { baseNameOf, isTopFolder } from "../../state/files/names.ts";
 import { publicCoverage } from "../../state/files/public-folders.ts";
 import { cursor, isEntrySelected, moveCursor, selectRangeTo, setSelection } from "../../state/files/selection.ts";
 import { listLink, navigate } from "../../state/route.ts";
 import { text } from "../../text/text.ts";
+import { canRename, renameForS3 } from "../actions/commands.ts";
 import { menuTarget } from "./context-menu.tsx";
 import { startDrag } from "./drag-to-move.ts";
 
@@ -95,4 +98,26 @@ export function EntryTick(props: ItemProps) {
 export function PublicBadge({ entry }: { readonly entry: Entry }) {
   const part = entry.type === "folder" ? publicCoverage(entry.name) : undefined;
   return part === undefined ? null : <span class="public"> {text.value.publish.badges[part]}</span>;
+}
+
+/** Marks a top-level folder that S3 does not list. With the keyboard, *Rename* makes the same offer. */
+export function UnlistedBadge({ entry }: { readonly entry: Entry }) {
+  if (!isTopFolder(entry.name) || isBucketName(baseNameOf(entry.name))) return null;
+  const { unlisted, nameRule } = text.value.actions.buckets;
+  const rename = (event: Event) => {
+    event.stopPropagation();
+    renameForS3(entry);
+  };
+  return (
+    <button
+      type="button"
+      class="unlisted"
+      tabIndex={-1}
+      title={nameRule}
+      disabled={!canRename([entry])}
+      onClick={rename}
+    >
+      {unlisted}
+    </button>
+  );
 }

@@ -10,7 +10,15 @@ import { rows } from "../../state/files/listing.ts";
 import { cursor } from "../../state/files/selection.ts";
 import { text } from "../../text/text.ts";
 import { LockBadge } from "../lock-note.tsx";
-import { displayNameOf, EntryLink, EntryTick, type ItemProps, itemAttributes, PublicBadge } from "./entry-parts.tsx";
+import {
+  displayNameOf,
+  EntryLink,
+  EntryTick,
+  type ItemProps,
+  itemAttributes,
+  PublicBadge,
+  UnlistedBadge,
+} from "./entry-parts.tsx";
 import { FileIcon } from "./file-icon.tsx";
 import { useListKeys } from "./keyboard.ts";
 import { useVirtualRows } from "./use-virtual-rows.ts";
@@ -105,6 +113,7 @@ function FileRow({ measure, ...props }: ItemProps & { readonly measure: (row: HT
         <PublicBadge entry={entry} />
         {file && <LockBadge endMs={file.lockEndMs} />}
         {sum && <span class="file-count dim"> {text.value.files.inFolder(sum.files)}</span>}
+        <UnlistedBadge entry={entry} />
       </th>
       <td class="size">{size !== undefined && bytes(size)}</td>
       <td class="replicas">{file && <ReplicaMap record={file.health} />}</td>

@@ -1,9 +1,8 @@
 /** What the signed-in user or key may do, so that the console offers only that. The node enforces it in any case. */
 
-import { computed, effect, signal } from "@preact/signals";
+import { computed } from "@preact/signals";
 import { type Action, allows, presetActions } from "../../../client/base/rights.ts";
-import type { ClientKey } from "../../../client/index.ts";
-import { account, client, owner } from "../session.ts";
+import { account } from "../session.ts";
 
 /** Undefined until the account is read. */
 export const ownRights = computed(() => account.value?.rights);
@@ -23,22 +22,4 @@ export function may(action: Action, name: string): boolean {
 /** Whether `may` is true for any name. */
 export function mayAnywhere(action: Action): boolean {
   return ownRights.value?.some(({ prefix }) => may(action, prefix)) ?? true;
-}
-
-/** Undefined for a client's own secret, and until the key is read. The node enforces its limits in any case. */
-export const ownKey = signal<ClientKey | undefined>(undefined);
-
-export const mayAdd = computed(() => ownKey.value?.can !== "read");
-/** Whether the user may replace, move and delete files. */
-export const mayChange = computed(() => (ownKey.value?.can ?? "write") === "write");
-
-effect(() => {
-  void owner.value;
-  ownKey.value = undefined;
-});
-
-export async function readOwnKey(): Promise<void> {
-  const id = owner.peek();
-  const keys = await client.peek()?.keys();
-  if (owner.peek() === id) ownKey.value = keys?.find(({ keyId }) => keyId === id);
 }

@@ -7,11 +7,13 @@ import { batch, computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileRecordJson, type RulesMoved } from "../../../client/index.ts";
 import { owner, refreshAccount, signOutIfUnauthenticated, transferClient } from "../session.ts";
 import type { Entry, FolderEntry } from "./entries.ts";
-import { remainingBuckets } from "./folders.ts";
+import { createFolder } from "./folders.ts";
 import { applyChange, refreshListing } from "./listing.ts";
 import { lockEndMs } from "./lock-end.ts";
-import { parentOf } from "./names.ts";
+import { isTopFolder, parentOf } from "./names.ts";
 import { deselectNames } from "./selection.ts";
+import { deleteBuckets, newTopFolders, remainingBuckets, restoreTrash } from "./top-folders.ts";
+import { type TrashChoice, turnOnTrash } from "./trash-period.ts";
 
 /** The action to apply to each file. */
 export type BatchTask =
@@ -20,8 +22,16 @@ export type BatchTask =
   /** Restores deleted files to the version that was deleted. */
   | { readonly type: "restore" }
   | { readonly type: "keep"; readonly replicas: number }
-  /** `names` has the new name of each selected file and folder. `ruled`: whose rules move; by default all folders'. */
-  | { readonly type: "move"; readonly names: ReadonlyMap<string, string>; readonly ruled?: readonly Rename[] };
+  /**
+   * `names` has the new name of each selected file and folder. `ruled`: whose rules move; by default all folders'.
+   * `trash`: for the subfolders that become top-level folders.
+   */
+  | {
+      readonly type: "move";
+      readonly names: ReadonlyMap<string, string>;
+      readonly ruled?: readonly Rename[];
+      readonly trash?: TrashChoice;
+    };
 
 type Rename = readonly [from: string, to: string];
 
@@ -49,7 +59,7 @@ export interface BatchProgress {
   readonly refused: readonly string[];
   /** The names of the files whose lock forbids the task. */
   readonly locked: readonly string[];
-  /** The top-level folders that were emptied, but that exist without files. */
+  /** The top-level folders that were emptied, but that still exist. */
   readonly buckets: readonly string[];
   readonly rules: readonly FolderRulesMove[];
   /** The error that stopped the task. */
@@ -100,6 +110,8 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   const doneNames: string[] = [];
   /** The files in `done` without the markers of folders, which `total` does not include either. */
   let fileCount = 0;
+  /** The empty buckets that were deleted or moved. They have no marker in `done`. */
+  let bucketCount = 0;
   let error: unknown;
   let reportedMs = 0;
   const report = (isFinished: boolean) => {
@@ -107,7 +119,7 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
     reportedMs = performance.now();
     const undo = isFinished && done.length > 0 ? undoOf(task, done, doneNames, rules) : undefined;
     // A task on empty folders has only their markers to count.
-    const doneCount = total === 0 ? done.length : fileCount;
+    const doneCount = total === 0 ? done.length + bucketCount : fileCount;
     const counts = { done: doneCount, total: Math.max(total || refused.length + doneCount, doneCount) };
     batchProgress.value = {
       task,
@@ -123,8 +135,18 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
   };
   report(false);
   try {
-    for (const [from, to] of task.type === "move" ? (task.ruled ?? foldersOf(task.names)) : [])
-      if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
+    if (task.type === "restore")
+      await restoreTrash(
+        api,
+        selection.map(({ name }) => name),
+      );
+    if (task.type === "move") {
+      const created = await newTopFolders(api, promotedFolders(task.names));
+      for (const [from, to] of task.ruled ?? foldersOf(task.names))
+        if (!stopped.aborted) rules.push({ from, to, ...(await api.rules.move(from, to)) });
+      // Only now, because a period that a folder brings along takes precedence.
+      if (!stopped.aborted) await turnOnTrash(api, created, task.trash);
+    }
     for await (const { name, target, problem } of executeTask(api, task, expandTargets(selection, api, stopped))) {
       if (problem === undefined) {
         done.push(target);
@@ -142,7 +164,15 @@ export async function runBatch(selection: readonly (Entry | Target)[], task: Bat
       if (reason === "source-has-files" && error === undefined)
         rules[index] = { from, to, ...(await api.rules.move(from, to)) };
     if (empties && refused.length + locked.length === 0 && !stopped.aborted) emptied = selection.filter(isFolder);
-    buckets = await remainingBuckets(api, emptied);
+    const emptiedNames = emptied.map(({ name }) => name);
+    buckets = await remainingBuckets(api, emptiedNames);
+    if (task.type === "remove") buckets = await deleteBuckets(api, buckets);
+    const unmarked = emptiedNames.filter(
+      (name) => isTopFolder(name) && !doneNames.some((each) => each.startsWith(name)),
+    );
+    // An empty bucket has no file that would create it under its new name.
+    if (task.type === "move") for (const name of unmarked) await createFolder(movedName(task.names, name), false);
+    bucketCount = unmarked.filter((name) => task.type === "move" || !buckets.includes(name)).length;
   } catch (thrown) {
     error ??= thrown;
   }
@@ -166,6 +196,11 @@ function isFolder(item: Entry | Target): item is FolderEntry {
 /** The folders among the names of a move. */
 export function foldersOf(names: ReadonlyMap<string, string>): readonly Rename[] {
   return [...names].filter(([from]) => from.endsWith("/"));
+}
+
+/** The new names of the subfolders that a move takes to the top level. */
+export function promotedFolders(names: ReadonlyMap<string, string>): readonly string[] {
+  return [...names].filter(([from, to]) => isTopFolder(to) && !isTopFolder(from)).map(([, to]) => to);
 }
 
 function undoOf(

@@ -1,21 +1,36 @@
 /**
  * Creates folders and lists subfolders. A folder exists while a file's name starts with it. An empty folder is kept by
- * a marker, an empty file with the folder's own name, which S3 tools also show as a folder.
+ * a marker, an empty file with the folder's own name, which S3 tools also show as a folder. A bucket needs none.
  */
 
-import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
+import { isBucketName } from "../../../client/base/bucket-names.ts";
+import { DepositoProblem } from "../../../client/index.ts";
+import { may } from "../access/own-key.ts";
 import { client } from "../session.ts";
 import { byName, type Entry, folderEntry, sortEntries } from "./entries.ts";
-import { applyChange } from "./listing.ts";
-import { markerType, parentOf } from "./names.ts";
+import { applyChange, readListing } from "./listing.ts";
+import { baseNameOf, isTopFolder, markerType } from "./names.ts";
+import { ownSubfolders } from "./own-folders.ts";
+import { folderExists, newTopFolders } from "./top-folders.ts";
+import { getsTrash, type TrashChoice, trashDaysFor, turnOnTrash } from "./trash-period.ts";
 
 /** Subfolders beyond this number are not listed. */
 const maxSubfolders = 10_000;
 
-/** Creates `folder`, which ends with `/`. Returns false if it exists, with or without a marker. */
-export async function createFolder(folder: string): Promise<boolean> {
+/**
+ * Creates `folder`, which ends with `/`. Returns false if it exists, with or without a marker. `trash` applies if this
+ * creates a top-level folder.
+ */
+export async function createFolder(folder: string, trash: TrashChoice): Promise<boolean> {
   const api = client.peek();
-  if (api === undefined || (await api.page({ prefix: folder, limit: 1 })).records.length > 0) return false;
+  if (api === undefined || (await folderExists(api, folder))) return false;
+  if (isTopFolder(folder) && isBucketName(baseNameOf(folder))) {
+    const isKeeping = may("configure", folder) && getsTrash(await api.rules.list(), folder, trash);
+    await api.createBucket(baseNameOf(folder), isKeeping ? { trashDays: await trashDaysFor(api, folder) } : {});
+    await readListing();
+    return true;
+  }
+  await turnOnTrash(api, await newTopFolders(api, [folder]), trash);
   try {
     applyChange(folder, await api.put(folder, "", { contentType: markerType, ifNoneMatch: "*" }));
     return true;
@@ -27,23 +42,26 @@ export async function createFolder(folder: string): Promise<boolean> {
 
 /** Returns the folders directly in `folder`, in the order of the file list. */
 export async function readSubfolders(folder: string, signal: AbortSignal): Promise<readonly Entry[]> {
-  const found: Entry[] = [];
-  for (let after: string | null | undefined; after !== null && found.length < maxSubfolders; ) {
+  // A search does not find empty buckets.
+  const buckets = folder === "" ? await client.peek()?.buckets({ signal }) : undefined;
+  const found = new Set([...ownSubfolders(folder), ...(buckets ?? []).map(({ name }) => `${name}/`)]);
+  for (let after: string | null | undefined; after !== null && found.size < maxSubfolders; ) {
     // A search for `/` skips the files.
     const page = await client.peek()?.page({ prefix: folder, delimiter: "/", search: "/", after, limit: 1000, signal });
-    for (const prefix of page?.prefixes ?? []) found.push(folderEntry(prefix, folder));
+    for (const prefix of page?.prefixes ?? []) found.add(prefix);
     after = page?.next ?? null;
   }
-  return sortEntries(found, byName);
+  return sortEntries(
+    [...found].map((name) => folderEntry(name, folder)),
+    byName,
+  );
 }
 
-/** Returns those of the emptied folders that are still listed. A top-level folder also exists through its settings. */
-export async function remainingBuckets(api: DepositoClient, emptied: readonly Entry[]): Promise<readonly string[]> {
-  const remaining: string[] = [];
-  for (const { name } of emptied) {
-    if (parentOf(name) !== "") continue;
-    const { prefixes } = await api.page({ prefix: name.slice(0, -1), delimiter: "/", limit: 1000 });
-    if (prefixes.includes(name)) remaining.push(name);
+/** Whether all `names` are folders that hold nothing but empty folders. False if there are too many to tell. */
+export async function areEmptyFolders(names: readonly string[]): Promise<boolean> {
+  for (const prefix of names) {
+    const page = prefix.endsWith("/") ? await client.peek()?.page({ prefix }) : undefined;
+    if (page?.next !== null || page.records.some(({ name, size }) => size > 0 || !name.endsWith("/"))) return false;
   }
-  return remaining;
+  return true;
 }

@@ -8,8 +8,9 @@ import { type DepositoClient, DepositoProblem, type FileRecordJson, type RecordP
 import { onFileEvent } from "../events.ts";
 import { folder, search } from "../route.ts";
 import { client, owner, signOutIfUnauthenticated } from "../session.ts";
-import { byName, type Entry, entriesOf, type SortOrder, sortEntries } from "./entries.ts";
+import { byName, type Entry, entriesOf, folderEntry, type SortOrder, sortEntries } from "./entries.ts";
 import { cancelUsageRefresh, folderUsage, refreshFolderUsage } from "./folder-usage.ts";
+import { ownSubfolders } from "./own-folders.ts";
 import { nextRefreshAt } from "./refresh-throttle.ts";
 
 export interface Listing {
@@ -114,7 +115,10 @@ async function readInto(
       if (isFirst && isNew && scope.search === "") await readFolders();
     }
   };
-  if (scope.search === "") void refreshFolderUsage(scope.folder, api);
+  if (scope.search === "") {
+    add(ownSubfolders(scope.folder).map((name) => folderEntry(name, scope.folder)));
+    void refreshFolderUsage(scope.folder, api);
+  }
   await readPages();
 }
 
@@ -188,6 +192,9 @@ function asPage(
   return end === 0 ? { records: [record], prefixes: [] } : { records: [], prefixes: [record.name.slice(0, end)] };
 }
 
+/** A string, because each refresh of the account brings new objects. */
+const ownSubfolderNames = computed(() => JSON.stringify(ownSubfolders(folder.value ?? "")));
+
 let isFollowed = false;
 let refreshTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -214,7 +221,7 @@ export function followListing(): () => void {
   const disposers = [
     effect(() => {
       // Subscribe to these signals, so that a change reloads the listing.
-      void [folder.value, client.value, search.value];
+      void [folder.value, client.value, search.value, ownSubfolderNames.value];
       untracked(() => void readListing());
     }),
     onFileEvent(({ name }) => {

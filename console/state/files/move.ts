@@ -1,14 +1,15 @@
 /** Moves entries of the list into another folder, for the folder picker and for drag and drop. */
 
 import type { RulesStayReason } from "../../../client/index.ts";
-import { mayChange } from "../access/own-key.ts";
 import { client } from "../session.ts";
 import { foldersOf, isBatchRunning, runBatch } from "./batch.ts";
 import type { Entry } from "./entries.ts";
 import { type MoveWarning, moveWarnings } from "./move-warnings.ts";
 import { parentOf } from "./names.ts";
+import { mayAddTo, mayMoveAway } from "./own-folders.ts";
 import { publicFolders } from "./public-folders.ts";
 import { totalsOf } from "./totals.ts";
+import type { TrashChoice } from "./trash-period.ts";
 
 /** Whether `folder` is one of these entries, or lies inside one. */
 function isWithin(entries: readonly Entry[], folder: string): boolean {
@@ -18,7 +19,8 @@ function isWithin(entries: readonly Entry[], folder: string): boolean {
 /** Whether `moveEntries` would move anything. A folder cannot be moved into itself. */
 export function canMoveTo(entries: readonly Entry[], folder: string): boolean {
   return (
-    mayChange.value &&
+    mayAddTo(folder) &&
+    entries.every(({ name }) => mayMoveAway(name)) &&
     !isBatchRunning.value &&
     !isWithin(entries, folder) &&
     entries.some(({ name }) => parentOf(name) !== folder)
@@ -29,11 +31,11 @@ export function canMoveTo(entries: readonly Entry[], folder: string): boolean {
  * Moves each entry directly into `folder`, which is empty or ends with `/`. The batch tray shows the progress, lists the
  * files whose new name is taken, and offers undo.
  */
-export async function moveEntries(entries: readonly Entry[], folder: string): Promise<void> {
+export async function moveEntries(entries: readonly Entry[], folder: string, trash?: TrashChoice): Promise<void> {
   if (!canMoveTo(entries, folder)) return;
   const names = newNames(entries, folder);
   const moving = entries.filter(({ name }) => names.has(name));
-  await runBatch(moving, { type: "move", names }, totalsOf(moving).files);
+  await runBatch(moving, { type: "move", names, trash }, totalsOf(moving).files);
 }
 
 /** Returns the new name of each entry that a move into `folder` renames. */

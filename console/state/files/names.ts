@@ -17,3 +17,13 @@ export function baseNameOf(name: string): string {
 export function isBaseName(name: string): boolean {
   return !/^\.{0,2}$|\//.test(name);
 }
+
+export function isTopFolder(name: string): boolean {
+  return name.endsWith("/") && parentOf(name) === "";
+}
+
+/** Returns the top-level folders that are or contain these names. */
+export function topFoldersOf(names: Iterable<string>): readonly string[] {
+  const folders = new Set(Array.from(names, (name) => name.slice(0, name.indexOf("/") + 1)));
+  return [...folders].filter((folder) => folder !== "");
+}

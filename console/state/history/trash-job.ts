@@ -3,6 +3,7 @@
 import { computed, effect, signal } from "@preact/signals";
 import { type DepositoClient, DepositoProblem, type FileVersion } from "../../../client/index.ts";
 import { lockEndMs } from "../files/lock-end.ts";
+import { restoreTrash } from "../files/top-folders.ts";
 import { route } from "../route.ts";
 import { owner, transferClient } from "../session.ts";
 import { take } from "../take.ts";
@@ -83,6 +84,13 @@ export async function runTrashJob(action: TrashAction, files: readonly FileVersi
     }
   };
   report(false);
+  if (action === "restore")
+    await restoreTrash(
+      api,
+      files.map(({ name }) => name),
+    ).catch((thrown: unknown) => {
+      error = thrown;
+    });
   await Promise.all(Array.from({ length: concurrency }, work));
   report(true);
   finishedJobs.value += 1;

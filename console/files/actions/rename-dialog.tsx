@@ -1,0 +1,92 @@
+/** The dialog that renames one file or folder. A folder is merged into an existing one only on request. */
+
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../../client/display/invisible-characters.ts";
+import { useAction } from "../../components/async-hooks.ts";
+import { Dialog } from "../../components/dialog.tsx";
+import { ErrorMessage } from "../../components/error-message.tsx";
+import { runBatch } from "../../state/files/batch.ts";
+import type { Entry } from "../../state/files/entries.ts";
+import { baseNameOf, isBaseName, isTopFolder, parentOf } from "../../state/files/names.ts";
+import { folderExists } from "../../state/files/top-folders.ts";
+import { totalsOf } from "../../state/files/totals.ts";
+import { client } from "../../state/session.ts";
+import { text } from "../../text/text.ts";
+import { BucketNameNote } from "./bucket-name-note.tsx";
+import { MoveWarnings } from "./move-warnings.tsx";
+
+interface RenameProps {
+  readonly entry: Entry;
+  readonly suggestion: string | undefined;
+  readonly onClose: () => void;
+}
+
+export function RenameDialog({ entry, suggestion, onClose }: RenameProps) {
+  const baseName = baseNameOf(entry.name);
+  const [typed, setTyped] = useState(suggestion ?? baseName);
+  const [takenName, setTakenName] = useState<string>();
+  const [mergedName, setMergedName] = useState<string>();
+  const { isBusy, error, submit } = useAction();
+  const { selection, actions, cancel } = text.value;
+  const { buckets } = actions;
+  const name = typed.trim();
+  const [isTaken, isMerging] = [name === takenName, name === mergedName];
+  const refusal =
+    name !== "" && !isBaseName(name)
+      ? actions.invalidName
+      : isTaken && !isMerging
+        ? actions.newFolder.exists
+        : undefined;
+  const newName = `${parentOf(entry.name)}${name}${entry.type === "folder" ? "/" : ""}`;
+  const names = new Map(isBaseName(name) && name !== baseName ? [[entry.name, newName]] : []);
+  const rename = async () => {
+    const api = client.peek();
+    if (api === undefined || names.size === 0) return onClose();
+    if (entry.type === "folder" && !isMerging && (await folderExists(api, newName))) return setTakenName(name);
+    void runBatch([entry], { type: "move", names }, totalsOf([entry]).files);
+    onClose();
+  };
+  return (
+    <Dialog title={selection.renameTitle(escapeUnprintable(baseName))} isBusy={isBusy} onClose={onClose}>
+      <form class="fields" onSubmit={submit(rename)}>
+        {suggestion !== undefined && <p>{buckets.nameRule}</p>}
+        <p>{entry.type === "folder" ? buckets.renameDetail : selection.renameDetail}</p>
+        <label>
+          <span>{selection.newName}</span>
+          <input
+            required
+            value={typed}
+            spellcheck={false}
+            autocapitalize="none"
+            aria-invalid={refusal !== undefined}
+            onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+            onFocus={({ currentTarget }) => currentTarget.setSelectionRange(0, stemLength(entry, typed))}
+          />
+        </label>
+        {isTopFolder(entry.name) && <BucketNameNote name={name} onChoose={setTyped} />}
+        <ErrorMessage error={refusal ?? error} message={refusal} />
+        {isTaken && (
+          <label class="choice">
+            <input type="checkbox" checked={isMerging} onChange={() => setMergedName(isMerging ? undefined : name)} />
+            <span>{buckets.merge}</span>
+          </label>
+        )}
+        <MoveWarnings names={names} />
+        <div class="dialog-actions">
+          <button type="button" class="button" disabled={isBusy} onClick={onClose}>
+            {cancel}
+          </button>
+          <button type="submit" class="button primary" disabled={isBusy || !isBaseName(name)}>
+            {selection.rename}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  );
+}
+
+/** The length of a name without its extension, which a rename usually keeps. */
+function stemLength({ type }: Entry, name: string): number {
+  const dot = name.lastIndexOf(".");
+  return type === "file" && dot > 0 ? dot : name.length;
+}

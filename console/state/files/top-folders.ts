@@ -1,0 +1,57 @@
+/** Top-level folders, which S3 calls buckets. Unlike other folders they can exist without files, through their settings. */
+
+import { type DepositoClient, DepositoProblem } from "../../../client/index.ts";
+import { may } from "../access/own-key.ts";
+import { isTopFolder, topFoldersOf } from "./names.ts";
+import { turnOnTrash } from "./trash-period.ts";
+
+export async function folderExists(api: DepositoClient, folder: string): Promise<boolean> {
+  if ((await api.page({ prefix: folder, limit: 1 })).records.length > 0) return true;
+  if (!isTopFolder(folder)) return false;
+  const { prefixes } = await api.page({ prefix: folder.slice(0, -1), delimiter: "/", limit: 1000 });
+  return prefixes.includes(folder);
+}
+
+/** Returns the top-level folders that storing these names would create, and that the user may give a trash. */
+export async function newTopFolders(api: DepositoClient, names: Iterable<string>): Promise<readonly string[]> {
+  const missing: string[] = [];
+  for (const folder of topFoldersOf(names))
+    if (may("configure", folder) && !(await folderExists(api, folder))) missing.push(folder);
+  return missing;
+}
+
+/** A bucket's rules were deleted with it. Call this before its files are restored, so that it has a trash again. */
+export async function restoreTrash(api: DepositoClient, names: Iterable<string>): Promise<void> {
+  try {
+    await turnOnTrash(api, await newTopFolders(api, names), undefined);
+  } catch (error) {
+    // The files matter more. The next deletion offers the trash again.
+    if (!(error instanceof DepositoProblem) || error.slug !== "limit-reached") throw error;
+  }
+}
+
+/** Returns those of the emptied folders that still exist. */
+export async function remainingBuckets(api: DepositoClient, emptied: readonly string[]): Promise<readonly string[]> {
+  const remaining: string[] = [];
+  for (const folder of emptied) if (isTopFolder(folder) && (await folderExists(api, folder))) remaining.push(folder);
+  return remaining;
+}
+
+/** `precondition-failed`: below level 5, the trash would go with the bucket's rules. */
+const reasonsToStay = ["bucket-not-empty", "forbidden", "precondition-failed", "invalid-name"];
+
+/** Deletes emptied buckets with their settings. The files in their trash keep their periods. Returns those that stay. */
+export async function deleteBuckets(api: DepositoClient, buckets: readonly string[]): Promise<readonly string[]> {
+  const staying: string[] = [];
+  for (const folder of buckets) {
+    try {
+      if (may("bucket", folder)) await api.deleteBucket(folder.slice(0, -1));
+      else staying.push(folder);
+    } catch (error) {
+      const slug = error instanceof DepositoProblem ? error.slug : "";
+      if (reasonsToStay.includes(slug)) staying.push(folder);
+      else if (slug !== "bucket-not-found") throw error;
+    }
+  }
+  return staying;
+}
