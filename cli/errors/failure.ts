@@ -1,6 +1,7 @@
 /** Converts any error thrown by a CLI command into a `Failure`: the message and hint to print, and the exit reason. */
 
 import { isOverQuota } from "../../client/display/over-quota.ts";
+import { UploadCutOff } from "../../client/errors.ts";
 import { DepositoProblem, DigestMismatch, NodesUnreachable } from "../../client/index.ts";
 import type { ExitReason } from "../../node/process/exit-codes.ts";
 import type { Texts } from "../texts/texts.ts";
@@ -40,7 +41,7 @@ export function toFailure(error: unknown, texts: Texts, subject?: string): Failu
     return {
       exitReason: "unavailable",
       message: withSubject(texts.noResponse(tried)),
-      hint: texts.hints["unreachable"],
+      hint: error instanceof UploadCutOff ? texts.proxySizeHint : texts.hints["unreachable"],
     };
   }
   if (error instanceof DigestMismatch)
@@ -58,7 +59,8 @@ export function isAboutOption(error: unknown): boolean {
 }
 
 /** Lock and quota errors have no slugs of their own, so they are recognized by their detail text. */
-function hintOf({ slug, detail }: DepositoProblem, texts: Texts): string | undefined {
+function hintOf({ slug, status, detail }: DepositoProblem, texts: Texts): string | undefined {
+  if (slug === "unexpected-answer" && status === 413) return texts.proxySizeHint;
   // The usual hint is about credentials, but no credentials override a lock.
   if (slug === "forbidden" && /^this version is (locked|under legal hold)|^\d+ locked version/.test(detail))
     return undefined;

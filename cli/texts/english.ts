@@ -4,10 +4,12 @@
  */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
+import { englishBuckets } from "./buckets.ts";
 import { englishJoining } from "./joining.ts";
 import { englishLending } from "./lending.ts";
 import { englishLocal } from "./local.ts";
 import { englishRemotes } from "./remotes.ts";
+import { englishUsers } from "./users.ts";
 
 const untrusted = "its certificate is not trusted; pass the CA certificate with --ca";
 
@@ -156,6 +158,8 @@ export const english = {
     until: "until",
     keptUntil: "kept until",
     file: "file",
+    user: "user",
+    rights: "rights",
   },
   now: "now",
   lockedUntil: (time: string) => `locked until ${time}`,
@@ -289,6 +293,8 @@ export const english = {
     example: (name: string, link: string) => `${name}, such as ${link}`,
     noFrontPage: (folder: string) =>
       `Each file in ${folder} has a link, but the folder has none. To get one, add --list, or --index with a page that exists.`,
+    guessedAddress:
+      "You reach the server through a proxy or a port mapping, so this link may have the wrong address. An operator can set MINIO_SERVER_URL (s3.url) to the public S3 address.",
     noS3: "No node has S3 enabled, so the folder is not reachable yet.",
   },
   publicAccess: { title: "public", all: "all files", some: "some files", none: "no files", list: "the list of names" },
@@ -426,6 +432,11 @@ export const english = {
   notLoggedIn: "not logged in to a cluster",
   notLoggedInHint:
     "run deposito login with the console's address, such as http://127.0.0.1:9001, or deposito dev to start a local cluster",
+  proxySizeHint: "raise the proxy's limit: in nginx, client_max_body_size 0",
+  clientAdded: (clientId: string) =>
+    `Added the client ${clientId}. Send this line to its owner like a password: the secret is shown only this once.`,
+  quotaNotSet: (clientId: string) =>
+    `the client was added, but may lack its quota: run deposito client remove ${clientId}, and add it again`,
   needsOperator: "this command requires the cluster's admin token or root key",
   needsOperatorHint: "set DEPOSITO_ADMIN_TOKEN, or save the token with deposito login --operator",
   noProfile: (name: string) => `the profile ${name} does not exist`,
@@ -495,6 +506,8 @@ export const english = {
     furtherClients: 'Only operators can register clients ("registration": "admin" in cluster.json).',
   },
 
+  buckets: englishBuckets,
+  users: englishUsers,
   joining: englishJoining,
   lending: englishLending,
   local: englishLocal,

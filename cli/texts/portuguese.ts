@@ -1,11 +1,13 @@
 /** The Brazilian Portuguese translation of the command line's messages in `english.ts`. */
 
 import { stateLabels } from "../../client/display/state-labels.ts";
+import { portugueseBuckets } from "./buckets.ts";
 import type { Texts } from "./english.ts";
 import { portugueseJoining } from "./joining.ts";
 import { portugueseLending } from "./lending.ts";
 import { portugueseLocal } from "./local.ts";
 import { portugueseRemotes } from "./remotes.ts";
+import { portugueseUsers } from "./users.ts";
 
 const untrusted = "o certificado não é confiável; informe o certificado da CA com --ca";
 
@@ -155,6 +157,8 @@ export const portuguese: Texts = {
     until: "até",
     keptUntil: "mantida até",
     file: "arquivo",
+    user: "usuário",
+    rights: "direitos",
   },
   now: "agora",
   lockedUntil: (time) => `bloqueada até ${time}`,
@@ -286,6 +290,8 @@ export const portuguese: Texts = {
     example: (name, link) => `${name}, por exemplo ${link}`,
     noFrontPage: (folder) =>
       `Cada arquivo em ${folder} tem um link, mas a pasta não. Para ter um, acrescente --list, ou --index com uma página que exista.`,
+    guessedAddress:
+      "Você acessa o servidor por um proxy ou mapeamento de porta, então este link pode ter o endereço errado. Um operador pode definir MINIO_SERVER_URL (s3.url) com o endereço S3 público.",
     noS3: "Nenhum nó tem S3 ativado, então a pasta ainda não está acessível.",
   },
   publicAccess: {
@@ -425,6 +431,11 @@ export const portuguese: Texts = {
   notLoggedIn: "você não fez login em nenhum cluster",
   notLoggedInHint:
     "execute deposito login com o endereço do console, como http://127.0.0.1:9001, ou deposito dev para iniciar um cluster local",
+  proxySizeHint: "aumente o limite do proxy: no nginx, client_max_body_size 0",
+  clientAdded: (clientId) =>
+    `O cliente ${clientId} foi adicionado. Envie esta linha ao dono como uma senha: o segredo é mostrado só desta vez.`,
+  quotaNotSet: (clientId) =>
+    `o cliente foi adicionado, mas talvez sem a cota: execute deposito client remove ${clientId} e adicione-o de novo`,
   needsOperator: "este comando exige o token de administração ou a chave root do cluster",
   needsOperatorHint: "defina DEPOSITO_ADMIN_TOKEN ou salve o token com deposito login --operator",
   noProfile: (name) => `o perfil ${name} não existe`,
@@ -493,6 +504,8 @@ export const portuguese: Texts = {
     furtherClients: 'Só operadores podem registrar clientes ("registration": "admin" em cluster.json).',
   },
 
+  buckets: portugueseBuckets,
+  users: portugueseUsers,
   joining: portugueseJoining,
   lending: portugueseLending,
   local: portugueseLocal,

@@ -24,7 +24,9 @@ export function readyLines(
   roots = [directory.layout.root],
 ): readonly string[] {
   if (settings.output === "quiet") return [];
-  const [s3, api] = [urlsOf(self.s3, config.tls !== undefined), urlsOf(self.api, config.tls !== undefined)];
+  const s3 = urlsOf(self.s3, config.tls !== undefined);
+  const direct = urlsOf(self.api, config.tls !== undefined);
+  const outside = config.consoleUrl === undefined || direct.includes(config.consoleUrl) ? [] : [config.consoleUrl];
   const { root } = directory.layout;
   if (settings.output === "json")
     return [
@@ -32,7 +34,8 @@ export function readyLines(
         status: "ready",
         version,
         s3,
-        console: api,
+        // Programs connect to the first address.
+        console: [...direct, ...outside],
         directory: root,
         directories: roots,
         node: self.id,
@@ -43,14 +46,14 @@ export function readyLines(
     `deposito ${version} is ready, with its data in ${roots.join(", ")}`,
     "",
     `  S3       ${s3.join("  ")}`,
-    `  ${config.console === false ? "API    " : "Console"}  ${api.join("  ")}`,
+    `  ${config.console === false ? "API    " : "Console"}  ${[...outside, ...direct].join("  ")}`,
     "",
     "Next steps:",
     ...(config.console === false
       ? []
       : ["  Open the console, and sign in: User is the root user, and Password the root password."]),
     `  Use S3:         mc alias set deposito ${s3[0]} ${user} ROOT_PASSWORD`,
-    `  Use the CLI:    deposito login ${api[0]} --user ${user}`,
+    `  Use the CLI:    deposito login ${direct[0]} --user ${user}`,
     ...(lacksTrash ? ["  Then turn on a trash for all folders:  deposito rule set / --versions 30d"] : []),
     `  Add a machine:  deposito invite ${shellQuote(root)}`,
   ];

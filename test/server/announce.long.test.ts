@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { useCheapScrypt } from "../support/cheap-scrypt.ts";
 import { environmentOf, runCommand } from "../support/run-deposito.ts";
-import { InProcessServer, root } from "./in-process-server.ts";
+import { InProcessServer, root, rootVariables } from "./in-process-server.ts";
 
 useCheapScrypt();
 
@@ -23,4 +23,14 @@ test("Server output: each start prints a command that turns on the trash everywh
 
   assert.equal(offered(), undefined);
   assert.equal((await runCommand(["revert", "docs/a"], environment)).code, 0);
+});
+
+test("Server output: the console's public URL comes first for people, and last for programs", async (t) => {
+  const server = await InProcessServer.create(t);
+  const url = "https://files.example.org";
+  const variables = { ...rootVariables(), MINIO_BROWSER_REDIRECT_URL: url };
+  await server.start(variables);
+  assert.ok(server.printed.includes(`  Console  ${url}  ${server.apiUrl}`), server.printed.join("\n"));
+  await server.start(variables, { json: true });
+  assert.deepEqual(JSON.parse(server.printed[0] ?? "").console, [server.apiUrl, url]);
 });

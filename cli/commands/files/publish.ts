@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import { encodeName } from "../../../client/base/names.ts";
+import { isS3Guessed } from "../../../client/connection/s3-address.ts";
 import { describePublicParts, isAnyPartPublic, publicPartOf } from "../../../client/display/public-parts.ts";
 import { shellQuote } from "../../../client/display/shell-quote.ts";
 import { DepositoProblem, type PublishOptions as Publication, type PublicFolderJson } from "../../../client/index.ts";
@@ -62,6 +63,7 @@ export function addPublish(program: Command): void {
       output.result(publication, address);
       if (publication.url === null) output.note(publishing.noS3);
       else if (!hasFrontPage(publication)) output.note(publishing.noFrontPage(publication.folder));
+      if (publication.url !== null && (await isAddressGuessed(session))) output.note(publishing.guessedAddress);
     }),
   );
 }
@@ -122,6 +124,15 @@ function requireFolder(text: string): string {
   throw new CommandError("usage", "the root folder cannot be published", "name a folder: deposito publish photos/");
 }
 
+/** The folder is public by now, so a failure here must not make the command look failed. */
+async function isAddressGuessed(session: Session): Promise<boolean> {
+  const status = await session
+    .client()
+    .cluster({ signal: session.signal })
+    .catch(() => undefined);
+  return status !== undefined && session.endpoints.every((endpoint) => isS3Guessed(status, endpoint));
+}
+
 /** Whether the folder's own URL shows anything. A node of an earlier release does not say. */
 function hasFrontPage({ frontPage, list, indexPage }: PublicFolderJson): boolean {
   return frontPage === undefined ? list || indexPage !== null : frontPage !== "none";
@@ -132,8 +143,12 @@ async function describeAddress(session: Session, publication: PublicFolderJson):
   const { folder, name, url, files } = publication;
   if (url !== null && hasFrontPage(publication)) return url;
   if (url === null || files !== "all") return name;
-  const { records } = await session.client().page({ prefix: folder, limit: maxExamples, signal: session.signal });
-  const example = records.find((record) => !record.name.endsWith("/"));
+  // The folder is public whether or not the caller can list it.
+  const page = await session
+    .client()
+    .page({ prefix: folder, limit: maxExamples, signal: session.signal })
+    .catch(() => undefined);
+  const example = page?.records.find((record) => !record.name.endsWith("/"));
   if (example === undefined) return name;
   return session.output.texts.publishing.example(name, url + encodeName(example.name.slice(folder.length)));
 }

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { toFailure } from "../../../cli/errors/failure.ts";
+import { english } from "../../../cli/texts/english.ts";
+import { DepositoProblem, NodesUnreachable, UploadCutOff } from "../../../client/errors.ts";
 import type { ClientId } from "../../../node/base/ids.ts";
 import { setLegalHold, startCliUser } from "../support/cli-user.ts";
 
@@ -19,4 +22,10 @@ test("Command line: a refusal by the quota suggests rm --forever or a higher quo
   await client.put("a", "x".repeat(1024));
   await api.service.editClient(api.client.clientId as ClientId, { quotaBytes: 1024 });
   assert.match((await run(["cp", "a", "b"])).stderr, /hint: .*rm --forever.*--quota/);
+});
+
+test("Command line: a size that a proxy refuses suggests raising its limit, not checking the address", () => {
+  const refused = new DepositoProblem({ slug: "unexpected-answer", status: 413, title: "", detail: "too large" });
+  for (const error of [refused, new UploadCutOff(new NodesUnreachable([], {}), "http://a")])
+    assert.match(toFailure(error, english).hint ?? "", /client_max_body_size/);
 });

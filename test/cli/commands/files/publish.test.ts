@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DepositoClient } from "../../../../client/index.ts";
 import { startApi } from "../../../api/support/running-api.ts";
+import { InProcessServer, mapApiPort, root } from "../../../server/in-process-server.ts";
+import { environmentOf, runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
 
 test("Command line: a folder is published with its index and error pages, listed, and unpublished", async () => {
@@ -73,4 +75,16 @@ test("Command line: publish prints the folder's own link only if it shows a page
   assert.deepEqual((await run(["publish"])).stdout.match(/https:\S+/g), [`${url}a%20cat.jpg`]);
   assert.equal(JSON.parse((await run(["publish", "photos", "--json"])).stdout).url, url);
   assert.deepEqual(await run(["publish", "photos", "--list"]), { code: 0, stdout: `${url}\n`, stderr: "" });
+});
+
+test("Command line: the link that publish prints works, and behind a port mapping it says what to set", async (t) => {
+  const server = await InProcessServer.create(t);
+  await server.start();
+  await server.client().put("photos/a #1.txt", "public");
+  const publishAt = (url: string) =>
+    runCommand(["publish", "photos"], environmentOf([url], { clientId: root.id, secret: root.secret }));
+  const { stdout, stderr } = await publishAt(server.apiUrl);
+  assert.equal(await (await fetch(/http:\S+/.exec(stdout)?.[0] ?? "")).text(), "public");
+  assert.doesNotMatch(stderr, /MINIO_SERVER_URL/);
+  assert.match((await publishAt(await mapApiPort(t, server))).stderr, /MINIO_SERVER_URL/);
 });

@@ -1,0 +1,72 @@
+/** The texts of `deposito user`, in both languages. */
+
+export const englishUsers = {
+  loggedIn: (name: string, endpoints: readonly string[], profile: string) =>
+    `You are the user ${name} at ${endpoints.join(", ")} (profile ${profile}).`,
+  newPassword: "New password",
+  newPasswordOrNone: "Password (empty: generate one)",
+  repeatPassword: "Repeat it",
+  passwordsDiffer: "the two passwords differ, so nothing was changed",
+  passwordsDifferHint: "run the command again",
+  noTerminal: "there is no terminal to ask for the password on",
+  noTerminalHint: "add --password-file FILE, --password-file - for standard input, or --generate-password",
+  generated: (password: string) => `password: ${password}`,
+  shownOnce: "The password is shown only this once.",
+  signIn: (command: string) => `To sign in, use the console, or run: ${command}`,
+  noRights: (name: string) => `${name} has no rights yet. To give some: deposito user set ${name} --write FOLDER`,
+  none: "There are no users. To add one: deposito user add NAME --write FOLDER",
+  nothingToChange: "no setting to change was given",
+  nothingToChangeHint: "add a right such as --read FOLDER, or --revoke, --password, --disable or --enable",
+  nothingToRevoke: (name: string, folder: string) =>
+    `${name} has no right of their own on ${folder} or inside it, so nothing was changed`,
+  listHint: "deposito user ls shows the users and their rights",
+  stillAllowed: (name: string, folder: string, actions: string) =>
+    `in ${folder}, a right on a parent folder or a policy still allows ${name} this: ${actions}. See deposito user ls`,
+  takenHint: "choose another name, or change that user with deposito user set",
+  forbiddenHint:
+    "managing users needs the root key or the client's own secret; deposito user password changes your own",
+  confirmRemoval: (name: string) => `Remove the user ${name} with their service accounts? The files stay.`,
+  needsForce: (name: string) => `removing ${name} cannot be undone, and there is no terminal to confirm on`,
+  notUser: "you are not logged in as a user, so there is no password to change",
+  notUserHint:
+    "deposito user set NAME --password changes a user's; DEPOSITO_ROOT_PASSWORD at the server's start changes the root's",
+  passwordChanged: (name: string) => `The password of ${name} was changed.`,
+  updateVariable: "DEPOSITO_CLIENT_SECRET still has the old password: change it.",
+  publishedPassword: "no rights until the password changes",
+  policy: (name: string) => `policy ${name}`,
+};
+
+export const portugueseUsers: typeof englishUsers = {
+  loggedIn: (name, endpoints, profile) => `Você é o usuário ${name} em ${endpoints.join(", ")} (perfil ${profile}).`,
+  newPassword: "Nova senha",
+  newPasswordOrNone: "Senha (vazio: gerar uma)",
+  repeatPassword: "Repita a senha",
+  passwordsDiffer: "as duas senhas são diferentes, então nada foi alterado",
+  passwordsDifferHint: "execute o comando novamente",
+  noTerminal: "não há terminal para pedir a senha",
+  noTerminalHint: "acrescente --password-file ARQUIVO, --password-file - para a entrada padrão, ou --generate-password",
+  generated: (password) => `senha: ${password}`,
+  shownOnce: "A senha é mostrada só desta vez.",
+  signIn: (command) => `Para entrar, use o console, ou execute: ${command}`,
+  noRights: (name) => `${name} ainda não tem direitos. Para concedê-los: deposito user set ${name} --write PASTA`,
+  none: "Não há usuários. Para adicionar um: deposito user add NOME --write PASTA",
+  nothingToChange: "nenhuma alteração foi indicada",
+  nothingToChangeHint: "acrescente um direito como --read PASTA, ou --revoke, --password, --disable ou --enable",
+  nothingToRevoke: (name, folder) =>
+    `${name} não tem direito próprio em ${folder} nem dentro dela, então nada foi alterado`,
+  listHint: "deposito user ls mostra os usuários e seus direitos",
+  stillAllowed: (name, folder, actions) =>
+    `em ${folder}, um direito em uma pasta acima ou uma política ainda permite a ${name}: ${actions}. Veja deposito user ls`,
+  takenHint: "escolha outro nome, ou altere esse usuário com deposito user set",
+  forbiddenHint:
+    "gerenciar usuários exige a chave root ou o segredo do próprio cliente; deposito user password altera a sua senha",
+  confirmRemoval: (name) => `Remover o usuário ${name} com suas contas de serviço? Os arquivos ficam.`,
+  needsForce: (name) => `a remoção de ${name} não pode ser desfeita, e não há terminal para confirmar`,
+  notUser: "você não fez login como usuário, então não há senha a alterar",
+  notUserHint:
+    "deposito user set NOME --password altera a de um usuário; DEPOSITO_ROOT_PASSWORD ao iniciar o servidor altera a do root",
+  passwordChanged: (name) => `A senha de ${name} foi alterada.`,
+  updateVariable: "DEPOSITO_CLIENT_SECRET ainda contém a senha antiga: altere-a.",
+  publishedPassword: "sem direitos até a troca da senha",
+  policy: (name) => `política ${name}`,
+};
