@@ -9,6 +9,7 @@ import { exitCodes } from "../node/process/exit-codes.ts";
 import { addKey } from "./commands/access/key.ts";
 import { addLogin } from "./commands/access/login.ts";
 import { addProfile } from "./commands/access/profile.ts";
+import { addUser } from "./commands/access/user.ts";
 import { addBench } from "./commands/cluster/bench.ts";
 import { addClient } from "./commands/cluster/client.ts";
 import { addInvite } from "./commands/cluster/invite.ts";
@@ -17,6 +18,7 @@ import { addNode } from "./commands/cluster/node.ts";
 import { addRemote } from "./commands/cluster/remote.ts";
 import { addStatus } from "./commands/cluster/status.ts";
 import { addWhatIf } from "./commands/cluster/what-if.ts";
+import { addMb, addRb } from "./commands/files/buckets.ts";
 import { addCat } from "./commands/files/cat.ts";
 import { addCheck } from "./commands/files/check.ts";
 import { addCp } from "./commands/files/cp.ts";
@@ -53,6 +55,8 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addMv,
     addCp,
     addRm,
+    addMb,
+    addRb,
     addHistory,
     addRevert,
     addReplicas,
@@ -62,7 +66,7 @@ const helpGroups: Readonly<Record<string, readonly ((program: Command) => void)[
     addUnpublish,
     addCheck,
   ],
-  "Access:": [addLogin, addProfile, addKey],
+  "Access:": [addLogin, addProfile, addUser, addKey],
   "Cluster:": [addStatus, addWhatIf, addInvite, addNode, addRemote, addLeader, addClient, addBench],
   "On this machine:": [addDev, addInit, addReset, addCompletion],
 };

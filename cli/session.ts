@@ -22,7 +22,7 @@ import type { LocalServers } from "./local/local-server.ts";
 import { Output } from "./output/output.ts";
 import { trustCaCertificates } from "./profile/certificate-authority.ts";
 import { addJoinedNodes, isOnThisMachine, pruneRemovedNodes } from "./profile/node-discovery.ts";
-import { type Profile, Profiles } from "./profile/profiles.ts";
+import { type Login, type Profile, Profiles } from "./profile/profiles.ts";
 import { type ProfileSelection, resolveProfile } from "./profile/resolve-profile.ts";
 import { UnreachableNodes } from "./profile/unreachable-nodes.ts";
 import { textsFor } from "./texts/texts.ts";
@@ -62,6 +62,7 @@ export class Session {
   #operator: OperatorClient | undefined;
   #pausedUploads: PausedUploads | undefined;
   #exitReason: ExitReason = "done";
+  #hints: Readonly<Record<string, string>> = {};
   #attempts = 0;
   #succeeded = 0;
   #failed = 0;
@@ -116,10 +117,16 @@ export class Session {
     return this.#pausedUploads;
   }
 
+  /** @throws {CommandError} `usage` if no client is configured */
+  login(): Login {
+    const { endpoints, clientId, secret } = this.#resolveProfile();
+    if (clientId === undefined || secret === undefined) throw this.notLoggedIn();
+    return { endpoints, clientId, secret };
+  }
+
   /** @throws {CommandError} `usage` if no cluster or no client is configured */
   client(): DepositoClient {
-    const { clientId, secret } = this.#resolveProfile();
-    if (clientId === undefined || secret === undefined) throw this.notLoggedIn();
+    const { clientId, secret } = this.login();
     // One instance serves the whole command, because it remembers which node responds.
     this.#client ??= new DepositoClient({ ...this.#connection(), clientId, secret });
     return this.#client;
@@ -178,6 +185,11 @@ export class Session {
     }
   }
 
+  /** Replaces the hints for these slugs, because the command knows a better next step. */
+  useHints(hints: Readonly<Record<string, string>>): void {
+    this.#hints = hints;
+  }
+
   /** Reports a failure. The first failure determines the exit code. */
   fail(error: unknown, subject?: string): void {
     const { texts } = this.output;
@@ -187,7 +199,9 @@ export class Session {
     if (this.#failed === 0) this.#attemptsAtFirstFailure = this.#attempts;
     this.#failed += 1;
     if (this.#failures.length < maxRepeatedFailures) this.#failures.push(failure);
-    this.output.failure(failure.slug === "unauthenticated" ? { ...failure, hint: this.#hintForRefusal() } : failure);
+    const { slug = "" } = failure;
+    const hint = slug === "unauthenticated" ? this.#hintForRefusal() : (this.#hints[slug] ?? failure.hint);
+    this.output.failure({ ...failure, hint });
   }
 
   /** After a failure to reach a node, names the servers on this machine that the command did not try. */

@@ -30,6 +30,13 @@ export interface Profile {
   readonly rotationKey?: string | undefined;
 }
 
+/** The credentials that a command uses, and where. */
+export interface Login {
+  readonly endpoints: readonly string[];
+  readonly clientId: string;
+  readonly secret: string;
+}
+
 interface ProfilesFile {
   /** The name of the default profile. */
   readonly current: string | undefined;
@@ -128,6 +135,19 @@ export class Profiles {
         ? stored
         : { ...stored, profiles: { ...stored.profiles, [name]: { ...profile, ...nodes } } };
     });
+  }
+
+  /** Saves a new secret in every profile that has this login. */
+  replaceSecret(login: Login, secret: string): void {
+    const hasLogin = (profile: Profile) => isSameLogin(profile, login) && profile.secret === login.secret;
+    // Somebody who uses only variables gets no file.
+    if (!Object.values(this.#read().profiles).some(hasLogin)) return;
+    this.#update(({ current, profiles }) => ({
+      current,
+      profiles: Object.fromEntries(
+        Object.entries(profiles).map(([name, profile]) => [name, hasLogin(profile) ? { ...profile, secret } : profile]),
+      ),
+    }));
   }
 
   remove(name: string): void {

@@ -24,6 +24,8 @@ export interface CommandOptions {
   readonly folder?: string;
   /** Its standard input, which is empty if left out. */
   readonly input?: string;
+  /** For `runCommand`: whether standard output claims to be a terminal, without colours. */
+  readonly isTerminal?: boolean;
 }
 
 /** The environment for commands that call these nodes as this client, in English and without a profile. */
@@ -45,7 +47,7 @@ export function environmentOf(endpoints: readonly string[], { clientId, secret }
 export async function runCommand(
   args: readonly string[],
   environment: Readonly<Record<string, string>>,
-  { folder = process.cwd(), input = "" }: CommandOptions = {},
+  { folder = process.cwd(), input = "", isTerminal = false }: CommandOptions = {},
 ): Promise<CommandResult> {
   const { createProgram } = await import("../../cli/program.ts");
   const program = await createProgram(args[0]);
@@ -53,7 +55,11 @@ export async function runCommand(
   // Commands look at the descriptor of a stream to learn whether it is a regular file.
   const fd = openSync(devNull, "r");
   const pipe = () => Object.assign(new PassThrough(), { fd });
-  const streams = { stdin: pipe().end(input), stdout: pipe(), stderr: pipe() };
+  const streams = {
+    stdin: pipe().end(input),
+    stdout: Object.assign(pipe(), { isTTY: isTerminal, getColorDepth: () => 1 }),
+    stderr: pipe(),
+  };
   const [stdout, stderr] = [text(streams.stdout), text(streams.stderr)];
   const exit = (code: number) => {
     process.exitCode = code;

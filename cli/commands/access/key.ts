@@ -2,16 +2,12 @@
  * `deposito key add|ls|remove`: manages a client's access keys, which can be limited by folder, permission and time.
  */
 
-import { addAbortSignal } from "node:stream";
-import { text } from "node:stream/consumers";
 import { type Command, Option } from "commander";
 import { timeText } from "../../../client/display/format.ts";
 import type { NewKey } from "../../../client/index.ts";
-import { readTextFile } from "../../../node/config/settings-file.ts";
-import { CommandError } from "../../errors/command-error.ts";
 import { toFolderPrefix, withCommonOptions } from "../../options/common-options.ts";
 import { durationParser } from "../../options/duration.ts";
-import type { Session } from "../../session.ts";
+import { readChosenSecret } from "../../options/secret-input.ts";
 import { type CommonOptions, inSession } from "../../session.ts";
 
 interface AddOptions extends CommonOptions {
@@ -62,7 +58,10 @@ export function addKey(program: Command): void {
   ).action((label: string | undefined, options: AddOptions) =>
     inSession(options, async (session) => {
       const { can, folder: folders = [], id: keyId, secretFile, expires } = options;
-      const secret = secretFile === undefined ? undefined : await readChosenSecret(session, secretFile);
+      const secret =
+        secretFile === undefined
+          ? undefined
+          : await readChosenSecret(session, secretFile, session.output.texts.questions.keySecret);
       // Nodes of older releases know only `folder`.
       const scope =
         folders.length > 1 && !folders.includes("")
@@ -109,23 +108,4 @@ export function addKey(program: Command): void {
       session.output.result({ keyId: id, removed: true }, id);
     }),
   );
-}
-
-/**
- * Reads the secret from a file or, for `-`, from standard input, with a prompt if that is a terminal. The line break and
- * spaces around it are dropped.
- * @throws {CommandError} `usage` if the file cannot be read
- */
-async function readChosenSecret({ output, signal }: Session, file: string): Promise<string> {
-  const { texts } = output;
-  if (file === "-" && process.stdin.isTTY) {
-    const { password } = await texts.prompts();
-    return (await password({ message: texts.questions.keySecret, mask: true }, { signal })).trim();
-  }
-  if (file === "-") return (await text(addAbortSignal(signal, process.stdin))).trim();
-  try {
-    return readTextFile(file).trim();
-  } catch (error) {
-    throw new CommandError("usage", (error as Error).message);
-  }
 }

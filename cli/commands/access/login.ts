@@ -97,7 +97,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
       ? { endpoints: connection.endpoints, members: [] }
       : await discoverNodes({ ...clientOptions, members }, signal);
   // Verify the secret last: a concurrent `profile rotate` may have saved a new one, which must not be overwritten.
-  const { root } = await new DepositoClient(clientOptions).account({ signal });
+  const { root, user } = await new DepositoClient(clientOptions).account({ signal });
   const name = options.name ?? currentName ?? profiles.environmentProfile ?? "default";
   const previous = currentProfile ?? profiles.find(name);
   const savedToken =
@@ -117,7 +117,7 @@ async function login(session: Session, urls: readonly string[], options: LoginOp
   if (renamed !== undefined) output.note(texts.previousProfileRenamed(renamed.clientId, renamed.name));
   output.result(
     { profile: name, clientId, endpoints: profile.endpoints },
-    texts.loggedIn(clientId, profile.endpoints, name),
+    (user === undefined ? texts.loggedIn : texts.users.loggedIn)(clientId, profile.endpoints, name),
   );
   output.note(texts.secretSaved(profiles.file));
   if (isNew) output.note(texts.saveRecoveryHint(shellQuote(name)));

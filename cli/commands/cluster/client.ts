@@ -1,4 +1,4 @@
-/** `deposito client ls|new-secret|set|remove`: lets an operator manage the cluster's clients (accounts). */
+/** `deposito client add|ls|new-secret|set|remove`: lets an operator manage the cluster's clients (accounts). */
 
 import type { Command } from "commander";
 import { timeText } from "../../../client/display/format.ts";
@@ -11,9 +11,12 @@ import type { Output } from "../../output/output.ts";
 import { recoveryCommand } from "../../profile/recovery-command.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
-interface SetOptions extends CommonOptions {
-  readonly label?: string;
+interface AddOptions extends CommonOptions {
   readonly quota?: number | null;
+}
+
+interface SetOptions extends AddOptions {
+  readonly label?: string;
   readonly disable?: boolean;
   readonly enable?: boolean;
 }
@@ -22,11 +25,30 @@ interface RemoveOptions extends CommonOptions {
   readonly force?: boolean;
 }
 
+const quotaOption = [
+  "--quota <size>",
+  "the maximum total size of the client's files, such as 10GiB, or none for no limit",
+  parseQuota,
+] as const;
+
 export function addClient(program: Command): void {
   const client = program
     .command("client")
     .summary("manage client accounts: quotas, secrets, disabling and removal")
-    .description("Lists and manages the cluster's clients (accounts). Requires the admin token.");
+    .description("Lists and manages the cluster's clients (accounts). Requires the admin token or the root key.");
+  withCommonOptions(
+    client
+      .command("add [label]")
+      .summary("add a client, with files and a quota of its own")
+      .description(
+        "Adds a client, and prints the command to log in with it. A client shares no files with others; " +
+          "for somebody who should see yours, use deposito user add.",
+      )
+      .option(...quotaOption),
+    { "--quota": "always" },
+  ).action((label: string | undefined, options: AddOptions) =>
+    inSession(options, (session) => add(session, label, options)),
+  );
   withCommonOptions(
     client.command("ls").summary("list the clients").description("Lists every client with its usage and quota."),
   ).action((options: CommonOptions) =>
@@ -55,11 +77,7 @@ export function addClient(program: Command): void {
       .summary("change a client's label or quota, or disable it")
       .description("Changes only the given settings. A disabled client's requests are refused, but its files are kept.")
       .option("--label <text>", "a label for operators; an empty text removes it")
-      .option(
-        "--quota <size>",
-        "the maximum total size of the client's files, such as 10GiB, or none for no limit",
-        parseQuota,
-      )
+      .option(...quotaOption)
       .option("--disable", "refuse the client's requests")
       .option("--enable", "accept the client's requests again"),
     { "--label": "always", "--quota": "always", "--disable": { conflicts: ["--enable"] }, "--enable": "always" },
@@ -80,6 +98,22 @@ export function addClient(program: Command): void {
       .option("-f, --force", "skip the confirmation"),
     { "--force": "always" },
   ).action((id: string, options: RemoveOptions) => inSession(options, (session) => remove(session, id, options)));
+}
+
+async function add(session: Session, label: string | undefined, { quota }: AddOptions): Promise<void> {
+  const { output, signal } = session;
+  const operator = session.operator();
+  const client = await operator.addClient({ label, signal });
+  const { clientId, secret } = client;
+  if (quota !== undefined)
+    await operator.editClient(clientId, { quotaBytes: quota }, { signal }).catch((error: unknown) => {
+      // The secret is not shown, so nobody can use the client without its quota.
+      output.warning({ warning: "quotaNotSet", clientId }, output.texts.quotaNotSet(clientId));
+      throw error;
+    });
+  const line = recoveryCommand({ endpoints: session.endpoints, clientId, secret });
+  output.note(output.texts.clientAdded(clientId));
+  output.result({ ...client, line }, line);
 }
 
 async function remove(session: Session, id: string, { force = false }: RemoveOptions): Promise<void> {

@@ -83,6 +83,8 @@ async function remoteCandidates(argumentName: string | undefined, prefix: string
     const { records, prefixes } = await session.client().page({ prefix, delimiter: "/", limit: maxNames, signal });
     return [...prefixes, ...records.map(({ name }) => name)];
   }
+  if (argumentName === "user") return (await session.client().users({ signal })).map(({ name }) => name);
+  if (argumentName === "bucket") return (await session.client().buckets({ signal })).map(({ name }) => name);
   if (argumentName === "client")
     return (await Array.fromAsync(session.operator().clients({ signal }))).map(({ clientId }) => clientId);
   if (argumentName === "id" || argumentName === "node") {

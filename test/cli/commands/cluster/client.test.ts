@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { DepositoClient } from "../../../../client/index.ts";
 import { adminToken } from "../../../api/support/running-api.ts";
 import { runCommand } from "../../../support/run-deposito.ts";
 import { startCliUser } from "../../support/cli-user.ts";
@@ -17,4 +18,16 @@ test("Command line: client remove reports the client's usage, and with --force r
   assert.deepEqual([removed.code, JSON.parse(removed.stdout).files], [0, 3], removed.stderr);
   assert.equal((await asOperator("client", "ls")).stdout.includes(clientId), false);
   assert.equal((await asOperator("client", "remove", clientId, "--force")).code, 3);
+});
+
+test("Command line: client add prints the login of a new, empty client with its quota", async () => {
+  const { environment, client, run } = await startCliUser({ registration: "admin" });
+  await client.put("a", "of another client");
+  assert.equal((await run(["client", "add"])).code, 4);
+  const asOperator = { ...environment, DEPOSITO_ADMIN_TOKEN: adminToken };
+  const { stdout, stderr } = await runCommand(["client", "add", "shop", "--quota", "1KiB"], asOperator);
+  const [, secret = "", url = "", clientId = ""] =
+    /^DEPOSITO_CLIENT_SECRET=(\S+) deposito login (\S+) --client-id (\S+)\n$/.exec(stdout) ?? assert.fail(stderr);
+  const { label, files, quotaBytes } = await new DepositoClient({ endpoints: [url], clientId, secret }).account();
+  assert.deepEqual([label, files, quotaBytes], ["shop", 0, 1024]);
 });

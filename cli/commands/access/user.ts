@@ -1,0 +1,214 @@
+/** `deposito user add|ls|set|remove|password`: manages the people who share a client's files. */
+
+import type { Command } from "commander";
+import { actions, allows } from "../../../client/base/rights.ts";
+import { timeText } from "../../../client/display/format.ts";
+import { shellQuote } from "../../../client/display/shell-quote.ts";
+import type { Right, User } from "../../../client/index.ts";
+import { CommandError } from "../../errors/command-error.ts";
+import { withCommonOptions } from "../../options/common-options.ts";
+import {
+  describeRight,
+  givenRights,
+  parseFolder,
+  type RightOptions,
+  repeated,
+  withoutFolders,
+  withRightOptions,
+} from "../../options/right-options.ts";
+import {
+  type NewPassword,
+  type PasswordOptions,
+  readNewPassword,
+  withPasswordOptions,
+} from "../../options/secret-input.ts";
+import { canPrompt, confirm } from "../../output/confirm.ts";
+import type { Cells, Output } from "../../output/output.ts";
+import { type CommonOptions, inSession, type Session } from "../../session.ts";
+
+type AddOptions = CommonOptions & RightOptions & PasswordOptions;
+
+interface SetOptions extends AddOptions {
+  readonly revoke?: readonly string[];
+  readonly password?: boolean;
+  readonly disable?: boolean;
+  readonly enable?: boolean;
+}
+
+interface RemoveOptions extends CommonOptions {
+  readonly force?: boolean;
+}
+
+export function addUser(program: Command): void {
+  const user = program
+    .command("user")
+    .summary("manage users, their passwords and their rights")
+    .description(
+      "A user has a name, a password, and rights on some of the client's folders. Name and password work in the " +
+        "console, with deposito login --user, and as S3's access key and secret key.",
+    );
+  withCommonOptions(
+    withPasswordOptions(withRightOptions(user.command("add <user>")))
+      .summary("add a user")
+      .description(
+        "Adds a user, and asks for the password; without a terminal, generates one. Each right can be repeated, " +
+          "and covers the subfolders. / is all files.\n" +
+          "  deposito user add ana --read photos --write docs --add inbox",
+      ),
+  ).action((name: string, options: AddOptions) => managing(options, (session) => add(session, name, options)));
+  withCommonOptions(
+    user
+      .command("ls")
+      .summary("list the users")
+      .description("Lists the users and their rights. A user sees no others."),
+  ).action((options: CommonOptions) => managing(options, list));
+  withCommonOptions(
+    withPasswordOptions(
+      withRightOptions(user.command("set <user>"))
+        .option("--revoke <folder>", "take away the rights on this folder and inside it", repeated(parseFolder))
+        .option("--password", "ask for a new password"),
+    )
+      .summary("change a user's rights or password, or disable the user")
+      .description(
+        "For each folder that you name, replaces the user's rights on it and inside it. Keeps the rights on other " +
+          "folders, and attached policies. A new password and --disable end the user's sessions.\n" +
+          "  deposito user set ana --write photos --revoke inbox\n" +
+          "  deposito user set ana --revoke / --read docs    # only this right remains",
+      )
+      .option("--disable", "refuse the user's requests")
+      .option("--enable", "accept the user's requests again"),
+    {
+      "--revoke": "always",
+      "--password": { conflicts: ["--password-file", "--generate-password"] },
+      "--disable": { conflicts: ["--enable"] },
+      "--enable": "always",
+    },
+  ).action((name: string, options: SetOptions) => managing(options, (session) => set(session, name, options)));
+  withCommonOptions(
+    user
+      .command("remove <user>")
+      .summary("remove a user; the files stay")
+      .description("Removes a user with their sessions and service accounts. The files stay.")
+      .option("-f, --force", "skip the confirmation"),
+    { "--force": "always" },
+  ).action((name: string, options: RemoveOptions) => managing(options, (session) => remove(session, name, options)));
+  withCommonOptions(
+    withPasswordOptions(user.command("password"))
+      .summary("change your own password")
+      .description("Asks for your new password, and saves it in your profiles. Your sessions in the console end."),
+  ).action((options: CommonOptions & PasswordOptions) =>
+    inSession(options, (session) => changeOwnPassword(session, options)),
+  );
+}
+
+/** Like `inSession`, with hints about users instead of those about keys. */
+function managing(options: CommonOptions, action: (session: Session) => Promise<void>): Promise<void> {
+  return inSession(options, (session) => {
+    const { listHint, takenHint, forbiddenHint } = session.output.texts.users;
+    session.useHints({ "key-not-found": listHint, "name-taken": takenHint, forbidden: forbiddenHint });
+    return action(session);
+  });
+}
+
+async function add(session: Session, name: string, options: AddOptions): Promise<void> {
+  const { output, signal } = session;
+  const { users } = output.texts;
+  const client = session.client();
+  const rights = givenRights(options);
+  const chosen = await readNewPassword(session, options, { mayGenerate: true });
+  await printUser(output, await client.addUser({ name, password: chosen.password, rights }, { signal }), chosen);
+  if (rights.length === 0) output.note(users.noRights(shellQuote(name)));
+  output.note(users.signIn(`deposito login ${shellQuote(session.endpoints[0] ?? "")} --user ${shellQuote(name)}`));
+}
+
+async function list(session: Session): Promise<void> {
+  const { output, signal } = session;
+  const users = await session.client().users({ signal });
+  await output.list(users, (user) => cellsOf(output, user));
+  if (users.length === 0) output.note(output.texts.users.none);
+}
+
+async function set(session: Session, name: string, options: SetOptions): Promise<void> {
+  const { output, signal } = session;
+  const { users } = output.texts;
+  const { revoke = [], disable = false, enable = false } = options;
+  const given = givenRights(options);
+  const folders = [...new Set([...revoke, ...given.map(({ prefix }) => prefix)])];
+  const hasPassword = (options.password ?? options.passwordFile ?? options.generatePassword) !== undefined;
+  if (folders.length === 0 && !hasPassword && !disable && !enable)
+    throw new CommandError("usage", users.nothingToChange, users.nothingToChangeHint);
+  const client = session.client();
+  // Asked first, so that the rights are not read minutes before they are written.
+  const chosen = hasPassword ? await readNewPassword(session, options, { mayGenerate: false }) : undefined;
+  const before = folders.length === 0 ? undefined : (await client.user(name, { signal })).rights;
+  // A mistyped folder must not look like a success while the intended one stays open.
+  const mistyped = revoke.find((folder) => folder !== "" && !before?.some(({ prefix }) => prefix.startsWith(folder)));
+  if (mistyped !== undefined) throw new CommandError("conflict", users.nothingToRevoke(name, mistyped), users.listHint);
+  const edit = {
+    rights: before && [...withoutFolders(before, folders), ...given],
+    password: chosen?.password,
+    disabled: disable || enable ? disable : undefined,
+  };
+  const user = await client.setUser(name, edit, { signal });
+  await printUser(output, user, chosen);
+  for (const folder of folders) warnOfWiderRights(output, user, folder, given);
+}
+
+/** Rights only add up, so a folder cannot be closed below one that is open. */
+function warnOfWiderRights(output: Output, user: User, folder: string, given: readonly Right[]): void {
+  const inside = user.effectiveRights.map(({ prefix }) => prefix).filter((prefix) => prefix.startsWith(folder));
+  const wider = actions.filter((action) =>
+    [folder, ...inside].some((name) => allows(user.effectiveRights, action, name) && !allows(given, action, name)),
+  );
+  if (wider.length === 0) return;
+  const message = output.texts.users.stillAllowed(user.name, folder || "/", wider.join(", "));
+  output.warning({ warning: "stillAllowed", folder, actions: wider }, message);
+}
+
+async function remove(session: Session, typedName: string, { force = false }: RemoveOptions): Promise<void> {
+  const { output, signal } = session;
+  const { texts } = output;
+  const client = session.client();
+  const { name } = await client.user(typedName, { signal });
+  if (!force && !canPrompt(session))
+    throw new CommandError("usage", texts.users.needsForce(name), texts.needsForceHint);
+  if (!force && !(await confirm(session, texts.users.confirmRemoval(name)))) return;
+  await client.removeUser(name, { signal });
+  output.result({ name, removed: true }, `${texts.outcomes.removed}  ${name}`);
+}
+
+async function changeOwnPassword(session: Session, options: PasswordOptions): Promise<void> {
+  const { output, profiles } = session;
+  const { users } = output.texts;
+  const client = session.client();
+  const { user: name } = await client.account({ signal: session.signal });
+  if (name === undefined) throw new CommandError("usage", users.notUser, users.notUserHint);
+  const { password, isGenerated } = await readNewPassword(session, options, { mayGenerate: false });
+  const login = session.login();
+  // No abort signal: the new password must be shown and saved once it may have taken effect.
+  await client.changePassword({ current: login.secret, password });
+  const lines = [users.passwordChanged(name), ...(isGenerated ? [users.generated(password)] : [])];
+  output.result({ name, password: isGenerated ? password : undefined }, lines);
+  profiles.replaceSecret(login, password);
+  if (process.env["DEPOSITO_CLIENT_SECRET"]?.trim() === login.secret) output.note(users.updateVariable);
+}
+
+/** Whoever chose the password has it, and the output may go to a log. So only a generated one is printed. */
+async function printUser(output: Output, user: User, chosen: NewPassword | undefined): Promise<void> {
+  const password = chosen?.isGenerated === true ? chosen.password : undefined;
+  await output.list([{ ...user, password }], () => cellsOf(output, user));
+  if (password === undefined || output.isJson) return;
+  output.result(password, output.texts.users.generated(password));
+  output.note(output.texts.users.shownOnce);
+}
+
+function cellsOf(output: Output, user: User): Cells {
+  const { users, clientStates } = output.texts;
+  const obstacle = user.disabled ? clientStates.disabled : user.hasPublishedPassword && users.publishedPassword;
+  return {
+    user: user.name,
+    state: obstacle === false ? clientStates.active : output.styled("red", obstacle),
+    lastUsed: user.lastUsedAt && timeText(user.lastUsedAt),
+    rights: [...user.rights.map(describeRight), ...user.policies.map(users.policy)].join(", ") || null,
+  };
+}

@@ -1,0 +1,54 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { startCliUser } from "../../support/cli-user.ts";
+
+const terminal = { isTerminal: true };
+
+test("mb: a bucket has a trash only if asked, and exists while it is empty", async () => {
+  const { client, run } = await startCliUser();
+  const plain = await run(["mb", "s3://plain"]);
+  assert.deepEqual([plain.code, plain.stdout], [0, "plain/  no trash\n"], plain.stderr);
+  assert.match((await run(["mb", "--trash", "kept/"])).stdout, /for 30 d$/m);
+  assert.equal(JSON.parse((await run(["mb", "week", "--trash-days", "7", "--json"])).stdout).trashDays, 7);
+  for (const name of ["m.txt", "plain/a"]) await client.put(name, "");
+  assert.deepEqual((await run(["ls"], terminal)).stdout.match(/\S+$/gm), ["kept/", "m.txt", "plain/", "week/"]);
+  assert.deepEqual([(await run(["ls", "week/"], terminal)).code, (await run(["ls", "other/"], terminal)).code], [0, 3]);
+});
+
+test("mb: a name that S3 would not list is refused with one that it would", async () => {
+  const { run } = await startCliUser();
+  const { code, stderr } = await run(["mb", "Férias 2026"]);
+  assert.equal(code, 2);
+  assert.match(stderr, /hint: deposito mb ferias-2026$/m);
+});
+
+test("rb: removes only an empty bucket, and names the command that empties it", async () => {
+  const { client, run } = await startCliUser();
+  await client.createBucket("photos");
+  await client.put("photos/a", "");
+  const { code, stderr } = await run(["rb", "photos"]);
+  assert.equal(code, 5, stderr);
+  const emptying = /hint: deposito (rm .* photos\/)/.exec(stderr)?.[1] ?? assert.fail(stderr);
+  assert.equal((await run([...emptying.split(" "), "--force"])).code, 0);
+  assert.equal((await run(["rb", "photos"])).stdout, "removed  photos/\n");
+  assert.deepEqual(await client.buckets(), []);
+  assert.equal((await run(["rb", "photos"])).code, 3);
+});
+
+test("ls: a terminal shows the folders that S3 omits, with a rename that merges none, and programs see nothing new", async () => {
+  const { client, run } = await startCliUser();
+  for (const name of ["Docs/a", "Photos/Sub/a"]) await client.put(name, "");
+  await client.createBucket("docs");
+  const { stdout, stderr } = await run(["ls"], terminal);
+  assert.deepEqual(stdout.match(/\S+(?= +.*\(not in S3\))/g), ["Docs/", "Photos/"]);
+  assert.deepEqual(stderr.match(/(?<=deposito )mv .*/g), ["mv Docs/ docs-2/", "mv Photos/ photos/"]);
+  const piped = await run(["ls"]);
+  assert.deepEqual([piped.stdout.trim().split(/\s+/), piped.stderr], [["Docs/", "Photos/"], ""]);
+  for (const args of [["--json"], ["--names"], ["Photos/"]])
+    assert.deepEqual(await run(["ls", ...args], terminal), await run(["ls", ...args]));
+  await run(["mv", "Photos/", "photos/"]);
+  assert.deepEqual(
+    (await client.buckets()).map(({ name }) => name),
+    ["docs", "photos"],
+  );
+});
