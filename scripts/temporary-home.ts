@@ -9,5 +9,7 @@ export function useTemporaryHome(): void {
   const folder = mkdtempSync(join(tmpdir(), "deposito-home-"));
   process.env["XDG_CONFIG_HOME"] = join(folder, "config");
   process.env["XDG_DATA_HOME"] = join(folder, "data");
+  // A command without a login must not find a server that the tests did not start.
+  process.env["DEPOSITO_SERVER_DIR"] = join(folder, "no-server");
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
 }

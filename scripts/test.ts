@@ -42,8 +42,6 @@ const spreadGuard = new URL("../test/support/spread-guard.ts", import.meta.url).
 const stallingDisk = new URL("../test/support/stalling-disk.ts", import.meta.url).href;
 // The stores of the tests are on this machine, whatever proxy it has.
 process.env["no_proxy"] = process.env["NO_PROXY"] = "127.0.0.1,localhost,::1";
-// A command without a login must not find a server that the tests did not start.
-process.env["DEPOSITO_SERVER_DIR"] = join(root, "no-server");
 // Test processes and cluster nodes load the same files, so let them share a compile cache.
 process.env["NODE_COMPILE_CACHE"] ??= join(root, "node_modules", ".cache", "compile");
 
