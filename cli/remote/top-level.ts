@@ -6,12 +6,14 @@ import type { Session } from "../session.ts";
 
 const maxRenames = 5;
 
-/** Returns the buckets as folders, in order; none if the node is too old, or the key may not list them. */
-export async function listBucketFolders(session: Session): Promise<readonly string[]> {
+/** Whether the prefix is a bucket, which exists even while it is empty. */
+export async function isBucket(session: Session, prefix: string): Promise<boolean> {
+  if (!prefix.endsWith("/") || isMissingFromS3(prefix)) return false;
   try {
-    return (await session.client().buckets({ signal: session.signal })).map(({ name }) => `${name}/`).sort();
+    return (await session.client().buckets({ signal: session.signal })).some(({ name }) => `${name}/` === prefix);
   } catch (error) {
-    if (error instanceof DepositoProblem && (error.slug === "no-such-route" || error.slug === "forbidden")) return [];
+    if (error instanceof DepositoProblem && (error.slug === "no-such-route" || error.slug === "forbidden"))
+      return false;
     throw error;
   }
 }
@@ -20,10 +22,10 @@ export function isMissingFromS3(folder: string): boolean {
   return !isBucketName(folder.slice(0, -1));
 }
 
-/** Prints a command for each folder that gives it a bucket's name. No command merges two folders. */
-export function suggestRenames({ output }: Session, folders: readonly string[], buckets: readonly string[]): void {
-  const taken = new Set(buckets);
-  for (const folder of folders.slice(0, maxRenames)) {
+/** Prints commands that give a bucket's name to the top-level folders that lack one. No command merges two folders. */
+export function suggestRenames({ output }: Session, folders: readonly string[]): void {
+  const taken = new Set(folders);
+  for (const folder of folders.filter(isMissingFromS3).slice(0, maxRenames)) {
     const name = suggestBucketName(folder.slice(0, -1));
     let to = `${name}/`;
     for (let count = 2; taken.has(to); count++) to = `${suggestBucketName(`${name.slice(0, 55)}-${count}`)}/`;

@@ -6,7 +6,7 @@ import { sizeText } from "../../../client/display/sizes.ts";
 import { withCommonOptions } from "../../options/common-options.ts";
 import { emptyPrefixError } from "../../remote/list-prefix.ts";
 import { presentReplicas } from "../../remote/replica-status.ts";
-import { isMissingFromS3, listBucketFolders, suggestRenames } from "../../remote/top-level.ts";
+import { isBucket, isMissingFromS3, suggestRenames } from "../../remote/top-level.ts";
 import { type CommonOptions, inSession, type Session } from "../../session.ts";
 
 interface LsOptions extends CommonOptions {
@@ -21,8 +21,8 @@ export function addLs(program: Command): void {
       .summary("list files")
       .description(
         "Lists the files whose names start with the prefix: modification time, size, replicas (2/3: one is missing; lost: none is left) and name.\n" +
-          "Each subfolder is shown as a single entry, such as photos/. In a terminal, the top level also shows " +
-          "empty buckets, and marks the folders that S3 does not list.",
+          "Each subfolder is shown as a single entry, such as photos/. In a terminal, the top level " +
+          "marks the folders that S3 does not list.",
       )
       .option("-r, --recursive", "also list the files in subfolders")
       .option("--names", "print only the names, one per line"),
@@ -41,15 +41,8 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
   // Programs get only the stored names, as they always have.
   const isForPerson = names !== true && !output.isJson && process.stdout.isTTY;
   const isOverview = isForPerson && prefix === "" && recursive !== true;
-  const buckets = isOverview ? await listBucketFolders(session) : [];
-  const pendingBuckets = buckets.toReversed();
-  const missingFromS3: string[] = [];
+  const topFolders: string[] = [];
   const folderLine = (folder: string) => `${" ".repeat(indent)}${output.styled("blue", folder)}`;
-  /** Prints the buckets that sort before `name`. They are empty, or the listing would have had them. */
-  const printEmptyBuckets = (name?: string) => {
-    for (let next = pendingBuckets.at(-1); next !== undefined && next <= (name ?? next); next = pendingBuckets.at(-1))
-      if (pendingBuckets.pop() !== name) output.result(next, folderLine(next));
-  };
   let isEmpty = true;
   for await (const entry of session.client().list({ prefix, delimiter, signal })) {
     if (output.isStdoutClosed) return;
@@ -58,10 +51,10 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
     const isMarker = "name" in entry && entry.size === 0 && name.endsWith("/");
     // A folder is not its own content. Programs still get the marker, because it is a file that they can remove.
     if (isMarker && name === prefix && names !== true && !output.isJson) continue;
-    printEmptyBuckets(name);
-    if (isOverview && "prefix" in entry && isMissingFromS3(name)) {
-      missingFromS3.push(name);
-      output.result(entry, `${folderLine(name)}  ${output.styled("yellow", output.texts.buckets.notInS3)}`);
+    if (isOverview && "prefix" in entry) {
+      topFolders.push(name);
+      const sign = isMissingFromS3(name) ? `  ${output.styled("yellow", output.texts.buckets.notInS3)}` : "";
+      output.result(entry, folderLine(name) + sign);
       continue;
     }
     if (names === true || "prefix" in entry || isMarker) {
@@ -80,15 +73,9 @@ async function ls(session: Session, prefix: string, { recursive, names }: LsOpti
       `${timeText(entry.modifiedAt ?? entry.updatedAt)}  ${size}  ${padding}${styledCount}  ${name}`,
     );
   }
-  printEmptyBuckets();
-  suggestRenames(session, missingFromS3, buckets);
+  suggestRenames(session, topFolders);
   if (isEmpty && prefix !== "" && !(isForPerson && (await isBucket(session, prefix))))
     throw emptyPrefixError(session, prefix);
-}
-
-/** A bucket exists even while it is empty. */
-async function isBucket(session: Session, prefix: string): Promise<boolean> {
-  return /^[^/]+\/$/.test(prefix) && (await listBucketFolders(session)).includes(prefix);
 }
 
 /** Fixed at the widest possible size, so that rows can be printed as they arrive. */

@@ -43,7 +43,7 @@ test("ls: a terminal shows the folders that S3 omits, with a rename that merges 
   assert.deepEqual(stdout.match(/\S+(?= +.*\(not in S3\))/g), ["Docs/", "Photos/"]);
   assert.deepEqual(stderr.match(/(?<=deposito )mv .*/g), ["mv Docs/ docs-2/", "mv Photos/ photos/"]);
   const piped = await run(["ls"]);
-  assert.deepEqual([piped.stdout.trim().split(/\s+/), piped.stderr], [["Docs/", "Photos/"], ""]);
+  assert.deepEqual([piped.stdout.trim().split(/\s+/), piped.stderr], [["Docs/", "Photos/", "docs/"], ""]);
   for (const args of [["--json"], ["--names"], ["Photos/"]])
     assert.deepEqual(await run(["ls", ...args], terminal), await run(["ls", ...args]));
   await run(["mv", "Photos/", "photos/"]);
