@@ -1,17 +1,25 @@
-/** The console's Access page. A signed-in client sees its keys and public folders; an operator sees all clients. */
+/**
+ * The console's Access page. A client sees its users, keys and public folders, a user sees their own rights, and an
+ * operator sees all clients.
+ */
 
 import { useEffect, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { describePublicParts } from "../../client/display/public-parts.ts";
+import type { DepositoClient } from "../../client/index.ts";
 import { ActionTable } from "../components/action-table.tsx";
 import { useQuery } from "../components/async-hooks.ts";
+import { ErrorMessage } from "../components/error-message.tsx";
 import { FolderAddress, PublishDialog, PublishingProblem } from "../files/actions/publish-dialog.tsx";
+import { hasFullAccess, mayAnywhere, ownRights } from "../state/access/own-key.ts";
 import { publicFolders, readPublicFolders } from "../state/files/public-folders.ts";
 import { filesLink } from "../state/route.ts";
-import { client, operator, owner } from "../state/session.ts";
+import { account, client, operator, owner, refreshAccount } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Clients } from "./clients.tsx";
 import { Keys } from "./keys.tsx";
+import { RightsList } from "./rights-list.tsx";
+import { Users } from "./users.tsx";
 
 export function AccessView() {
   const { access } = text.value;
@@ -20,10 +28,35 @@ export function AccessView() {
   }, [access]);
   return (
     <div class="access">
-      {client.value !== undefined && <Keys client={client.value} />}
-      {client.value !== undefined && <PublicFolders />}
+      {client.value !== undefined && <OwnAccess client={client.value} />}
       {operator.value !== undefined && <Clients operator={operator.value} />}
     </div>
+  );
+}
+
+function OwnAccess({ client: api }: { readonly client: DepositoClient }) {
+  const [changes, setChanges] = useState(0);
+  const { error } = useQuery(owner.value ?? "", refreshAccount);
+  if (account.value === undefined) return <ErrorMessage error={error} />;
+  const isUser = account.value.user !== undefined;
+  const lists = { client: api, changes, onChange: () => setChanges((previous) => previous + 1) };
+  return (
+    <>
+      {hasFullAccess.value && <Users {...lists} />}
+      {isUser ? <OwnRights /> : <Keys {...lists} />}
+      {mayAnywhere("configure") && <PublicFolders />}
+    </>
+  );
+}
+
+function OwnRights() {
+  const { users: strings } = text.value.access;
+  return (
+    <section>
+      <h1 class="section-head">{strings.yours}</h1>
+      <p class="dim">{strings.yoursHelp}</p>
+      <RightsList rights={ownRights.value ?? []} />
+    </section>
   );
 }
 

@@ -1,4 +1,4 @@
-/** The operator's table of clients (accounts) on the Access page: their quotas, and disabling and removing them. */
+/** The operator's table of clients (accounts) on the Access page: adding, limiting, disabling and removing them. */
 
 import { useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
@@ -10,6 +10,7 @@ import { ErrorMessage } from "../components/error-message.tsx";
 import { bytes, count } from "../format.ts";
 import { usedQuota } from "../state/access/quota.ts";
 import { text } from "../text/text.ts";
+import { AddClient } from "./add-client.tsx";
 import { lastUseText } from "./last-use.ts";
 import { QuotaDialog } from "./quota-dialog.tsx";
 
@@ -44,7 +45,11 @@ export function Clients({ operator }: { readonly operator: OperatorClient }) {
   };
   return (
     <section>
-      <h1 class="section-head">{strings.clients}</h1>
+      <div class="section-head">
+        <h1>{strings.clients}</h1>
+        <AddClient operator={operator} onAdded={reload} />
+      </div>
+      <p class="dim">{strings.clientsHelp}</p>
       <ErrorMessage error={error ?? actionError} />
       {clients !== undefined && (
         <ActionTable
@@ -125,12 +130,21 @@ function ClientRow({ client, onEditQuota, onToggleDisabled, onRemove }: ClientRo
         >
           {strings.quota.title}
         </button>
-        <button type="button" class="button quiet" onClick={onToggleDisabled}>
-          {disabled ? strings.enable : strings.disable}
-        </button>
-        <button type="button" class="button quiet" aria-label={strings.removeClient(nameOf(client))} onClick={onRemove}>
-          {strings.remove}
-        </button>
+        {client.root !== true && (
+          <>
+            <button type="button" class="button quiet" onClick={onToggleDisabled}>
+              {disabled ? strings.enable : strings.disable}
+            </button>
+            <button
+              type="button"
+              class="button quiet"
+              aria-label={strings.removeClient(nameOf(client))}
+              onClick={onRemove}
+            >
+              {strings.remove}
+            </button>
+          </>
+        )}
       </td>
     </tr>
   );

@@ -4,14 +4,16 @@
 
 import { useState } from "preact/hooks";
 import type { CreatedKey, DepositoClient, NewKey } from "../../client/index.ts";
-import { CopyButton } from "../components/copy-button.tsx";
 import { Confirm, Dialog } from "../components/dialog.tsx";
 import { fieldValue } from "../components/form-fields.ts";
+import { S3AddressField } from "../components/s3-address-field.tsx";
 import { ChooseFolderDialog } from "../files/actions/choose-folder-dialog.tsx";
 import { type Program, programSettings, programs } from "../state/access/program-settings.ts";
 import { cluster } from "../state/cluster.ts";
+import { s3Address } from "../state/s3-address.ts";
 import { text } from "../text/text.ts";
 import { ShellCommands } from "./shell-commands.tsx";
+import { ShownOnce } from "./shown-once.tsx";
 
 const dayMs = 86_400_000;
 
@@ -102,16 +104,12 @@ export function NewSecretDialog({ created, onClose }: { readonly created: Create
   return (
     <Dialog title={strings.created} onClose={onClose}>
       <p>{strings.createdHelp}</p>
-      <dl class="shown-once">
-        <dt>{strings.keyId}</dt>
-        <dd>
-          <code>{created.keyId}</code> <CopyButton value={created.keyId} label={strings.keyId} />
-        </dd>
-        <dt>{strings.secret}</dt>
-        <dd>
-          <code>{created.secret}</code> <CopyButton value={created.secret} label={strings.secret} />
-        </dd>
-      </dl>
+      <ShownOnce
+        values={[
+          [strings.keyId, created.keyId],
+          [strings.secret, created.secret],
+        ]}
+      />
       <ProgramSettings created={created} />
       <div class="dialog-actions">
         <button type="button" class="button primary" onClick={onClose}>
@@ -140,7 +138,13 @@ function ProgramSettings({ created }: { readonly created: CreatedKey }) {
           </label>
         ))}
       </fieldset>
-      <ShellCommands commands={programSettings(program, created, endpoint)} label={strings.commandsFor(program)} />
+      <S3AddressField />
+      {s3Address.value !== undefined && (
+        <ShellCommands
+          commands={programSettings(program, created, s3Address.value)}
+          label={strings.commandsFor(program)}
+        />
+      )}
       <p class="dim">{strings.help}</p>
     </div>
   );

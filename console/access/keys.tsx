@@ -8,21 +8,28 @@ import { useQuery } from "../components/async-hooks.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { Time } from "../components/time.tsx";
+import { hasFullAccess } from "../state/access/own-key.ts";
 import { owner } from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { CreateKeyDialog, NewSecretDialog } from "./create-key-dialog.tsx";
 import { lastUseText } from "./last-use.ts";
+import { RightsList } from "./rights-list.tsx";
 
-/** A user who signed in with a restricted key gets no create or remove buttons. */
-export function Keys({ client }: { readonly client: DepositoClient }) {
+interface KeysProps {
+  readonly client: DepositoClient;
+  /** Counts the changes to users and keys. */
+  readonly changes: number;
+  readonly onChange: () => void;
+}
+
+/** A restricted key gets no create or remove buttons. */
+export function Keys({ client, changes, onChange }: KeysProps) {
   const { access: strings } = text.value;
-  const [changes, setChanges] = useState(0);
   const [isCreating, setCreating] = useState(false);
   const [created, setCreated] = useState<CreatedKey>();
   const [toRemove, setToRemove] = useState<ClientKey>();
   const { data: keys, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.keys({ signal }));
-  const isLimited = keys?.some((key) => key.keyId === owner.value && !isUnrestricted(key)) === true;
-  const reload = () => setChanges((previous) => previous + 1);
+  const isLimited = !hasFullAccess.value;
   return (
     <section>
       <div class="section-head">
@@ -55,7 +62,7 @@ export function Keys({ client }: { readonly client: DepositoClient }) {
           client={client}
           onClose={() => setCreating(false)}
           onCreated={(key) => {
-            reload();
+            onChange();
             setCreated(key);
           }}
         />
@@ -72,7 +79,7 @@ export function Keys({ client }: { readonly client: DepositoClient }) {
           onClose={() => setToRemove(undefined)}
           onConfirm={async () => {
             await client.removeKey(toRemove.keyId);
-            reload();
+            onChange();
           }}
         />
       )}
@@ -88,15 +95,24 @@ function KeyRow({
   readonly onRemove: (() => void) | undefined;
 }) {
   const { access: strings } = text.value;
-  const { keyId, label, can, folder, endsAt, lastUsedAt } = key;
+  const { keyId, label, can, folder, endsAt, lastUsedAt, user, rights } = key;
   return (
     <tr>
       <th scope="row">
         {label !== null && escapeUnprintable(label)}
         <small class="mono">{keyId}</small>
+        {user !== undefined && <small>{strings.ofUser(escapeUnprintable(user))}</small>}
       </th>
-      <td data-title={strings.can}>{strings.rights[can]}</td>
-      <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
+      {rights === undefined ? (
+        <>
+          <td data-title={strings.can}>{strings.rights[can]}</td>
+          <td data-title={strings.folder}>{folder === "" ? strings.allFiles : escapeUnprintable(folder)}</td>
+        </>
+      ) : (
+        <td class="wide" colSpan={2}>
+          <RightsList rights={rights} />
+        </td>
+      )}
       <td data-title={strings.expires}>{endsAt === null ? strings.never : <Time at={endsAt} />}</td>
       <td data-title={strings.lastUsed}>{lastUseText(lastUsedAt)}</td>
       <td class="act">
@@ -112,8 +128,4 @@ function KeyRow({
 
 function nameOf({ label, keyId }: Pick<ClientKey, "label" | "keyId">): string {
   return escapeUnprintable(label ?? keyId);
-}
-
-function isUnrestricted({ can, folder, endsAt }: ClientKey): boolean {
-  return can === "write" && folder === "" && endsAt === null;
 }

@@ -1,9 +1,9 @@
 /**
  * The account menu in the header. It shows who is signed in, and offers a second sign-in (client or operator),
- * preferences, keyboard shortcuts and sign-out.
+ * a user's change of password, preferences, keyboard shortcuts and sign-out.
  */
 
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
 import { Confirm } from "../components/dialog.tsx";
 import { Icon } from "../components/icon.tsx";
@@ -11,6 +11,7 @@ import { account, client, operator, refreshAccount, session, signOut } from "../
 import { isHelpOpen } from "../state/shortcuts.ts";
 import { isSending } from "../state/transfers/deposits.ts";
 import { text } from "../text/text.ts";
+import { ChangePassword } from "./change-password.tsx";
 import { Preferences } from "./preferences.tsx";
 import { ClientForm, OperatorForm } from "./sign-in.tsx";
 
@@ -19,22 +20,47 @@ const menuId = "session-menu";
 export function SessionMenu() {
   const strings = text.value.session;
   const [isConfirmingSignOut, setConfirmingSignOut] = useState(false);
+  const [isChangingPassword, setChangingPassword] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  const user = account.value?.user;
   useEffect(() => {
     if (client.value !== undefined && account.value === undefined) void refreshAccount().catch(() => undefined);
   }, [client.value]);
-  const label = escapeUnprintable(account.value?.label ?? strings.anonymous);
+  const label = escapeUnprintable(user ?? account.value?.label ?? strings.anonymous);
   const identities = [
     ...(client.value === undefined ? [] : [label]),
     ...(operator.value === undefined ? [] : [strings.operator]),
   ];
   return (
     <div class="session">
-      <button type="button" class="button quiet" popovertarget={menuId} aria-label={identities.join(" + ")}>
+      <button
+        ref={button}
+        type="button"
+        class="button quiet"
+        popovertarget={menuId}
+        aria-label={identities.join(" + ")}
+      >
         <Icon name="user" />
         <span class="caption">{identities.join(" + ")}</span>
       </button>
       <div id={menuId} class="menu" popover="auto">
-        {client.value !== undefined && (
+        {user !== undefined && (
+          <section>
+            <h2>{label}</h2>
+            <button
+              type="button"
+              class="button"
+              onClick={() => {
+                // The menu closes, so the dialog must return the focus to the menu's button.
+                button.current?.focus();
+                setChangingPassword(true);
+              }}
+            >
+              {strings.changePassword}
+            </button>
+          </section>
+        )}
+        {client.value !== undefined && user === undefined && (
           <section>
             <h2>{label}</h2>
             <p class="mono dim">{session.value.client?.clientId}</p>
@@ -52,7 +78,7 @@ export function SessionMenu() {
             <ClientForm />
           </details>
         )}
-        {operator.value === undefined && (
+        {operator.value === undefined && user === undefined && (
           <details>
             <summary>{strings.addOperator}</summary>
             <OperatorForm />
@@ -79,6 +105,9 @@ export function SessionMenu() {
           </button>
         </div>
       </div>
+      {isChangingPassword && user !== undefined && (
+        <ChangePassword user={user} onClose={() => setChangingPassword(false)} />
+      )}
       {isConfirmingSignOut && (
         <Confirm
           title={strings.signOutTitle}

@@ -10,7 +10,15 @@ import { useAction } from "../components/async-hooks.ts";
 import { CopyButton } from "../components/copy-button.tsx";
 import { ErrorMessage } from "../components/error-message.tsx";
 import { fieldValue } from "../components/form-fields.ts";
-import { endpoints, hasExpired, session, signInClient, signInOperator } from "../state/session.ts";
+import {
+  endpoints,
+  hasExpired,
+  isSignOutUnconfirmed,
+  isUnauthenticated,
+  session,
+  signInClient,
+  signInOperator,
+} from "../state/session.ts";
 import { text } from "../text/text.ts";
 import { Logo } from "./logo.tsx";
 import { Preferences } from "./preferences.tsx";
@@ -29,6 +37,11 @@ export function SignIn() {
         {hasExpired.value && (
           <p class="problem" role="alert">
             {session.expired}
+          </p>
+        )}
+        {isSignOutUnconfirmed.value && (
+          <p class="problem" role="alert">
+            {session.signOutUnconfirmed}
           </p>
         )}
       </div>
@@ -123,11 +136,10 @@ interface SignInFormProps {
 
 function SignInForm({ invalidMessage, signIn, children }: SignInFormProps) {
   const { isBusy, error, submit } = useAction();
-  const isRefused = error instanceof DepositoProblem && error.slug === "unauthenticated";
   return (
     <form class="fields" onSubmit={submit(signIn)}>
       {children}
-      <ErrorMessage error={error} message={isRefused ? invalidMessage : undefined} />
+      <ErrorMessage error={error} message={isUnauthenticated(error) ? invalidMessage : undefined} />
       <button type="submit" class="button primary" disabled={isBusy}>
         {text.value.signIn.submit}
       </button>

@@ -10,6 +10,7 @@ import {
   DepositoClient,
   DepositoProblem,
   OperatorClient,
+  type PasswordChange,
   type RetryOptions,
 } from "../../client/index.ts";
 import { baseUrl } from "./base-url.ts";
@@ -37,6 +38,9 @@ interface StoredSession {
 
 /** A proxy may serve several clusters under the paths of one origin. */
 const storageKey = `deposito.session${baseUrl.slice(location.origin.length)}`;
+/** While a tab changes the password, this holds the time until which all tabs wait for its new token. */
+const renewalKey = `${storageKey} renewal`;
+const maxRenewalMs = 30_000;
 /** The node that served the page, followed by the other nodes of the cluster as fallbacks. */
 export const endpoints = signal<readonly string[]>([baseUrl]);
 
@@ -49,12 +53,18 @@ export function acceptsSessions(level: number): boolean {
 const retry = { timeoutMs: 3000 };
 /** For polling, which repeats anyway: each node is tried once. */
 const noRetry = { timeoutMs: 1 };
+/** The next sign-in waits for a sign-out, so a node that hangs must not hold it up. */
+const signOutTimeoutMs = 10_000;
 
 /** The stored text that `session` reflects. */
 let loadedText = localStorage.getItem(storageKey);
 export const session = signal<Session>(sessionOf(parse(loadedText)));
 /** Whether the last session ended because it expired or its credentials became invalid. */
 export const hasExpired = signal(false);
+/** Whether the last sign-out reached only this browser, because no node confirmed it. */
+export const isSignOutUnconfirmed = signal(false);
+/** The request of the last sign-out. It would also end a session that is opened before it is done. */
+let endingSessions: Promise<void> = Promise.resolve();
 
 addEventListener("storage", load);
 // A page misses storage events while it is in the back-forward cache.
@@ -103,6 +113,7 @@ export const account = signal<ClientAccount | undefined>(undefined);
 
 /** @throws {DepositoProblem} `unauthenticated` */
 export async function signInClient(credentials: ClientCredentials): Promise<void> {
+  await endingSessions;
   const api = new DepositoClient({ endpoints: endpoints.value, ...credentials, retry });
   const signedIn = await api.account();
   const { token } = await api.openSession();
@@ -118,10 +129,28 @@ export async function signInOperator(adminToken: string): Promise<void> {
   addRole({ operatorToken: token });
 }
 
-/** Signs out all tabs. */
+/** Signs out all tabs at once, and then has a node end the sessions of this user or key everywhere. */
 export function signOut(): void {
+  const api = client.peek();
   localStorage.removeItem(storageKey);
   load();
+  if (api === undefined) return;
+  endingSessions = api.endSessions({ signal: AbortSignal.timeout(signOutTimeoutMs) }).catch((error: unknown) => {
+    isSignOutUnconfirmed.value = !isUnauthenticated(error);
+  });
+}
+
+/** Changes the signed-in user's password. That ends the user's sessions, so this opens a new one for all tabs. */
+export async function changePassword(change: PasswordChange): Promise<void> {
+  const [api, clientId] = [client.peek(), owner.peek()];
+  if (api === undefined || clientId === undefined) return;
+  localStorage.setItem(renewalKey, String(Date.now() + maxRenewalMs));
+  try {
+    await api.changePassword(change);
+    if (owner.peek() === clientId) await signInClient({ clientId, secret: change.password });
+  } finally {
+    localStorage.removeItem(renewalKey);
+  }
 }
 
 export async function refreshAccount(): Promise<void> {
@@ -135,7 +164,7 @@ export async function refreshAccount(): Promise<void> {
  * current credentials.
  */
 export function signOutIfUnauthenticated(error: unknown): void {
-  if (!isUnauthenticated(error)) return;
+  if (!isUnauthenticated(error) || Number(localStorage.getItem(renewalKey)) > Date.now()) return;
   // If another tab has signed in or out meanwhile, the error is about a session that has already ended.
   if (localStorage.getItem(storageKey) === loadedText) save({ hasExpired: true });
   else load();
@@ -162,6 +191,7 @@ function load(): void {
   const stored = parse(text);
   batch(() => {
     if (stored.client?.token !== session.peek().client?.secret) account.value = undefined;
+    isSignOutUnconfirmed.value = false;
     hasExpired.value = stored.hasExpired === true;
     session.value = sessionOf(stored);
   });

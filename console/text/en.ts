@@ -81,7 +81,8 @@ export const en = {
     signOutUnconfirmed:
       "You are signed out in this browser, but no node confirmed it. Your sessions elsewhere may last up to 12 hours. To end them, sign in and out again later.",
     changePassword: "Change password",
-    changePasswordDetail: "You stay signed in here, and are signed out everywhere else.",
+    changePasswordDetail:
+      "You stay signed in here, and are signed out everywhere else. The links that you shared stop working.",
     currentPassword: "Current password",
     repeatPassword: "Repeat the new password",
     passwordsDiffer: "The two passwords differ.",

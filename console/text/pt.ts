@@ -80,7 +80,8 @@ export const pt: Text = {
     signOutUnconfirmed:
       "Você saiu neste navegador, mas nenhum nó confirmou. Suas sessões em outros lugares podem durar até 12 horas. Para encerrá-las, entre e saia novamente mais tarde.",
     changePassword: "Alterar senha",
-    changePasswordDetail: "Sua sessão continua aqui, e as demais são encerradas.",
+    changePasswordDetail:
+      "Sua sessão continua aqui, e as demais são encerradas. Os links que você compartilhou deixam de funcionar.",
     currentPassword: "Senha atual",
     repeatPassword: "Repita a nova senha",
     passwordsDiffer: "As duas senhas são diferentes.",

@@ -29,7 +29,7 @@ export const usersEn = {
     list: "list",
     get: "download",
     add: "add",
-    put: "add and replace",
+    put: "replace",
     delete: "delete",
     lock: "lock",
     bucket: "manage buckets",
@@ -41,7 +41,8 @@ export const usersEn = {
 
   newPassword: "New password",
   newPasswordOf: (name: string) => `New password for ${name}`,
-  newPasswordDetail: "The old password stops working at once, and the user is signed out everywhere.",
+  newPasswordDetail:
+    "The old password and the links that the user shared stop working at once, and the user is signed out everywhere.",
   publishedPassword: "This user has a published default password, and so has no rights. Set a new password.",
   remove: (name: string) => `Remove user ${name}?`,
   removeDetail:

@@ -30,7 +30,7 @@ export const usersPt: typeof usersEn = {
     list: "listar",
     get: "baixar",
     add: "adicionar",
-    put: "adicionar e substituir",
+    put: "substituir",
     delete: "excluir",
     lock: "bloquear",
     bucket: "gerenciar buckets",
@@ -42,7 +42,8 @@ export const usersPt: typeof usersEn = {
 
   newPassword: "Nova senha",
   newPasswordOf: (name) => `Nova senha para ${name}`,
-  newPasswordDetail: "A senha antiga deixa de funcionar imediatamente, e todas as sessões do usuário são encerradas.",
+  newPasswordDetail:
+    "A senha antiga e os links que o usuário compartilhou deixam de funcionar imediatamente, e todas as suas sessões são encerradas.",
   publishedPassword: "Este usuário tem uma senha padrão pública e, por isso, não tem direitos. Defina uma nova senha.",
   remove: (name) => `Remover o usuário ${name}?`,
   removeDetail:

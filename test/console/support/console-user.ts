@@ -4,9 +4,10 @@
  */
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import axe from "axe-core";
-import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContextOptions, chromium, type FileChooser, type Page } from "playwright-core";
 import type { Credentials } from "../../../cli/local/cluster-api.ts";
 import { findChromium } from "./chromium.ts";
 
@@ -99,6 +100,13 @@ export class ConsoleUser {
       .click();
   }
 
+  /** Chooses files for the open folder with the Upload menu. */
+  async upload(files: Parameters<FileChooser["setFiles"]>[0]): Promise<void> {
+    const chooser = this.page.waitForEvent("filechooser");
+    await this.choose("Upload", "Upload files");
+    await (await chooser).setFiles(files);
+  }
+
   /** Simulates dragging files onto the page and dropping them. */
   async drop(files: readonly DroppedFile[]): Promise<void> {
     const sent = files.map(({ name, type, bytes }) => ({ name, type, base64: bytes.toString("base64") }));
@@ -121,6 +129,20 @@ export class ConsoleUser {
       return found.map(({ id, help, nodes }) => `${id}: ${help}\n${nodes.map(({ html }) => `  ${html}`).join("\n")}`);
     });
     assert.deepEqual(violations, []);
+  }
+
+  /** @throws if the page or an open dialog has to be scrolled sideways. */
+  async assertFitsWidth(): Promise<void> {
+    const tooWide = await this.page
+      .locator("html, dialog[open]")
+      .evaluateAll((all) => all.filter((each) => each.scrollWidth > each.clientWidth).map(({ tagName }) => tagName));
+    assert.deepEqual(tooWide, []);
+  }
+
+  /** Saves a picture of the page for a person to look at, if `DEPOSITO_TEST_SCREENSHOTS` names a folder. */
+  async screenshot(name: string): Promise<void> {
+    const folder = process.env["DEPOSITO_TEST_SCREENSHOTS"];
+    if (folder !== undefined) await this.page.screenshot({ path: join(folder, `${name}.png`) });
   }
 
   /** @throws if the browser logged errors, or sent requests to other origins. */

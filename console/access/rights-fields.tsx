@@ -1,0 +1,111 @@
+/** The fields for a user's rights: a row with a folder and its permissions for each right. */
+
+import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { presetActions } from "../../client/base/rights.ts";
+import { useQuery } from "../components/async-hooks.ts";
+import { Icon } from "../components/icon.tsx";
+import { allFiles, presetOf, presets, type RightRow, withNewRow } from "../state/access/rights-draft.ts";
+import { readSubfolders } from "../state/files/folders.ts";
+import { text } from "../text/text.ts";
+import { actionsText } from "./rights-list.tsx";
+
+const maxSuggestions = 200;
+
+interface RightsFieldsProps {
+  readonly rows: readonly RightRow[];
+  readonly onChange: (rows: readonly RightRow[]) => void;
+}
+
+export function RightsFields({ rows, onChange }: RightsFieldsProps) {
+  const { users: strings } = text.value.access;
+  const helpId = useId();
+  const element = useRef<HTMLFieldSetElement>(null);
+  const addButton = useRef<HTMLButtonElement>(null);
+  const shownRows = useRef(rows.length);
+  // The focus moves into a new row, and does not vanish with a removed one.
+  useLayoutEffect(() => {
+    if (rows.length > shownRows.current) [...(element.current?.querySelectorAll("input") ?? [])].at(-1)?.focus();
+    if (rows.length < shownRows.current) addButton.current?.focus();
+    shownRows.current = rows.length;
+  }, [rows.length]);
+  return (
+    <fieldset ref={element} class="fields field-group">
+      <legend>{strings.rights}</legend>
+      <p id={helpId} class="dim">
+        {strings.rightsHelp}
+      </p>
+      {rows.map((row, index) => (
+        <Row
+          key={row.id}
+          row={row}
+          position={index + 1}
+          helpId={helpId}
+          onChange={(changed) => onChange(rows.with(index, changed))}
+          onRemove={() => onChange(rows.toSpliced(index, 1))}
+        />
+      ))}
+      <button ref={addButton} type="button" class="button" onClick={() => onChange(withNewRow(rows))}>
+        {strings.addFolder}
+      </button>
+    </fieldset>
+  );
+}
+
+interface RowProps {
+  readonly row: RightRow;
+  readonly position: number;
+  readonly helpId: string;
+  readonly onChange: (row: RightRow) => void;
+  readonly onRemove: () => void;
+}
+
+function Row({ row, position, helpId, onChange, onRemove }: RowProps) {
+  const { access } = text.value;
+  const { users: strings } = access;
+  const listId = useId();
+  const parent = row.folder.slice(0, row.folder.lastIndexOf("/") + 1).replace(/^\/+/, "");
+  // Suggestions are optional: a right may be for a folder that does not exist yet.
+  const { data: folders = [] } = useQuery(parent, (signal) => readSubfolders(parent, signal));
+  const custom = row.saved !== undefined && presetOf(row.saved.actions) === undefined ? row.saved.actions : undefined;
+  const choose = (value: string) => {
+    const preset = presets.find((each) => each === value);
+    onChange({ ...row, actions: preset === undefined ? (custom ?? []) : presetActions[preset] });
+  };
+  return (
+    <div class="right-row">
+      <input
+        required
+        list={listId}
+        value={row.folder}
+        placeholder={access.folder}
+        autocomplete="off"
+        spellcheck={false}
+        autocapitalize="none"
+        aria-label={`${access.folder} ${position}`}
+        aria-describedby={helpId}
+        onInput={({ currentTarget }) => onChange({ ...row, folder: currentTarget.value })}
+      />
+      <datalist id={listId}>
+        {folders.slice(0, maxSuggestions).map(({ name }) => (
+          <option key={name} value={name} />
+        ))}
+        {parent === "" && <option value={allFiles} label={access.allFiles} />}
+      </datalist>
+      <select
+        value={presetOf(row.actions) ?? "custom"}
+        aria-label={`${access.can} ${position}`}
+        onChange={({ currentTarget }) => choose(currentTarget.value)}
+      >
+        {custom !== undefined && <option value="custom">{actionsText(custom)}</option>}
+        {presets.map((preset) => (
+          <option key={preset} value={preset}>
+            {actionsText(presetActions[preset])}
+          </option>
+        ))}
+      </select>
+      <button type="button" class="button quiet square" aria-label={strings.removeRow(position)} onClick={onRemove}>
+        <Icon name="close" />
+      </button>
+    </div>
+  );
+}

@@ -1,0 +1,161 @@
+/** The Access page's dialogs that add a user, edit a user's rights, and set a new password. */
+
+import { useId, useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { DepositoClient, User } from "../../client/index.ts";
+import { Confirm, Dialog } from "../components/dialog.tsx";
+import { fieldValue } from "../components/form-fields.ts";
+import { generatePassword } from "../state/access/generate-password.ts";
+import { rightsOf, rowsOf, withNewRow } from "../state/access/rights-draft.ts";
+import { baseUrl } from "../state/base-url.ts";
+import { text } from "../text/text.ts";
+import { RightsFields } from "./rights-fields.tsx";
+import { ShownOnce } from "./shown-once.tsx";
+
+export interface UserCredentials {
+  readonly name: string;
+  readonly password: string;
+}
+
+interface DialogProps<Saved> {
+  readonly client: DepositoClient;
+  readonly onClose: () => void;
+  readonly onSaved: (saved: Saved) => void;
+}
+
+export function AddUserDialog({ client, onClose, onSaved }: DialogProps<UserCredentials>) {
+  const { users: strings, label } = text.value.access;
+  const [rows, setRows] = useState(withNewRow([]));
+  const add = async (form: HTMLFormElement) => {
+    const credentials = { name: fieldValue(form, "name"), password: fieldValue(form, "password") };
+    await client.addUser({ ...credentials, rights: rightsOf(rows) });
+    onSaved(credentials);
+  };
+  return (
+    <Confirm title={strings.add} detail={strings.addDetail} action={strings.add} onClose={onClose} onConfirm={add}>
+      <label>
+        <span>{label}</span>
+        <input name="name" required autocomplete="off" spellcheck={false} autocapitalize="none" />
+      </label>
+      <PasswordField />
+      <RightsFields rows={rows} onChange={setRows} />
+    </Confirm>
+  );
+}
+
+export function EditRightsDialog({ client, user, onClose, onSaved }: DialogProps<void> & { readonly user: User }) {
+  const { users: strings } = text.value.access;
+  const [rows, setRows] = useState(rowsOf(user.rights));
+  const save = async (form: HTMLFormElement) => {
+    const policies = new FormData(form).getAll("policy").map(String);
+    // Unchanged policies are not sent, so that one that was attached meanwhile stays.
+    await client.setUser(user.name, {
+      rights: rightsOf(rows),
+      ...(policies.length < user.policies.length && { policies }),
+    });
+    onSaved();
+  };
+  return (
+    <Confirm
+      title={strings.rightsOf(escapeUnprintable(user.name))}
+      detail={strings.editDetail}
+      action={strings.save}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <RightsFields rows={rows} onChange={setRows} />
+      {user.policies.length > 0 && (
+        <fieldset class="fields field-group">
+          <legend>{strings.policies}</legend>
+          <p class="dim">{strings.policiesHelp}</p>
+          {user.policies.map((policy) => (
+            <label key={policy} class="choice">
+              <input type="checkbox" name="policy" value={policy} defaultChecked />
+              <span>{escapeUnprintable(policy)}</span>
+            </label>
+          ))}
+        </fieldset>
+      )}
+    </Confirm>
+  );
+}
+
+export function NewPasswordDialog({
+  client,
+  user: { name },
+  onClose,
+  onSaved,
+}: DialogProps<UserCredentials> & { readonly user: User }) {
+  const { users: strings } = text.value.access;
+  const save = async (form: HTMLFormElement) => {
+    const password = fieldValue(form, "password");
+    await client.setUser(name, { password });
+    onSaved({ name, password });
+  };
+  return (
+    <Confirm
+      title={strings.newPasswordOf(escapeUnprintable(name))}
+      detail={strings.newPasswordDetail}
+      action={strings.save}
+      onClose={onClose}
+      onConfirm={save}
+    >
+      <PasswordField />
+    </Confirm>
+  );
+}
+
+/** The password is visible, because it is somebody else's: a password manager must not take it for the owner's. */
+function PasswordField() {
+  const { access, signIn } = text.value;
+  const [password, setPassword] = useState("");
+  const helpId = useId();
+  return (
+    <>
+      <div class="field-with-button">
+        <label>
+          <span>{signIn.password}</span>
+          <input
+            name="password"
+            class="mono"
+            required
+            value={password}
+            autocomplete="off"
+            spellcheck={false}
+            autocapitalize="none"
+            aria-describedby={helpId}
+            onInput={({ currentTarget }) => setPassword(currentTarget.value)}
+          />
+        </label>
+        <button type="button" class="button" onClick={() => setPassword(generatePassword())}>
+          {access.users.generate}
+        </button>
+      </div>
+      <p id={helpId} class="dim field-help">
+        {access.users.passwordHelp}
+      </p>
+    </>
+  );
+}
+
+/** Shows what the user needs to sign in, until the owner confirms that it is saved. */
+export function UserCredentialsDialog({ name, password, onClose }: UserCredentials & { readonly onClose: () => void }) {
+  const { access, signIn } = text.value;
+  return (
+    <Dialog title={access.users.handOver(escapeUnprintable(name))} onClose={onClose}>
+      <p>{access.users.handOverDetail}</p>
+      <ShownOnce
+        values={[
+          [access.consoleAddress, `${baseUrl}/console`],
+          [signIn.user, name],
+          [signIn.password, password],
+        ]}
+      />
+      <div class="dialog-actions">
+        <button type="button" class="button primary" onClick={onClose}>
+          {access.secretSaved}
+        </button>
+      </div>
+    </Dialog>
+  );
+}

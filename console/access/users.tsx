@@ -1,0 +1,133 @@
+/** The table of a client's users on the Access page, with the actions that manage them. */
+
+import { useState } from "preact/hooks";
+import { escapeUnprintable } from "../../client/display/invisible-characters.ts";
+import type { DepositoClient, User } from "../../client/index.ts";
+import { ActionTable } from "../components/action-table.tsx";
+import { useAction, useQuery } from "../components/async-hooks.ts";
+import { Confirm } from "../components/dialog.tsx";
+import { ErrorMessage } from "../components/error-message.tsx";
+import { MenuButton } from "../components/menu.tsx";
+import { owner } from "../state/session.ts";
+import { text } from "../text/text.ts";
+import { lastUseText } from "./last-use.ts";
+import { RightsList } from "./rights-list.tsx";
+import {
+  AddUserDialog,
+  EditRightsDialog,
+  NewPasswordDialog,
+  type UserCredentials,
+  UserCredentialsDialog,
+} from "./user-dialogs.tsx";
+
+type Task = { readonly type: "add" } | { readonly type: "rights" | "password" | "remove"; readonly user: User };
+
+interface UsersProps {
+  readonly client: DepositoClient;
+  /** Counts the changes. The keys depend on it too, because a user's service accounts follow their user. */
+  readonly changes: number;
+  readonly onChange: () => void;
+}
+
+export function Users({ client, changes, onChange }: UsersProps) {
+  const { access } = text.value;
+  const { users: strings } = access;
+  const [task, setTask] = useState<Task>();
+  const [credentials, setCredentials] = useState<UserCredentials>();
+  const { error: actionError, run } = useAction();
+  const { data: users, error } = useQuery(`${owner.value} ${changes}`, (signal) => client.users({ signal }));
+  const toggleDisabled = ({ name, disabled }: User) =>
+    run(async () => {
+      await client.setUser(name, { disabled: !disabled });
+      onChange();
+    });
+  const dialog = { client, onClose: () => setTask(undefined) };
+  const handOver = (saved: UserCredentials) => {
+    onChange();
+    setCredentials(saved);
+  };
+  return (
+    <section>
+      <div class="section-head">
+        <h1>{strings.title}</h1>
+        <button type="button" class="button primary" onClick={() => setTask({ type: "add" })}>
+          {strings.add}
+        </button>
+      </div>
+      <p class="dim">{strings.help}</p>
+      <ErrorMessage error={error ?? actionError} />
+      {users?.length === 0 && <p>{strings.none}</p>}
+      {users !== undefined && users.length > 0 && (
+        <ActionTable label={strings.title} titles={[access.label, strings.rights, access.lastUsed, access.state]}>
+          {users.map((user) => (
+            <UserRow key={user.name} user={user} onTask={setTask} onToggleDisabled={() => void toggleDisabled(user)} />
+          ))}
+        </ActionTable>
+      )}
+      {task?.type === "add" && <AddUserDialog {...dialog} onSaved={handOver} />}
+      {task?.type === "rights" && <EditRightsDialog {...dialog} user={task.user} onSaved={onChange} />}
+      {task?.type === "password" && <NewPasswordDialog {...dialog} user={task.user} onSaved={handOver} />}
+      {task?.type === "remove" && (
+        <Confirm
+          title={strings.remove(escapeUnprintable(task.user.name))}
+          detail={strings.removeDetail}
+          action={access.remove}
+          isDestructive
+          onClose={dialog.onClose}
+          onConfirm={async () => {
+            await client.removeUser(task.user.name);
+            onChange();
+          }}
+        />
+      )}
+      {credentials !== undefined && task === undefined && (
+        <UserCredentialsDialog {...credentials} onClose={() => setCredentials(undefined)} />
+      )}
+    </section>
+  );
+}
+
+interface UserRowProps {
+  readonly user: User;
+  readonly onTask: (task: Task) => void;
+  readonly onToggleDisabled: () => void;
+}
+
+function UserRow({ user, onTask, onToggleDisabled }: UserRowProps) {
+  const { access } = text.value;
+  const { users: strings } = access;
+  const name = escapeUnprintable(user.name);
+  const groups = [
+    [
+      { label: strings.newPassword, run: () => onTask({ type: "password", user }) },
+      { label: user.disabled ? access.enable : access.disable, run: onToggleDisabled },
+    ],
+    [{ label: access.remove, isDestructive: true, run: () => onTask({ type: "remove", user }) }],
+  ];
+  return (
+    <tr>
+      <th scope="row">{name}</th>
+      <td class="wide">
+        {user.hasPublishedPassword ? (
+          <em>{strings.publishedPassword}</em>
+        ) : (
+          <RightsList rights={user.effectiveRights} />
+        )}
+        {user.policies.length > 0 && <small>{strings.withPolicies(escapeUnprintable(user.policies.join(", ")))}</small>}
+      </td>
+      <td data-title={access.lastUsed}>{lastUseText(user.lastUsedAt)}</td>
+      <td>{user.disabled ? <em>{access.states.disabled}</em> : access.states.active}</td>
+      <td class="act">
+        <button
+          type="button"
+          class="button quiet"
+          aria-label={`${strings.editRights}: ${name}`}
+          onClick={() => onTask({ type: "rights", user })}
+        >
+          {strings.editRights}
+        </button>
+        <MenuButton label={strings.actionsFor(name)} icon="more" isIconOnly class="quiet" groups={groups} />
+      </td>
+    </tr>
+  );
+}
