@@ -1,8 +1,9 @@
 /** Regression tests: shrunk sequences that exposed a difference between a node and the reference model. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describe, run } from "./run.ts";
+import { run } from "./run.ts";
 import { startNodes } from "./server.ts";
+import { describe } from "./shrink.ts";
 import type { Step } from "./steps.ts";
 
 const suspended: readonly Step[] = [

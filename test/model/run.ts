@@ -7,6 +7,7 @@ import { Model } from "./model.ts";
 import { requestFor } from "./requests.ts";
 import type { RevertResponse } from "./revert.ts";
 import type { Request, Response, Server } from "./server.ts";
+import { describe, type Failure, shrink } from "./shrink.ts";
 import { SideEffects } from "./side-effects.ts";
 import { type Operation, type Step, sequence } from "./steps.ts";
 
@@ -24,17 +25,11 @@ export interface RunOptions {
   readonly skips?: (step: Step, model: Model) => boolean;
 }
 
-export interface Failure {
-  /** The steps up to and including the one after which server and model differ. */
-  readonly steps: readonly Step[];
-  readonly difference: Difference;
-}
-
 export async function run(
   start: () => Promise<Server>,
   steps: readonly Step[],
   { outcomes = new Map(), readAllEvery = 1, skips }: RunOptions = {},
-): Promise<Failure | undefined> {
+): Promise<Failure<Step> | undefined> {
   const server = withSharedReads(await start());
   const model = new Model();
   const comparison = new Comparison(server, model);
@@ -86,50 +81,6 @@ function apply(step: Step, { status, text }: Response, model: Model): string {
   throw new Difference(`${step.operation} returned ${status}, but the model expects ${reason}`, text);
 }
 
-/** Removes steps, and then their optional fields, as long as the same kind of difference remains. */
-export async function shrink(start: () => Promise<Server>, failure: Failure, { skips }: RunOptions): Promise<Failure> {
-  let smallest = failure;
-  const attempt = async (steps: readonly Step[]) => {
-    const found = await run(start, steps, { readAllEvery: steps.length, ...(skips && { skips }) });
-    if (found?.difference.topic === failure.difference.topic) smallest = found;
-  };
-  for (const width of [8, 4, 2, 1, 1]) {
-    for (let at = smallest.steps.length - 1 - width; at >= 0; at -= width) {
-      if (at < smallest.steps.length) await attempt(smallest.steps.toSpliced(at, width));
-    }
-  }
-  for (let at = 0; at < smallest.steps.length; at += 1) {
-    for (const field of [
-      "by",
-      "html",
-      "replicas",
-      "color",
-      "public",
-      "checksum",
-      "accept",
-      "hold",
-      "bypass",
-      "lock",
-      "retain",
-    ]) {
-      const step = smallest.steps[at];
-      if (step === undefined || !(field in step)) continue;
-      await attempt(smallest.steps.with(at, JSON.parse(JSON.stringify({ ...step, [field]: undefined })) as Step));
-    }
-  }
-  return smallest;
-}
-
-export function describe({ steps, difference }: Failure): string {
-  const lines = steps.map(
-    (step) =>
-      `  ${JSON.stringify(step)
-        .replaceAll(/"(\w+)":/g, "$1: ")
-        .replaceAll(",", ", ")},`,
-  );
-  return `${lines.join("\n")}\n${difference.message}`;
-}
-
 export interface Seeds extends RunOptions {
   readonly first: number;
   readonly last: number;
@@ -140,15 +91,31 @@ export interface Seeds extends RunOptions {
   readonly adapt?: (steps: readonly Step[]) => readonly Step[];
 }
 
+const optionalFields = [
+  "by",
+  "html",
+  "replicas",
+  "color",
+  "public",
+  "checksum",
+  "accept",
+  "hold",
+  "bypass",
+  "lock",
+  "retain",
+];
+
 /** Runs a sequence of 40 steps for each seed. @throws with the shrunk steps of the first one that fails */
 export async function runSeeds(
   start: () => Promise<Server>,
   { first, last, operations, hasRemote, adapt, ...options }: Seeds,
 ): Promise<void> {
   const arbitrary = sequence(40, operations, hasRemote);
+  const { skips } = options;
+  const rerun = (steps: readonly Step[]) => run(start, steps, { readAllEvery: steps.length, ...(skips && { skips }) });
   for (let seed = first; seed <= last; seed += 1) {
     const [steps = []] = fc.sample(arbitrary, { seed, numRuns: 1, unbiased: true });
     const failure = await run(start, adapt?.(steps) ?? steps, options);
-    if (failure !== undefined) assert.fail(`seed ${seed}:\n${describe(await shrink(start, failure, options))}`);
+    if (failure !== undefined) assert.fail(`seed ${seed}:\n${describe(await shrink(failure, rerun, optionalFields))}`);
   }
 }

@@ -1,0 +1,44 @@
+/** Shortens a sequence that fails, and prints it so that it can be pasted into a test. */
+import type { Difference } from "./listings.ts";
+
+export interface Failure<Step> {
+  /** The steps up to and including the one after which a check fails. */
+  readonly steps: readonly Step[];
+  readonly difference: Difference;
+}
+
+/** Removes steps, and then their optional fields, as long as the same kind of difference remains. */
+export async function shrink<Step extends object>(
+  failure: Failure<Step>,
+  run: (steps: readonly Step[]) => Promise<Failure<Step> | undefined>,
+  optionalFields: readonly string[],
+): Promise<Failure<Step>> {
+  let smallest = failure;
+  const attempt = async (steps: readonly Step[]) => {
+    const found = await run(steps);
+    if (found?.difference.topic === failure.difference.topic) smallest = found;
+  };
+  for (const width of [64, 32, 16, 8, 4, 2, 1, 1]) {
+    for (let at = smallest.steps.length - 1 - width; at >= 0; at -= width) {
+      if (at < smallest.steps.length) await attempt(smallest.steps.toSpliced(at, width));
+    }
+  }
+  for (let at = 0; at < smallest.steps.length; at += 1) {
+    for (const field of optionalFields) {
+      const step = smallest.steps[at];
+      if (step === undefined || !(field in step)) continue;
+      await attempt(smallest.steps.with(at, JSON.parse(JSON.stringify({ ...step, [field]: undefined })) as Step));
+    }
+  }
+  return smallest;
+}
+
+export function describe({ steps, difference }: Failure<object>): string {
+  const lines = steps.map(
+    (step) =>
+      `  ${JSON.stringify(step)
+        .replaceAll(/"(\w+)":/g, "$1: ")
+        .replaceAll(",", ", ")},`,
+  );
+  return `${lines.join("\n")}\n${difference.message}`;
+}
